@@ -47,7 +47,7 @@ it("a cluster mounts, writes and creates an administrator, and keeps no root tok
   await expect.poll(async () => (await started.request(0, login)).status, { timeout: 60_000 }).toBe(200);
 }, 180_000);
 
-it("a node ends when its set-up fails, and refuses to go on with a cluster that nobody can administer", async () => {
+it("a node ends when its set-up fails, and refuses to go on with a cluster without an administrator", async () => {
   const started = await start([{ wrong: update("sys/auth/userpass", { type: "no-such-method" }) }]);
   await expect.poll(() => started.nodes[0]?.pid, { timeout: 60_000 }).toBeUndefined();
   const log = readFileSync(started.nodes[0]?.logFile ?? "", "utf8");
@@ -55,6 +55,6 @@ it("a node ends when its set-up fails, and refuses to go on with a cluster that 
   await started.startNode(0).catch(() => undefined);
   await expect.poll(() => started.nodes[0]?.pid, { timeout: 60_000 }).toBeUndefined();
   expect(readFileSync(started.nodes[0]?.logFile ?? "", "utf8")).toContain(
-    "did not complete, and nobody can administer it",
+    "did not complete, and it has no administrator",
   );
 }, 180_000);

@@ -107,7 +107,7 @@ export function resolveSettings(
   }
   if (config.initialRequests.length > 0 && seal.keyServices.length === 0) {
     throw new SettingsError(
-      "initialize needs a seal with a key service, because nobody would get the key shares. Without one, run strongroom operator init.",
+      "initialize needs a seal with a key service, because there is no client to receive key shares. Without one, run strongroom operator init.",
     );
   }
   return {

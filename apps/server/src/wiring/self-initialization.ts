@@ -52,7 +52,7 @@ export async function initializeItself(parts: SelfInitializationParts): Promise<
   if (initialized === true) {
     if (!existsSync(underway)) return;
     throw new SelfInitializationError(
-      `the cluster's set-up by its configuration did not complete, and nobody can administer it: remove ${dataDirectory} and start again`,
+      `the cluster's set-up by its configuration did not complete, and it has no administrator: remove ${dataDirectory} and start again`,
     );
   }
   for (const { path, token, data } of requests)

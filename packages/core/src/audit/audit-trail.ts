@@ -13,7 +13,7 @@ import {
 import type { JsonObject, Operation } from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
-import { type Identity, NOBODY } from "../identity/identity.ts";
+import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { CoreResult, WrapInfo } from "../request/request.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
@@ -56,7 +56,7 @@ export class AuditTrail {
   operation: AuditRequest["operation"];
   mount: MountEntry | undefined;
   entry: TokenEntry | undefined;
-  identity: Identity = NOBODY;
+  identity: Identity = EMPTY_IDENTITY;
   body: JsonObject | undefined;
   grantedBy: readonly string[] = [];
 
@@ -167,7 +167,7 @@ const callers = new WeakMap<TokenEntry, { readonly identity: Identity }>();
 
 /** One object for a token and its identity: the log encodes them only once. */
 function callerOf(entry: TokenEntry, identity: Identity): object {
-  if (identity === NOBODY) return entry;
+  if (identity === EMPTY_IDENTITY) return entry;
   let caller = callers.get(entry);
   if (caller?.identity !== identity) {
     caller = { identity };

@@ -12,7 +12,7 @@ import type { Entity } from "./entity.ts";
 import { EntityStore } from "./entity-store.ts";
 import { ExpiringRows } from "./expiring-rows.ts";
 import { GroupStore } from "./group-store.ts";
-import { type Identity, NOBODY } from "./identity.ts";
+import { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 import { GROUPS_KEY, type IdentityRows } from "./identity-rows.ts";
 import { MfaStore } from "./mfa/mfa-store.ts";
 import { OidcStore } from "./oidc/oidc-store.ts";
@@ -48,7 +48,7 @@ export class Identities {
    * Undefined if its tokens are refused: the entity was disabled or deleted.
    */
   of(tx: Transaction, entityId: string): Identity | undefined {
-    if (entityId === "") return NOBODY;
+    if (entityId === "") return EMPTY_IDENTITY;
     const identity = this.#find(tx, entityId);
     if (identity !== undefined) return identity.entity?.disabled === true ? undefined : identity;
     const target = this.entities.mergedInto(tx, entityId);

@@ -11,4 +11,4 @@ export interface Identity {
 }
 
 /** The identity of a token without an entity. */
-export const NOBODY: Identity = { entity: undefined, policies: [], templates: NO_IDENTITY };
+export const EMPTY_IDENTITY: Identity = { entity: undefined, policies: [], templates: NO_IDENTITY };

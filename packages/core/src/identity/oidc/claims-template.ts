@@ -11,10 +11,10 @@ type Claims = Readonly<Record<string, unknown>>;
 const RESERVED = ["iat", "aud", "exp", "iss", "sub", "namespace", "nonce", "auth_time", "at_hash", "c_hash"];
 
 /** The template as it is stored: clients can send it in base64. Throws `LogicalError`. */
-export function checkedTemplate(given: string, nobody: Identity): string {
+export function checkedTemplate(given: string, empty: Identity): string {
   const template = isBase64(given) ? Buffer.from(given, "base64").toString("utf8") : given;
   if (template.trim() === "") return "";
-  const names = Object.keys(claimsOf(template, nobody, 0));
+  const names = Object.keys(claimsOf(template, empty, 0));
   const reserved = names.find((name) => RESERVED.includes(name));
   if (reserved === undefined) return template;
   throw refused(`top level key ${JSON.stringify(reserved)} not allowed. Restricted keys: ${RESERVED.join(", ")}`);

@@ -7,7 +7,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
-import { NOBODY } from "../../identity/identity.ts";
+import { EMPTY_IDENTITY } from "../../identity/identity.ts";
 import { syncGroups } from "../../identity/login-entity.ts";
 import { withIdentity } from "../../identity/token-identity.ts";
 import { findMount } from "../../mounts/mounts.ts";
@@ -134,7 +134,7 @@ async function renew(
     role: roleOf(services, context, token.entry),
     clientToken: token.clientToken,
   });
-  context.answerAuth(withIdentity(auth, identities.of(transaction, token.entry.entityId) ?? NOBODY));
+  context.answerAuth(withIdentity(auth, identities.of(transaction, token.entry.entityId) ?? EMPTY_IDENTITY));
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 

@@ -1,6 +1,6 @@
 /** `identity/oidc/assignment`, `scope`, `client` and `provider`: who may log in to which application, and with which claims. */
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
-import { NOBODY } from "../../../identity/identity.ts";
+import { EMPTY_IDENTITY } from "../../../identity/identity.ts";
 import { checkedTemplate } from "../../../identity/oidc/claims-template.ts";
 import type { Assignment, OidcClient, Provider } from "../../../identity/oidc/oidc-store.ts";
 import type { JsonMembers } from "../../../request/request.ts";
@@ -158,7 +158,7 @@ function scopePaths(services: CoreServices): readonly SystemPath[] {
             const known = oidc.scopes.get(transaction, name);
             const template = fields.get("template");
             oidc.scopes.put(transaction, name, {
-              template: template === undefined ? (known?.template ?? "") : checkedTemplate(template, NOBODY),
+              template: template === undefined ? (known?.template ?? "") : checkedTemplate(template, EMPTY_IDENTITY),
               description: fields.get("description") ?? known?.description ?? "",
             });
             return { kind: "empty" };

@@ -298,7 +298,7 @@ async function exchange(
   if (grant === undefined || grant.clientId !== client.clientId || grant.provider !== name) {
     return fail("invalid_grant", "authorization grant is invalid or expired");
   }
-  // Also after a failure: whoever has the code can try only once.
+  // Also after a failure, so that a stolen code allows one attempt only.
   expiring.delete(transaction, code);
   if (grant.redirectUri !== redirectUri) {
     return fail("invalid_grant", "redirect_uri does not match the redirect_uri used in the authorization request");

@@ -1,7 +1,7 @@
 /** `identity/oidc/config`, `key` and `role`: the settings of signed identity tokens. */
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
 import { randomUuid } from "../../../common/base62.ts";
-import { NOBODY } from "../../../identity/identity.ts";
+import { EMPTY_IDENTITY } from "../../../identity/identity.ts";
 import { checkedTemplate } from "../../../identity/oidc/claims-template.ts";
 import {
   ALGORITHMS,
@@ -252,7 +252,7 @@ function rolePaths(services: CoreServices): readonly SystemPath[] {
             }
             oidc.roles.put(transaction, name, {
               key: keyName,
-              template: template === undefined ? (known?.template ?? "") : checkedTemplate(template, NOBODY),
+              template: template === undefined ? (known?.template ?? "") : checkedTemplate(template, EMPTY_IDENTITY),
               ttlSeconds,
               clientId: fields.get("client_id") || (known?.clientId ?? randomText(entropy, CLIENT_ID_LENGTH)),
             });
