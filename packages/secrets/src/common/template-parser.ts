@@ -1,8 +1,15 @@
 /**
- * The part of Go's `text/template` that makes names: text, fields, function calls and pipes. Conditions, loops and
+ * The part of Go's `text/template` that makes names: text, fields, function calls, pipes and conditions. Loops and
  * variables are refused.
  */
 import { LogicalError } from "@strongroom/logical";
+
+export type Part = string | Pipe | Condition;
+
+/** `if`, each `else if`, and `else`, which has no test. The first branch whose test holds is used. */
+interface Condition {
+  readonly branches: { readonly test: Pipe | undefined; readonly parts: Part[] }[];
+}
 
 /** The value of the last command of a pipe is the last argument of the next one. */
 export type Pipe = readonly Command[];
@@ -16,35 +23,68 @@ export type Operand =
   | { readonly kind: "pipe"; readonly pipe: Pipe };
 
 const ACTION = /\{\{(-\s)?((?:"(?:\\.|[^"\\])*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/g;
+const CONTROL = /^\s*(?:(else\s+)?if\b(.*)|(else|end)\s*)$/s;
 const TOKEN = /\s*(?:("(?:\\.|[^"\\])*")|`([^`]*)`|(-?\d+)(?![\w.])|\.(\w+)|([A-Za-z_]\w*)|([()|]))/y;
 const KEYWORDS: ReadonlySet<string> = new Set("if else end range with define template block break continue".split(" "));
 const MAX_LENGTH = 4096;
 const MAX_DEPTH = 16;
 
-/** Texts and pipes in order. Throws `LogicalError` for a template that Go, or this program, would not run. */
-export function parseTemplate(template: string): readonly (string | Pipe)[] {
+/** The parts in order. Throws `LogicalError` for a template that Go, or this program, would not run. */
+export function parseTemplate(template: string): readonly Part[] {
   if (template.length > MAX_LENGTH) throw invalid(`it is longer than ${MAX_LENGTH} characters`);
-  const parts: (string | Pipe)[] = [];
+  const tree = new PartTree();
   let at = 0;
   let trims = false;
   const addText = (text: string, trimsEnd: boolean): void => {
     const start = trims ? text.trimStart() : text;
     if (start.includes("{{")) throw invalid("an action is not closed");
-    parts.push(trimsEnd ? start.trimEnd() : start);
+    tree.add(trimsEnd ? start.trimEnd() : start);
   };
   for (const action of template.matchAll(ACTION)) {
     addText(template.slice(at, action.index), action[1] !== undefined);
     const source = action[2] ?? "";
-    if (!/^\s*\/\*.*\*\/\s*$/s.test(source)) parts.push(new Parser(source).parse());
+    if (!/^\s*\/\*.*\*\/\s*$/s.test(source)) tree.addAction(source);
     trims = action[3] !== undefined;
     at = action.index + action[0].length;
   }
   addText(template.slice(at), false);
-  return parts;
+  return tree.finish();
 }
 
 export function invalid(reason: string): LogicalError {
   return new LogicalError("invalid_field", `the username_template is invalid: ${reason}`);
+}
+
+/** Puts each part into the branch that is open. */
+class PartTree {
+  readonly #parts: Part[] = [];
+  readonly #open: Condition[] = [];
+
+  add(part: Part): void {
+    (this.#open.at(-1)?.branches.at(-1)?.parts ?? this.#parts).push(part);
+  }
+
+  addAction(source: string): void {
+    const [control, continues, testSource, keyword] = CONTROL.exec(source) ?? [];
+    const test = testSource === undefined ? undefined : new Parser(testSource).parse();
+    if (control === undefined) this.add(new Parser(source).parse());
+    else if (keyword === "end") {
+      if (this.#open.pop() === undefined) throw invalid('an "end" has no "if"');
+    } else if (keyword === "else" || continues !== undefined) {
+      const branches = this.#open.at(-1)?.branches;
+      if (branches?.at(-1)?.test === undefined) throw invalid('an "else" has no "if"');
+      branches.push({ test, parts: [] });
+    } else {
+      const condition: Condition = { branches: [{ test, parts: [] }] };
+      this.add(condition);
+      this.#open.push(condition);
+    }
+  }
+
+  finish(): readonly Part[] {
+    if (this.#open.length > 0) throw invalid('an "if" has no "end"');
+    return this.#parts;
+  }
 }
 
 class Parser {

@@ -27,6 +27,8 @@ describe("makeUsername", () => {
     ["{{ base64 `a}}b` }}", "YX19Yg=="],
     ['{{ truncate_sha256 12 "0123456789abcdef" }}', "0123d48c9adc"],
     ["a {{- /* comment */ -}} b", "ab"],
+    ['{{ if (eq .RoleName "readonly") }}r{{ if "" }}x{{ end }}{{ else }}w{{ end }}!', "r!"],
+    ['{{ if ne .RoleName "readonly" }}w{{ else if .DisplayName }}d{{ else }}e{{ end }}', "d"],
   ])("%s", (template, expected) => {
     expect(makeUsername(template, input())).toBe(expected);
   });
@@ -43,7 +45,10 @@ describe("makeUsername", () => {
   });
 
   it.each([
-    ["{{ if .DisplayName }}x{{ end }}", '"if" is not supported'],
+    ["{{ range .DisplayName }}x{{ end }}", '"range" is not supported'],
+    ["{{ if .DisplayName }}x", 'an "if" has no "end"'],
+    ["x{{ end }}", 'an "end" has no "if"'],
+    ["{{ if 1 }}x{{ else }}y{{ else }}z{{ end }}", 'an "else" has no "if"'],
     ["{{ .Token }}", "there is no .Token"],
     ["{{ truncate .RoleName 8 }}", '"truncate" takes number, string'],
     ["{{ random 0 }}", "a length must be from 1 to 1024"],

@@ -3,27 +3,37 @@ import { createHash } from "node:crypto";
 import { type Entropy, fromUtf8, toUuid, utf8 } from "@strongroom/runtime";
 import { formatGoLayout } from "./go-layout.ts";
 import { randomAlphanumeric } from "./random-text.ts";
-import { invalid, type Operand, type Pipe, parseTemplate } from "./template-parser.ts";
+import { invalid, type Operand, type Part, type Pipe, parseTemplate } from "./template-parser.ts";
 
 export interface UsernameInput {
   /** Of the token, such as `userpass-ada`. */
   readonly displayName: string;
   readonly roleName: string;
+  /** Further fields of the engine, by their names in a template. */
+  readonly fields?: Readonly<Record<string, string>>;
   readonly nowMs: number;
   readonly entropy: Entropy;
 }
 
-type Value = string | number;
+type Value = string | number | boolean;
 
 const MAX_RANDOM = 1024;
 
-/** Throws `LogicalError` for an invalid template, whatever the input. */
+/** Throws `LogicalError` for an invalid template. */
 export function makeUsername(template: string, input: UsernameInput): string {
-  const name = parseTemplate(template)
-    .map((part) => (typeof part === "string" ? part : String(runPipe(part, input))))
-    .join("");
+  const name = render(parseTemplate(template), input);
   if (name === "") throw invalid("the name is empty");
   return name;
+}
+
+function render(parts: readonly Part[], input: UsernameInput): string {
+  const texts = parts.map((part) => {
+    if (typeof part === "string") return part;
+    if (!("branches" in part)) return String(runPipe(part, input));
+    const taken = part.branches.find(({ test }) => test === undefined || Boolean(runPipe(test, input)));
+    return render(taken?.parts ?? [], input);
+  });
+  return texts.join("");
 }
 
 function runPipe(pipe: Pipe, input: UsernameInput): Value {
@@ -47,10 +57,15 @@ function operandValue(operand: Operand, input: UsernameInput): Value {
     case "function":
       return call(operand.name, [], input);
     case "field":
-      if (operand.name === "DisplayName") return input.displayName;
-      if (operand.name === "RoleName") return input.roleName;
-      throw invalid(`there is no .${operand.name}; use .DisplayName or .RoleName`);
+      return fieldValue(operand.name, input);
   }
+}
+
+function fieldValue(name: string, { displayName, roleName, fields }: UsernameInput): string {
+  const all = new Map(Object.entries({ DisplayName: displayName, RoleName: roleName, ...fields }));
+  const value = all.get(name);
+  if (value === undefined) throw invalid(`there is no .${name}; use .${[...all.keys()].join(" or .")}`);
+  return value;
 }
 
 function call(name: string, given: readonly Value[], input: UsernameInput): Value {
@@ -66,10 +81,12 @@ function call(name: string, given: readonly Value[], input: UsernameInput): Valu
 
 interface Signature {
   readonly types: readonly ("string" | "number")[];
-  run(given: readonly Value[], input: UsernameInput): string;
+  run(given: readonly Value[], input: UsernameInput): Value;
 }
 
 const FUNCTIONS: Readonly<Record<string, Signature>> = {
+  eq: { types: ["string", "string"], run: ([left, right]) => left === right },
+  ne: { types: ["string", "string"], run: ([left, right]) => left !== right },
   random: { types: ["number"], run: ([length], { entropy }) => randomAlphanumeric(entropy, lengthOf(length)) },
   truncate: { types: ["number", "string"], run: ([length, text]) => cut(String(text), lengthOf(length)) },
   truncate_sha256: {
