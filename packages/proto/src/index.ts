@@ -60,4 +60,20 @@ export {
   UnsealResponseSchema,
   WatchCeremonyResponseSchema,
 } from "./gen/strongroom/v1/sys_pb.ts";
+export type {
+  Change,
+  MonitorRequest,
+  MonitorResponse,
+  TailAuditRequest,
+  TailAuditResponse,
+  WatchRequest,
+  WatchResponse,
+} from "./gen/strongroom/v1/watch_pb.ts";
+export {
+  ChangeKind,
+  MonitorResponseSchema,
+  TailAuditResponseSchema,
+  WatchResponseSchema,
+  WatchService,
+} from "./gen/strongroom/v1/watch_pb.ts";
 export { GrpcClient, methodDefinition, serviceDefinition } from "./grpc.ts";
