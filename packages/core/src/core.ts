@@ -12,6 +12,7 @@ import { BackgroundWork } from "./background/background-work.ts";
 import { createServices } from "./create-services.ts";
 import { type MountEntry, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import { mountEntryAt } from "./mounts/mounts.ts";
+import { type BrowserSettings, readBrowserSettings } from "./node/browser-settings.ts";
 import { runOpenRequest } from "./pipeline/open-request.ts";
 import { type BodyAdmission, Pipeline } from "./pipeline/pipeline.ts";
 import { changesState } from "./pipeline/request-state.ts";
@@ -20,6 +21,7 @@ import { ClosingError, DataDamagedError } from "./request/errors.ts";
 import type { CoreRequest, CoreResult } from "./request/request.ts";
 import { requestDurations } from "./request/request-metrics.ts";
 import { systemResult } from "./request/result.ts";
+import { describeRunning, type RunningRequest } from "./request/running-requests.ts";
 import type { CoreDependencies } from "./system/dependencies.ts";
 import { metricsResponse } from "./system/node/metrics.ts";
 import type { CoreServices } from "./system/services.ts";
@@ -52,6 +54,8 @@ export class Core {
   readonly #durations: Histogram;
   readonly #unsubscribe: () => void;
   readonly #stopReleasing: Cancel;
+  /** With the monotonic time of their start. */
+  readonly #running = new Map<CoreRequest, number>();
   #closed = false;
   #closing: Promise<void> | undefined;
   #underWay = 0;
@@ -92,6 +96,7 @@ export class Core {
     const { clock, barrier } = this.#dependencies;
     const startMs = clock.monotonicMs();
     this.#enter();
+    this.#running.set(request, startMs);
     try {
       const system = this.#endpoint(request);
       if (system !== undefined && isOpen(system.declared, request.operation))
@@ -101,6 +106,7 @@ export class Core {
     } catch (error) {
       throw this.#isDamage(error) && !changesState(request.operation) ? new DataDamagedError(error) : error;
     } finally {
+      this.#running.delete(request);
       this.#durations.observe(clock.monotonicMs() - startMs);
       this.#leave();
     }
@@ -166,6 +172,16 @@ export class Core {
   /** The cluster's audit devices, from this node's own state; undefined while it is sealed or if there are none yet. */
   auditDevices(): readonly DeviceConfig[] | undefined {
     return this.#locally((tx) => this.#services.auditTable.settings(tx).devices);
+  }
+
+  /** From this node's own state; undefined while it is sealed. */
+  browserSettings(): BrowserSettings | undefined {
+    return this.#locally((tx) => readBrowserSettings(tx, this.#dependencies.barrier));
+  }
+
+  /** The requests that this worker is serving. */
+  runningRequests(): readonly RunningRequest[] {
+    return describeRunning(this.#running, this.#dependencies.clock);
   }
 
   #locally<T>(read: (tx: Transaction) => T): T | undefined {

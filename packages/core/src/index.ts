@@ -12,6 +12,7 @@ export { Core } from "./core.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
 export type { AutopilotSettings } from "./node/autopilot-settings.ts";
 export { currentAutopilotSettings } from "./node/autopilot-settings.ts";
+export type { CorsSettings } from "./node/browser-settings.ts";
 export type {
   ClusterMember,
   ClusterSummary,
@@ -33,6 +34,7 @@ export {
   PermissionDeniedError,
 } from "./request/errors.ts";
 export type { AuthInfo, CoreRequest, CoreResult, JsonMembers, LeaseInfo, WrapInfo } from "./request/request.ts";
+export type { RunningRequest } from "./request/running-requests.ts";
 export type { AuditDevicesView, CoreDependencies } from "./system/dependencies.ts";
 export { generateRootToken } from "./token/root-token.ts";
 export type { TokenEntry } from "./token/token-entry.ts";

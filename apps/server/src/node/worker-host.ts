@@ -60,10 +60,13 @@ import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { TlsSettings } from "../settings/listener-tls.ts";
 import type { ListenerSettings, NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
+import { hostInfo } from "../wiring/host-info.ts";
 import { HttpsCertifier, serveCertificates } from "../wiring/https-certifier.ts";
 import { joinAuthority } from "../wiring/join-authority.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
 import { NodeDirectory } from "../wiring/node-directory.ts";
+import { RequestCensus } from "../wiring/request-census.ts";
+import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
 import { initializeItself } from "../wiring/self-initialization.ts";
 
 export interface WorkerHostParts {
@@ -159,11 +162,17 @@ export class WorkerHost {
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
     const audit = openAudit({ ...parts, barrier });
-    const core = Core.open({
+    const census = new RequestCensus(settings, timers, () => core.runningRequests());
+    const core: Core = Core.open({
       store,
       barrier,
       seal,
       cluster: new NodeClusterView({ store, cluster, barrier, manager, keyServices, clock, entropy }),
+      process: {
+        hostInfo: () => hostInfo(settings.dataDirectory, clock),
+        configuration: () => sanitizedSettings(settings),
+        runningRequests: () => census.collect(),
+      },
       backends: BACKENDS,
       clock,
       timers,
@@ -202,6 +211,7 @@ export class WorkerHost {
     closers.push(
       () => keyServices.close(),
       () => core.close(),
+      () => census.close(),
       () => passwords.close(),
       () => audit.close(),
       () => store.close(),

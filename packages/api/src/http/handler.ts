@@ -13,6 +13,7 @@ import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
 import { wireStatus } from "../status.ts";
 import { checkBodyHeaders, hasBody, readBody } from "./body.ts";
+import { corsHeaders } from "./cors.ts";
 import { ClientGoneError, ListenerRefusalError } from "./errors.ts";
 import { formToJson, isForm } from "./form-body.ts";
 import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from "./headers.ts";
@@ -41,7 +42,7 @@ export interface HandlerOptions {
 }
 
 export interface HandlerParts {
-  readonly core: Pick<Core, "handle" | "admitBody" | "bodyRule" | "openMetrics" | "refused">;
+  readonly core: Pick<Core, "handle" | "admitBody" | "bodyRule" | "openMetrics" | "refused" | "browserSettings">;
   readonly bodies: BodyMemory;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -92,6 +93,7 @@ export class HttpHandler {
     const incoming = incomingOf(id, request);
     let headers: RequestHeaders | undefined;
     let reply: Reply;
+    let cors: Reply["headers"];
     let malformed = false;
     try {
       headers = parseHeaders(request.rawHeaders);
@@ -99,7 +101,11 @@ export class HttpHandler {
         throw new BadHeaderError("the request has no Host header");
       }
       this.#identifyClient(request, incoming);
-      reply = oidcLoginPage(method, request.url) ?? (await this.#answer(request, response, method, headers, incoming));
+      const { origin, host } = headers;
+      if (origin !== undefined) cors = corsHeaders(this.#core.browserSettings()?.cors, { method, origin, host });
+      if (cors !== undefined && method === "OPTIONS") reply = PREFLIGHT;
+      else
+        reply = this.#page(method, request.url) ?? (await this.#answer(request, response, method, headers, incoming));
     } catch (thrown) {
       if (thrown instanceof ClientGoneError) {
         response.destroy();
@@ -109,10 +115,7 @@ export class HttpHandler {
       // The core has already recorded requests that it received.
       reply = this.#refusal(incoming.forwarded ? thrown : await this.#core.refused(incoming, thrown), id);
     }
-    const { answerHeaders } = incoming;
-    if (answerHeaders !== undefined) {
-      reply = { ...reply, headers: new Map([...(reply.headers ?? []), ...answerHeaders]) };
-    }
+    reply = withHeaders(withHeaders(reply, incoming.answerHeaders), cors);
     if (!request.complete && headers !== undefined && isDropped(method, headers)) await this.#drop(request);
     // Close after a malformed request, which no correct client sends, and if part of the body was not read.
     const close = this.#closing || malformed || !request.complete;
@@ -135,6 +138,14 @@ export class HttpHandler {
       reply = this.#refusal(incoming.forwarded ? thrown : await this.#core.refused(incoming, thrown), id);
     }
     if (reply !== undefined) sendRaw(socket, reply, `${REQUEST_ID_HEADER}: ${id}`);
+  }
+
+  /** The web page at `target` with the operator's headers; undefined if there is none. */
+  #page(method: string, target: string | undefined): Reply | undefined {
+    const page = oidcLoginPage(method, target);
+    if (page === undefined) return undefined;
+    const added = this.#core.browserSettings()?.pageHeaders ?? [];
+    return withHeaders(page, new Map(added.map(({ name, values }) => [name, values.join(", ")])));
   }
 
   /** Throws `ListenerRefusalError` if the client cannot be determined. */
@@ -337,6 +348,8 @@ export class HttpHandler {
 /** Failures that are logged where they occur, once for all affected requests. */
 const TOLD_ELSEWHERE: ReadonlySet<string> = new Set(["outcome_unknown", "audit_unavailable", "audit_outcome_unknown"]);
 
+const PREFLIGHT: Reply = { status: 200, body: Buffer.alloc(0) };
+
 const RETRY_SOON: ReadonlyMap<string, string> = new Map([["Retry-After", "1"]]);
 
 type MutableCoreRequest = { -readonly [K in keyof CoreRequest]: CoreRequest[K] };
@@ -367,6 +380,10 @@ function incomingOf(id: string, request: IncomingMessage): Incoming {
     header: (name) => headerValues(rawHeaders, name),
     forwarded: false,
   };
+}
+
+function withHeaders(reply: Reply, added: Reply["headers"]): Reply {
+  return added === undefined ? reply : { ...reply, headers: new Map([...(reply.headers ?? []), ...added]) };
 }
 
 function withoutBody({ status, headers }: Reply): Reply {

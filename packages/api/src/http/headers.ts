@@ -28,6 +28,7 @@ export interface RequestHeaders {
   contentLength: number | undefined;
   chunked: boolean;
   host: string | undefined;
+  origin: string | undefined;
   /** The client waits for 100-continue. */
   expectContinue: boolean;
 }
@@ -48,6 +49,7 @@ export function parseHeaders(rawHeaders: readonly string[]): RequestHeaders {
     contentLength: undefined,
     chunked: false,
     host: undefined,
+    origin: undefined,
     expectContinue: false,
   };
   let bearer: string | undefined;
@@ -84,6 +86,9 @@ export function parseHeaders(rawHeaders: readonly string[]): RequestHeaders {
         break;
       case "host":
         headers.host = once(headers.host, value, name);
+        break;
+      case "origin":
+        headers.origin = once(headers.origin, value, name);
         break;
       case "content-length":
         headers.contentLength = Number(value);

@@ -338,7 +338,7 @@ describe("attacks", () => {
     expect(await status(server.request("GET", "/v1/sys/mounts", { headers: large }))).toBe(431);
   });
 
-  it("through a browser fail: there is no CORS, and loopback listeners accept only loopback names", async () => {
+  it("through a browser fail: CORS is disabled, and loopback listeners accept only loopback names", async () => {
     const response = await server.request("GET", "/v1/sys/health", { token: null, headers: ["Origin: https://evil"] });
     expect(response.headers.toLowerCase()).not.toContain("access-control");
     const dev = await startTestServer(kvFactory, { loopbackHostsOnly: true });

@@ -7,6 +7,7 @@ import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
+import type { ProcessView } from "../node/process-view.ts";
 import type { SealGate } from "../node/seal-gate.ts";
 
 /** This node's audit devices. */
@@ -21,6 +22,7 @@ export interface CoreDependencies {
   readonly barrier: Barrier;
   readonly seal: SealGate;
   readonly cluster: ClusterView;
+  readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];
   readonly clock: Clock;
   readonly timers: Timers;

@@ -8,6 +8,9 @@ import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
+import { corsPath } from "./config/cors.ts";
+import { sanitizedStatePath } from "./config/sanitized-state.ts";
+import { uiHeaderPath, uiHeadersPath } from "./config/ui-headers.ts";
 import { custodianProofPath } from "./custodians/custodian-proof.ts";
 import { custodiansPath } from "./custodians/custodians.ts";
 import { decodeTokenPath } from "./generate-root/decode-token.ts";
@@ -27,6 +30,8 @@ import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { haStatusPath } from "./node/ha-status.ts";
 import { healthPath } from "./node/health.ts";
+import { hostInfoPath } from "./node/host-info.ts";
+import { inFlightRequestsPath } from "./node/in-flight-requests.ts";
 import { leaderPath } from "./node/leader.ts";
 import { lockedUsersPath, unlockUserPath } from "./node/locked-users.ts";
 import { metricsPath } from "./node/metrics.ts";
@@ -105,6 +110,10 @@ const SYSTEM_PATHS = [
   ceremonyPath,
   ceremonyWatchPath,
   startRootTokenPath,
+  corsPath,
+  sanitizedStatePath,
+  uiHeaderPath,
+  uiHeadersPath,
   custodianProofPath,
   custodiansPath,
   decodeTokenPath,
@@ -112,6 +121,8 @@ const SYSTEM_PATHS = [
   generateRootUpdatePaths,
   haStatusPath,
   healthPath,
+  hostInfoPath,
+  inFlightRequestsPath,
   initPath,
   keyStatusPath,
   internalUiMountPath,

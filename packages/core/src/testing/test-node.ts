@@ -194,6 +194,11 @@ export class TestNode {
           metrics,
         },
       ),
+      process: {
+        hostInfo: async () => ({}),
+        configuration: () => ({}),
+        runningRequests: async () => this.core.runningRequests(),
+      },
       auditDevices: options.auditDevices ?? { statuses: () => [], probe: async () => undefined },
       logger: silentLogger,
       metrics,

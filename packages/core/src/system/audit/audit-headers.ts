@@ -1,9 +1,9 @@
 /** `sys/config/auditing/request-headers`: the request headers that are audited. */
 import { LogicalError } from "@strongroom/logical";
+import { canonicalHeaderName } from "../config/header-name.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
-const NAME = /^[a-z0-9!#$%&'*+.^_`|~-]{1,128}$/;
 const MAX_HEADERS = 64;
 /** Their values are credentials, which a reader of the audit log could use. */
 const CREDENTIALS: ReadonlySet<string> = new Set([
@@ -105,7 +105,5 @@ export function auditHeaderPath({ auditTable }: CoreServices): SystemPath {
 }
 
 function nameOf(text: string | undefined): string {
-  const name = (text ?? "").toLowerCase();
-  if (!NAME.test(name)) throw new LogicalError("invalid_request", "this is not a valid header name");
-  return name;
+  return canonicalHeaderName(text).toLowerCase();
 }

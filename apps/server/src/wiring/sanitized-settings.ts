@@ -1,0 +1,34 @@
+/** A node's settings for `sys/config/state/sanitized`. Each is named here, so that a new secret cannot leak. */
+import type { JsonMembers } from "@strongroom/core";
+import type { ListenerSettings, NodeSettings } from "../settings/settings.ts";
+
+export function sanitizedSettings(settings: NodeSettings): JsonMembers {
+  const seals = settings.seal.keyServices.map(({ type, name, disabled }) => ({ type, name, disabled }));
+  return {
+    api_addr: settings.apiAddress,
+    cluster_addr: `https://${settings.clusterAddress}`,
+    cluster_name: settings.clusterName,
+    default_lease_ttl: settings.leaseTtls.defaultLeaseTtlSeconds,
+    max_lease_ttl: settings.leaseTtls.maxLeaseTtlSeconds,
+    log_level: settings.logLevel,
+    log_format: settings.logFormat,
+    workers: settings.workers,
+    listeners: settings.listeners.map(listenerBody),
+    grpc_listeners: settings.grpcListeners.map(listenerBody),
+    seals: seals.length > 0 ? seals : [{ type: "shamir", disabled: false }],
+    storage: { type: "raft", raft: { path: settings.dataDirectory, node_id: settings.name } },
+  };
+}
+
+function listenerBody({ host, port, tls, maxRequestBytes, maxRequestDurationMs }: ListenerSettings): JsonMembers {
+  return {
+    type: "tcp",
+    config: {
+      address: host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`,
+      max_request_size: maxRequestBytes,
+      max_request_duration: maxRequestDurationMs / 1000,
+      tls_disable: tls === undefined,
+      tls_require_and_verify_client_cert: tls?.requireClientCert === true,
+    },
+  };
+}

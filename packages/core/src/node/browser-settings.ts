@@ -1,0 +1,32 @@
+/** The cluster's settings for web browsers: CORS, and the headers of pages. One encrypted system row. */
+import type { Barrier } from "@strongroom/barrier";
+import type { Transaction } from "@strongroom/storage";
+import { JsonRow } from "../common/json-row.ts";
+import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+
+export interface CorsSettings {
+  /** In lower case, or only `*`. */
+  readonly origins: readonly string[];
+  readonly headers: readonly string[];
+  /** Scripts may send client certificates and Kerberos tickets. */
+  readonly allowCredentials: boolean;
+}
+
+export interface BrowserSettings {
+  /** Undefined while CORS is disabled. */
+  readonly cors?: CorsSettings | undefined;
+  readonly pageHeaders: readonly { readonly name: string; readonly values: readonly string[] }[];
+}
+
+const PATH = "core/browsers";
+const ROW = new JsonRow<BrowserSettings>("the settings for browsers", 1);
+
+export function readBrowserSettings(tx: Transaction, barrier: Barrier): BrowserSettings {
+  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
+  return bytes === undefined ? { pageHeaders: [] } : ROW.decode(bytes);
+}
+
+/** Keeps the settings that `change` omits. */
+export function changeBrowserSettings(tx: Transaction, barrier: Barrier, change: Partial<BrowserSettings>): void {
+  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode({ ...readBrowserSettings(tx, barrier), ...change }));
+}

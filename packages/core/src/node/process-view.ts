@@ -1,0 +1,12 @@
+/** Core's view of the process around it, for the endpoints that describe a node. `apps/server` implements it. */
+import type { JsonMembers } from "../request/request.ts";
+import type { RunningRequest } from "../request/running-requests.ts";
+
+export interface ProcessView {
+  /** Processors, memory and disk, with the names of Vault's `sys/host-info`. */
+  hostInfo(): Promise<JsonMembers>;
+  /** The configuration that the node runs with, without secrets. */
+  configuration(): JsonMembers;
+  /** The requests that all workers of the node are serving. */
+  runningRequests(): Promise<readonly RunningRequest[]>;
+}
