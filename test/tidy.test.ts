@@ -109,6 +109,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "input",
     "http",
     "output",
+    "login",
     "transfer",
     "demo",
     "diagnose",

@@ -304,7 +304,7 @@ describe("login", () => {
     expect(out).toBe("hvs.new");
     expect(JSON.parse(harness.seen[0]?.body ?? "")).toEqual({ role_id: "r", secret_id: "s" });
     expect(() => tokenFile()).toThrow();
-    expect((await login(["-method=magic"])).err).toContain("token, userpass, approle");
+    expect((await login(["-method=magic"])).err).toContain("one of token, approle");
   });
 
   it("reads a password like write, with or without a line break at the end", async () => {

@@ -7,27 +7,30 @@ import type { Context } from "../input/context.ts";
 import { dataMembers } from "../input/data-arguments.ts";
 import { findVariable } from "../input/environment.ts";
 import { readInputText } from "../input/text-input.ts";
+import { LOGIN_METHODS } from "../login/methods.ts";
+import { completeLogin } from "../login/mfa-prompt.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { display } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
-import { completeLogin } from "./mfa-prompt.ts";
-import { logIn } from "./secret-login.ts";
 
 const DEFAULT_METHOD = "token";
+const METHOD_NAMES = [DEFAULT_METHOD, ...Object.keys(LOGIN_METHODS)].join(", ");
+const METHOD_USAGES = Object.entries(LOGIN_METHODS).map(
+  ([name, { usage }]) => `strongroom login -method=${name} ${usage}`,
+);
 
 export const login: Command = defineCommand({
   usage: "[options] [TOKEN | - | K=V…]",
   description: `Logs in and stores the token in ~/.vault-token for later commands. Prompts for a token or password that is not given; \`-\` reads it from standard input.
 
   strongroom login
-  strongroom login -method=userpass username=alice
-  strongroom login -method=approle role_id=… secret_id=-
+  ${METHOD_USAGES.join("\n  ")}
   strongroom login -no-store -field=token -method=userpass username=alice`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
-    method: { kind: "string", value: "TYPE", help: "token, userpass or approle.", default: DEFAULT_METHOD },
+    method: { kind: "string", value: "TYPE", help: `One of ${METHOD_NAMES}.`, default: DEFAULT_METHOD },
     path: { kind: "string", value: "PATH", help: "Path at which the method is enabled.", default: "its type" },
     "no-store": { kind: "switch", help: "Print the token without storing it." },
     "no-print": { kind: "switch", help: "Print nothing." },
@@ -49,9 +52,11 @@ export const login: Command = defineCommand({
       if (store) storeToken(environment, token);
       return show(body, token);
     }
-    const at = `auth/${(flags.path ?? method).replace(/^\/+|\/+$/g, "")}`;
+    const logIn = Object.hasOwn(LOGIN_METHODS, method) ? await LOGIN_METHODS[method]?.load() : undefined;
+    if (logIn === undefined) throw new LocalError(`Unknown auth method "${method}": it is one of ${METHOD_NAMES}.`);
+    const mount = `auth/${(flags.path ?? method).replace(/^\/+|\/+$/g, "")}`;
     const api = new ServerApi({ ...connection, token: undefined });
-    const body = await completeLogin(context, api, await logIn(context, api, { method, mount: at, data: positional }));
+    const body = await completeLogin(context, api, await logIn(context, { api, mount, data: positional }));
     const token = display(body.auth?.["client_token"] ?? "");
     if (store && body.wrap_info == null) storeToken(environment, token);
     return show(body, token);

@@ -1,0 +1,15 @@
+/** The contract of a method of `strongroom login`. */
+import type { ApiBody, ServerApi } from "../http/server-api.ts";
+import type { Context } from "../input/context.ts";
+
+interface Login {
+  /** A connection without a token. */
+  readonly api: ServerApi;
+  /** Mount path, such as `auth/userpass`. */
+  readonly mount: string;
+  /** `key=value` arguments. */
+  readonly data: readonly string[];
+}
+
+/** Returns the server's response, which may still ask for a second factor. Throws `LocalError` and `RemoteError`. */
+export type LoginMethod = (context: Context, login: Login) => Promise<ApiBody>;

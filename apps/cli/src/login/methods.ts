@@ -1,0 +1,19 @@
+/** The methods of `strongroom login -method=TYPE`. Each is loaded when it is used. */
+import type { LoginMethod } from "./login-method.ts";
+
+interface Entry {
+  /** The arguments, for the command's help. */
+  readonly usage: string;
+  load(): Promise<LoginMethod>;
+}
+
+export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
+  approle: {
+    usage: "role_id=ID [secret_id=-]",
+    load: async () => (await import("./approle.ts")).approleLogin,
+  },
+  userpass: {
+    usage: "username=NAME [password=-]",
+    load: async () => (await import("./password.ts")).passwordLogin,
+  },
+};
