@@ -76,6 +76,11 @@ export interface Backend {
    */
   renewLogin?(context: RequestContext, login: HeldLogin): TokenGrant | Promise<TokenGrant>;
   /**
+   * Runs before the transaction of a renewal, for a method that asks another system whether the login still holds.
+   * `renewLogin` receives the result as `context.prepared`, and may throw `PreparedStaleError`.
+   */
+  prepareRenewal?(context: PrepareContext, login: HeldLogin): Promise<unknown>;
+  /**
    * Of an auth method: the form in which its logins report the name of a user or group, such as lower case. Operators
    * may write it differently when they create an alias. Without this hook, names are the same only if all characters are.
    */

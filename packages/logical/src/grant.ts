@@ -2,6 +2,7 @@
  * What a backend grants and the core stores: tokens for logins, leases for secrets. Times are in seconds; 0 means the
  * mount's or system's default.
  */
+import type { ClientCertificates } from "./client-certificates.ts";
 
 export type TokenType = "default" | "service" | "batch" | "default-service" | "default-batch";
 
@@ -74,5 +75,7 @@ export interface HeldLogin {
   readonly metadata: ReadonlyMap<string, string>;
   readonly issueTimeMs: number;
   readonly incrementSeconds: number;
+  /** Of the connection that requests the renewal. */
+  readonly clientCertificates?: ClientCertificates | undefined;
   readonly internal: Internal;
 }

@@ -4,6 +4,7 @@
  */
 export type { Backend, BackendDefinition, BackendFactory, OperationDefinition, PathDefinition } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
+export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
 export type { Call } from "./dispatch.ts";
 export { callOf, dispatch, resolveOperation, runCall } from "./dispatch.ts";
@@ -27,6 +28,9 @@ export { mergePatch } from "./json/merge-patch.ts";
 export { JsonScanner, parseJson, scanJson } from "./json/scanner.ts";
 export type { JsonValue } from "./json/value.ts";
 export { RawJson } from "./json/value.ts";
+export { describeNetworkFailure, networkFailureOf } from "./network/network-failure.ts";
+export type { Wait } from "./network/wait.ts";
+export { boundedWait, WAIT_LIMIT_MS } from "./network/wait.ts";
 export { objectFields } from "./object-fields.ts";
 export type { Operation } from "./operation.ts";
 export { OPERATIONS } from "./operation.ts";

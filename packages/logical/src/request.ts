@@ -1,5 +1,6 @@
 /** The input of a handler: the request, and what it may access. */
 import type { Entropy, Timers } from "@strongroom/runtime";
+import type { ClientCertificates } from "./client-certificates.ts";
 import type { TokenType } from "./grant.ts";
 import type { JsonNode } from "./json/document.ts";
 import type { Operation } from "./operation.ts";
@@ -99,6 +100,7 @@ export interface LogicalRequest {
   readonly contentType: string | undefined;
   /** The socket's peer, never the claim of a header. */
   readonly remoteAddress: string;
+  readonly clientCertificates?: ClientCertificates | undefined;
   /**
    * Request headers by lower-case name: those that the mount is tuned to pass on, never the token. Absent if there are
    * none.

@@ -203,9 +203,8 @@ export class Attempt {
   async #prepare(target: Target, asked: LogicalRequest, context: RequestContext): Promise<unknown> {
     const { definition, fields } = callOf(target.match, asked);
     const { deadlineMs, signal } = this.#state.request;
-    const { storage, nowMs, mount, entropy } = context;
     const { kdf } = this.#services.dependencies;
-    return definition.prepare?.({ storage, nowMs, mount, entropy, kdf, deadlineMs, signal }, asked, fields);
+    return definition.prepare?.(Object.assign(context, { kdf, deadlineMs, signal }), asked, fields);
   }
 
   #context(target: Target): RequestContext {
@@ -237,7 +236,15 @@ export class Attempt {
     const [nowMs, bearer, { request }, { mount }] = [this.#nowMs, this.#bearer, this.#state, target];
     // An effect runs after the transaction.
     const transaction = target.declared?.run === "effect" ? undefined : this.#tx;
-    return new SystemContext({ nowMs, mount, entropy, request, transaction, bearer });
+    return new SystemContext({
+      nowMs,
+      mount,
+      entropy,
+      request,
+      transaction,
+      bearer,
+      prepared: this.#state.prepared?.value,
+    });
   }
 
   #asked(operation: Operation): LogicalRequest {
@@ -252,6 +259,7 @@ export class Attempt {
       body: undefined,
       contentType,
       remoteAddress,
+      clientCertificates: this.#state.request.clientCertificates,
       ...(headers && { headers }),
     };
     return this.#bearer === undefined ? asked : { ...asked, caller: callerOf(this.#bearer) };

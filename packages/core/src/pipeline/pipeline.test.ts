@@ -133,7 +133,9 @@ class Method {
       type: "method",
       help: "For tests.",
       paths: [login, config, note, rarely],
-      renewLogin: (_context, held) => {
+      prepareRenewal: async (_context, held) => `asked about ${held.displayName}`,
+      renewLogin: (context, held) => {
+        expect(context.prepared).toBe("asked about method-alice");
         this.renewals.push(held);
         return this.grant;
       },
@@ -235,6 +237,12 @@ describe.each(ROLES)("on the %s", (role) => {
       method.grant = { ...GRANT, maxTtlSeconds: 10 };
       world.time.advance(20_000);
       expect(await renew()).toBe("invalid_request: past the max TTL, cannot renew");
+    });
+
+    it("is renewed by its token and its accessor, after the method's preparation", async () => {
+      const { token, accessor } = authOf(await login());
+      expect(await world.code("update", "auth/token/renew", { body: { token } })).toBe("ok");
+      expect(await world.code("update", "auth/token/renew-accessor", { body: { accessor } })).toBe("ok");
     });
 
     it("ends with its mount", async () => {

@@ -1,5 +1,5 @@
 /** The interface between listeners and core: requests and results. The HTTP and the gRPC listener both use it. */
-import type { JsonValue, Operation, RawJson } from "@strongroom/logical";
+import type { ClientCertificates, JsonValue, Operation, RawJson } from "@strongroom/logical";
 
 export interface CoreRequest {
   /** UUIDv4, created by the listener. */
@@ -20,6 +20,7 @@ export interface CoreRequest {
   /** The socket's remote address, never a header's claim. */
   readonly remoteAddress: string;
   readonly remotePort?: number;
+  readonly clientCertificates?: ClientCertificates | undefined;
   /** The values of a header by lower-case name, for headers that are audited or passed to an engine. */
   readonly header?: (name: string) => readonly string[];
   /** Receives headers for the response, whatever kind it has, before `handle` settles. */

@@ -1,5 +1,5 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
-import type { LogicalStorage, MountInfo, RequestContext } from "@strongroom/logical";
+import type { LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import type { AuthInfo, CoreRequest, LeaseInfo, WrapInfo } from "../request/request.ts";
@@ -14,6 +14,7 @@ export class SystemContext implements RequestContext {
   readonly mount: MountInfo;
   readonly entropy: Entropy;
   readonly request: CoreRequest;
+  readonly prepared: unknown;
   readonly #transaction: Transaction | undefined;
   readonly #bearer: Bearer | undefined;
   #sudo = false;
@@ -29,17 +30,19 @@ export class SystemContext implements RequestContext {
     readonly request: CoreRequest;
     readonly transaction?: Transaction | undefined;
     readonly bearer?: Bearer | undefined;
+    readonly prepared?: unknown;
   }) {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
     this.entropy = parts.entropy;
     this.request = parts.request;
+    this.prepared = parts.prepared;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }
 
   /** The same context, where the router knows it only as an engine's. */
-  static of(context: RequestContext): SystemContext {
+  static of(context: RequestContext | PrepareContext): SystemContext {
     assert(context instanceof SystemContext, "an endpoint of the server's own runs in its own context");
     return context;
   }

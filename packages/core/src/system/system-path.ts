@@ -15,7 +15,6 @@ import {
   type OperationDefinition,
   type PathAccess,
   type PathDefinition,
-  type PrepareContext,
 } from "@strongroom/logical";
 import type { ReplyForm } from "../request/result.ts";
 import { SystemContext } from "./system-context.ts";
@@ -51,13 +50,15 @@ export interface SystemPath extends SystemAccess {
 /** What a handler gets that runs without a transaction. */
 type EffectContext = Omit<SystemContext, "transaction">;
 
-interface SystemOperation<S extends FieldSchemas, Context> {
+export interface SystemOperation<S extends FieldSchemas, Context> {
   /** One line for help and OpenAPI. */
   readonly summary: string;
   /** A read whose handler may write. */
   readonly writes?: true;
-  /** Runs before the transaction, once for each attempt. */
-  prepare?(context: PrepareContext, fields: Fields<S>): Promise<unknown>;
+  /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
+  prepare?(context: Context, fields: Fields<S>): Promise<unknown>;
+  /** `prepare` runs only after the handler has thrown `PreparedStaleError`. */
+  readonly preparesOnDemand?: true;
   /** `request` has the body and the query as they were sent, for the few endpoints whose fields do not describe them. */
   handler(context: Context, fields: Fields<S>, request: LogicalRequest): LogicalResponse | Promise<LogicalResponse>;
 }
@@ -102,7 +103,10 @@ function forRouter<S extends FieldSchemas>(operation: SystemOperation<S, SystemC
   return {
     summary: operation.summary,
     ...(operation.writes && { writes: operation.writes }),
-    ...(operation.prepare && { prepare: async (context, _request, fields) => operation.prepare?.(context, fields) }),
+    ...(operation.preparesOnDemand && { preparesOnDemand: true }),
+    ...(operation.prepare && {
+      prepare: async (context, _request, fields) => operation.prepare?.(SystemContext.of(context), fields),
+    }),
     handler: (context, request, fields) => operation.handler(SystemContext.of(context), fields, request),
   };
 }

@@ -3,9 +3,8 @@
  * and a run of the contract tests in `testing/driver-contract.ts`.
  */
 
-import type { FieldSchemas } from "@strongroom/logical";
+import type { FieldSchemas, Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import type { Wait } from "../common/wait.ts";
 
 /** The settings of `config/:name` that concern the database. */
 export interface ConnectionSettings {

@@ -1,5 +1,6 @@
 /** The lease of a database user: what it stores, and how it is renewed and revoked. */
 import {
+  boundedWait,
   type EngineTransactions,
   type HeldLease,
   type Internal,
@@ -8,7 +9,6 @@ import {
   type PrepareContext,
   type RequestContext,
 } from "@strongroom/logical";
-import { boundedWait } from "../common/wait.ts";
 import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { type RoleRow, readRole } from "./role-row.ts";

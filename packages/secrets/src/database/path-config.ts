@@ -1,5 +1,6 @@
 /** `config` and `config/:name`: the connections to databases. */
 import {
+  boundedWait,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -12,7 +13,6 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { makeUsername } from "../common/username-template.ts";
-import { boundedWait } from "../common/wait.ts";
 import { DETAIL_FIELDS, mergeDetails, redactUrl, shownDetails } from "./connection-fields.ts";
 import { type ConnectionRow, readConnection, settingsOf, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";

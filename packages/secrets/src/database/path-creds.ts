@@ -1,5 +1,6 @@
 /** `creds/:name`: creates a user for the role, with a lease that ends with it. */
 import {
+  boundedWait,
   definePath,
   type EffectContext,
   type EffectResult,
@@ -12,7 +13,6 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { makeUsername } from "../common/username-template.ts";
-import { boundedWait } from "../common/wait.ts";
 import { requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { requireSupported } from "./credential-fields.ts";

@@ -6,8 +6,8 @@ import {
   type PathDefinition,
   PreparedStaleError,
   type RequestContext,
+  WAIT_LIMIT_MS,
 } from "@strongroom/logical";
-import { LIMIT_MS } from "../common/wait.ts";
 import { type ConnectionRow, readConnection, requireConnection, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { newPassword } from "./credentials.ts";
@@ -47,7 +47,7 @@ function rotate(context: RequestContext, name: string, connections: Connections)
   checkRotatable(before, nowMs);
   const prepared = context.prepared as Prepared | undefined;
   if (prepared?.revision !== before.revision) throw new PreparedStaleError();
-  const rotation = { password: newPassword(context, before), busyUntilMs: nowMs + 2 * LIMIT_MS };
+  const rotation = { password: newPassword(context, before), busyUntilMs: nowMs + 2 * WAIT_LIMIT_MS };
   writeConnection(context, name, { ...before, password: prepared.password, rotation });
   const row = readConnection(storage, name) ?? before;
   return {

@@ -1,7 +1,6 @@
 /** What the leader does without a request: rotations that are due, and those whose node has died. */
-import type { EngineTransactions, LogicalStorage, PeriodicWork } from "@strongroom/logical";
+import { boundedWait, type EngineTransactions, type LogicalStorage, type PeriodicWork } from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
-import { boundedWait } from "../common/wait.ts";
 import { type ConnectionRow, readConnection, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { newSecretLater } from "./credentials.ts";

@@ -2,9 +2,8 @@
  * Rotates the password that a connection itself logs in with. The new password is stored before it is set. If the node dies
  * in between, whichever of the two the database accepts is kept.
  */
-import type { EngineTransactions } from "@strongroom/logical";
+import { boundedWait, type EngineTransactions } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import { boundedWait } from "../common/wait.ts";
 import { type ConnectionRow, readConnection, settingsOf, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { DatabaseError } from "./database-error.ts";

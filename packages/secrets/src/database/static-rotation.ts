@@ -2,8 +2,7 @@
  * Rotates the passwords of static roles. The new password is stored before it is set, and becomes the role's after. If the
  * node dies in between, the leader sets the same password again.
  */
-import type { EngineTransactions, LogicalStorage } from "@strongroom/logical";
-import { boundedWait, LIMIT_MS } from "../common/wait.ts";
+import { boundedWait, type EngineTransactions, type LogicalStorage, WAIT_LIMIT_MS } from "@strongroom/logical";
 import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { credentialFor } from "./credentials.ts";
@@ -11,7 +10,7 @@ import { DatabaseError } from "./database-error.ts";
 import { readStaticRole, type StaticRoleRow, type StaticRotation, writeStaticRole } from "./static-role-row.ts";
 
 /** A request has ended by then, whatever the database does. */
-const BUSY_MS = 2 * LIMIT_MS;
+const BUSY_MS = 2 * WAIT_LIMIT_MS;
 /** A rotation that is still open by then probably has no request that will complete it. */
 const ABANDONED_MS = 10_000;
 

@@ -1,9 +1,6 @@
 /** Requests to the HTTP API of RabbitMQ's management plugin. */
-import { request as httpRequest, type IncomingMessage } from "node:http";
-import { request as httpsRequest } from "node:https";
-import { LogicalError } from "@strongroom/logical";
-import { describeNetworkFailure, networkFailureOf } from "../common/network-failure.ts";
-import type { Wait } from "../common/wait.ts";
+import { LogicalError, type Wait } from "@strongroom/logical";
+import { HttpCallError, sendHttp } from "@strongroom/logical/http";
 import type { ConnectionRow } from "./connection-row.ts";
 
 export type ManagementServer = Pick<ConnectionRow, "uri" | "username" | "password" | "tlsCa">;
@@ -29,8 +26,6 @@ export class RabbitmqError extends LogicalError {
   }
 }
 
-/** No answer that is read here is longer. */
-const MAX_RESPONSE_BYTES = 64 * 1024;
 const REFUSED = "the server refused the connection's user: check its password, and that it has the tag administrator";
 const ADVICE: ReadonlyMap<number, string> = new Map([
   [401, REFUSED],
@@ -44,44 +39,23 @@ export async function callManagement(
   { method, path, body }: ManagementCall,
   { signal }: Wait,
 ): Promise<string> {
-  const text = body === undefined ? undefined : JSON.stringify(body);
-  let response: IncomingMessage;
+  const authorization = `Basic ${Buffer.from(`${server.username}:${server.password}`).toString("base64")}`;
   try {
-    response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const url = new URL(`${server.uri}/api/${path.map(encodeURIComponent).join("/")}`);
-      const send = url.protocol === "https:" ? httpsRequest : httpRequest;
-      const request = send(url, {
-        method,
-        signal,
-        agent: false,
-        auth: `${server.username}:${server.password}`,
-        headers: text === undefined ? {} : { "Content-Type": "application/json" },
-        ...(server.tlsCa === "" ? {} : { ca: server.tlsCa }),
-      });
-      request.on("response", resolve).on("error", reject).end(text);
+    const { status, body: received } = await sendHttp({
+      method,
+      url: `${server.uri}/api/${path.map(encodeURIComponent).join("/")}`,
+      headers: { authorization, ...(body && { "content-type": "application/json" }) },
+      body: body && JSON.stringify(body),
+      tls: { ca: server.tlsCa },
+      signal,
     });
-    const status = response.statusCode ?? 0;
-    const answer = await readBounded(response);
+    const answer = Buffer.from(received).toString();
     if (status >= 200 && status < 300) return answer;
     throw new RabbitmqError(refusal(status, answer), { responseStatus: status, unchanged: status < 500 });
   } catch (error) {
-    if (error instanceof RabbitmqError) throw error;
-    const before: readonly unknown[] = ["refused", "unreachable", "unknown-host", "untrusted"];
-    const unchanged = method === "GET" || before.includes(networkFailureOf(error));
-    throw new RabbitmqError(describeNetworkFailure(error), { responseStatus: 0, unchanged });
+    if (!(error instanceof HttpCallError)) throw error;
+    throw new RabbitmqError(error.reason, { responseStatus: 0, unchanged: method === "GET" || error.unsent });
   }
-}
-
-async function readBounded(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    // The rest is not read: leaving the loop closes the connection.
-    if (length > MAX_RESPONSE_BYTES) break;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
 }
 
 /** The reason of the server is repeated if it has only words, and so no value of ours. */

@@ -1,5 +1,6 @@
 /** `config/connection` and `config/lease`. */
 import {
+  boundedWait,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -9,7 +10,6 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { makeUsername } from "../common/username-template.ts";
-import { boundedWait } from "../common/wait.ts";
 import { type ConnectionRow, readLease, writeConnection, writeLease } from "./connection-row.ts";
 import { verifyServer } from "./users.ts";
 

@@ -1,5 +1,6 @@
 /** `creds/:name`: creates a user for the role, with a lease that ends with it. */
 import {
+  boundedWait,
   definePath,
   type EffectContext,
   type EffectResult,
@@ -16,7 +17,6 @@ import {
 import { nameOf } from "../common/name-field.ts";
 import { randomAlphanumeric } from "../common/random-text.ts";
 import { makeUsername } from "../common/username-template.ts";
-import { boundedWait } from "../common/wait.ts";
 import { readLease, requireConnection } from "./connection-row.ts";
 import { RabbitmqError } from "./management-api.ts";
 import { requireRole } from "./role-row.ts";

@@ -1,5 +1,5 @@
 /** The users of a RabbitMQ server. Creating one takes several requests, so what is left of a failure is removed. */
-import type { Wait } from "../common/wait.ts";
+import type { Wait } from "@strongroom/logical";
 import { callManagement, type ManagementServer, RabbitmqError } from "./management-api.ts";
 import type { RoleRow } from "./role-row.ts";
 

@@ -1,9 +1,14 @@
 /** `auth/token/renew`, `renew-self` and `renew-accessor`: renew a token. */
 import {
+  type Backend,
   type FieldSchemas,
+  type Fields,
+  type HeldLogin,
   LogicalError,
   type LogicalErrorCode,
   type LogicalResponse,
+  PreparedStaleError,
+  type RequestContext,
   type TokenGrant,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
@@ -17,7 +22,7 @@ import { isBatchId } from "../../token/token-id.ts";
 import type { TokenRole } from "../../token/token-role.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
-import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { defineSystemPath, type SystemOperation, type SystemPath } from "../system-path.ts";
 
 const INCREMENT = {
   increment: {
@@ -31,24 +36,35 @@ interface Renewed {
   readonly hash: Uint8Array;
   readonly entry: TokenEntry;
   readonly clientToken: Uint8Array;
+  readonly incrementSeconds: number;
+}
+
+/** The auth method that created a token, with the arguments of its hooks. */
+interface Login {
+  readonly backend: Backend;
+  readonly context: RequestContext;
+  readonly held: HeldLogin;
+}
+
+/** The result of an auth method's `prepareRenewal`, which may itself be undefined. */
+interface Prepared {
+  readonly value: unknown;
 }
 
 export function tokenRenewSelfPath(services: CoreServices): SystemPath {
+  const schemas = { ...INCREMENT, token: { type: "string", description: "Ignored." } } as const;
   return defineSystemPath({
     pattern: "renew-self",
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { ...INCREMENT, token: { type: "string", description: "Ignored." } },
+    fields: schemas,
     operations: {
-      update: {
-        summary: "Renew the token of this request.",
-        handler: (context, fields) => {
-          const { bearer, request } = context;
-          const clientToken = present(request.token, "a request with a bearer has a token");
-          return renew(services, context, { ...bearer, clientToken }, fields.get("increment"));
-        },
-      },
+      update: renewal<typeof schemas>(services, "Renew the token of this request.", (context, fields) => {
+        const { bearer, request } = context;
+        const clientToken = present(request.token, "a request with a bearer has a token");
+        return { ...bearer, clientToken, incrementSeconds: fields.get("increment") };
+      }),
     },
     synopsis: "Renew the token of this request.",
     description: "The default policy grants this to every token.",
@@ -57,26 +73,24 @@ export function tokenRenewSelfPath(services: CoreServices): SystemPath {
 
 export function tokenRenewPath(services: CoreServices): SystemPath {
   const { store } = services.tokens;
+  const schemas = { ...INCREMENT, token: { type: "string", description: "The token to renew." } } as const;
   return defineSystemPath({
     pattern: "renew",
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { ...INCREMENT, token: { type: "string", description: "The token to renew." } },
+    fields: schemas,
     operations: {
-      update: {
-        summary: "Renew a token.",
-        handler: (context, fields) => {
-          const { transaction, nowMs } = context;
-          const clientToken = utf8(fields.get("token") ?? "");
-          if (clientToken.length === 0) throw new LogicalError("invalid_request", "missing token ID");
-          if (isBatchId(clientToken)) throw batch();
-          const hash = store.hash(clientToken);
-          const entry = store.live(transaction, hash, "write", nowMs);
-          if (entry === undefined) throw new LogicalError("invalid_request", "token not found", { fromState: true });
-          return renew(services, context, { hash, entry, clientToken }, fields.get("increment"));
-        },
-      },
+      update: renewal<typeof schemas>(services, "Renew a token.", (context, fields) => {
+        const { transaction, nowMs } = context;
+        const clientToken = utf8(fields.get("token") ?? "");
+        if (clientToken.length === 0) throw new LogicalError("invalid_request", "missing token ID");
+        if (isBatchId(clientToken)) throw batch();
+        const hash = store.hash(clientToken);
+        const entry = store.live(transaction, hash, "write", nowMs);
+        if (entry === undefined) throw new LogicalError("invalid_request", "token not found", { fromState: true });
+        return { hash, entry, clientToken, incrementSeconds: fields.get("increment") };
+      }),
     },
     synopsis: "Renew a token.",
     description: "The token belongs in the body, never in the path.",
@@ -85,52 +99,70 @@ export function tokenRenewPath(services: CoreServices): SystemPath {
 
 export function tokenRenewAccessorPath(services: CoreServices): SystemPath {
   const { store } = services.tokens;
+  const schemas = {
+    ...INCREMENT,
+    accessor: { type: "string", description: "The accessor of the token to renew." },
+  } as const;
   return defineSystemPath({
     pattern: "renew-accessor",
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { ...INCREMENT, accessor: { type: "string", description: "The accessor of the token to renew." } },
+    fields: schemas,
     operations: {
-      update: {
-        summary: "Renew the token of an accessor.",
-        handler: (context, fields) => {
-          const { transaction, nowMs } = context;
-          const accessor = fields.get("accessor") ?? "";
-          if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
-          const hash = store.byAccessor(transaction, accessor, "write");
-          const entry = hash === undefined ? undefined : store.live(transaction, hash, "write", nowMs);
-          if (hash === undefined || entry === undefined) {
-            throw new LogicalError("invalid_request", "invalid accessor", { fromState: true });
-          }
-          return renew(services, context, { hash, entry, clientToken: new Uint8Array(0) }, fields.get("increment"));
-        },
-      },
+      update: renewal<typeof schemas>(services, "Renew the token of an accessor.", (context, fields) => {
+        const { transaction, nowMs } = context;
+        const accessor = fields.get("accessor") ?? "";
+        if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
+        const hash = store.byAccessor(transaction, accessor, "write");
+        const entry = hash === undefined ? undefined : store.live(transaction, hash, "write", nowMs);
+        if (hash === undefined || entry === undefined) {
+          throw new LogicalError("invalid_request", "invalid accessor", { fromState: true });
+        }
+        return { hash, entry, clientToken: new Uint8Array(0), incrementSeconds: fields.get("increment") };
+      }),
     },
     synopsis: "Renew the token of an accessor.",
     description: "The response does not contain the token.",
   });
 }
 
-async function renew(
+/** The operation that renews the token which `find` returns. */
+function renewal<S extends FieldSchemas>(
   services: CoreServices,
-  context: SystemContext,
-  token: Renewed,
-  incrementSeconds: number,
-): Promise<LogicalResponse> {
+  summary: string,
+  find: (context: SystemContext, fields: Fields<S>) => Renewed,
+): SystemOperation<S, SystemContext> {
+  return {
+    summary,
+    preparesOnDemand: true,
+    prepare: async (context, fields): Promise<Prepared> => {
+      const login = loginOf(services, context, find(context, fields));
+      const { deadlineMs, signal } = context.request;
+      const { kdf } = services.dependencies;
+      return {
+        value: await login?.backend.prepareRenewal?.({ ...login.context, kdf, deadlineMs, signal }, login.held),
+      };
+    },
+    handler: (context, fields) => renew(services, context, find(context, fields)),
+  };
+}
+
+async function renew(services: CoreServices, context: SystemContext, token: Renewed): Promise<LogicalResponse> {
   const { transaction, nowMs } = context;
   if (token.entry.type === "batch") throw batch();
-  const login = await loginOf(services, context, token.entry, incrementSeconds);
+  const login = loginOf(services, context, token);
+  const grant = login && (await currentGrant(login, context.prepared as Prepared | undefined));
   const { identities } = services;
   const entity = identities.of(transaction, token.entry.entityId)?.entity;
-  if (login?.grant !== undefined && entity !== undefined) {
-    syncGroups(transaction, identities, entity, { mount: login.mount, groupAliases: login.grant.groupAliases });
+  if (login !== undefined && grant !== undefined && entity !== undefined) {
+    syncGroups(transaction, identities, entity, { mount: login.context.mount, groupAliases: grant.groupAliases });
   }
   const { auth, warnings } = renewToken(transaction, services.tokens, token, {
-    incrementSeconds,
+    incrementSeconds: token.incrementSeconds,
     nowMs,
-    mount: login?.mount ?? services.mounts.table(transaction, "write").token.info,
-    grant: login?.grant,
+    mount: login?.context.mount ?? services.mounts.table(transaction, "write").token.info,
+    grant,
     role: roleOf(services, context, token.entry),
     clientToken: token.clientToken,
   });
@@ -138,32 +170,40 @@ async function renew(
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 
-/** The auth method's current grant for the token's login; undefined for a token that no login created. */
-async function loginOf(
+/** Undefined for a token that no login created. */
+function loginOf(
   { mounts, tokens, dependencies }: CoreServices,
   context: SystemContext,
-  entry: TokenEntry,
-  incrementSeconds: number,
-): Promise<{ readonly mount: SystemContext["mount"]; readonly grant: TokenGrant | undefined } | undefined> {
+  { entry, incrementSeconds }: Renewed,
+): Login | undefined {
   const { transaction, nowMs } = context;
   const lease = entry.leaseHandle === "" ? undefined : tokens.leases.lookup(transaction, entry.leaseHandle);
   const table = mounts.table(transaction, "write");
   const engine = (lease === undefined ? undefined : table.byUuid.get(lease.mountUuid)) ?? findMount(table, entry.path);
   if (engine === undefined) return undefined;
   const { backend, info } = engine;
-  if (backend.renewLogin === undefined) return { mount: info, grant: undefined };
-  const grant = await backend.renewLogin(
-    { storage: mounts.storage(transaction, engine), nowMs, mount: info, entropy: dependencies.entropy },
-    {
+  return {
+    backend,
+    context: { storage: mounts.storage(transaction, engine), nowMs, mount: info, entropy: dependencies.entropy },
+    held: {
       displayName: entry.displayName,
       policies: entry.policies,
       metadata: new Map(Object.entries(entry.meta)),
       issueTimeMs: entry.creationTimeMs,
       incrementSeconds,
+      clientCertificates: context.request.clientCertificates,
       internal: lease?.internal ?? {},
     },
-  );
-  return { mount: info, grant };
+  };
+}
+
+/** What the auth method would grant today; undefined if it has no hook for renewals. */
+async function currentGrant(
+  { backend, context, held }: Login,
+  prepared: Prepared | undefined,
+): Promise<TokenGrant | undefined> {
+  if (backend.prepareRenewal !== undefined && prepared === undefined) throw new PreparedStaleError();
+  return backend.renewLogin?.({ ...context, prepared: prepared?.value }, held);
 }
 
 /** Throws `LogicalError` if the role that created the token no longer exists. */

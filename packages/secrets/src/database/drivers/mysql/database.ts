@@ -3,8 +3,7 @@
  * statements. Each change holds a lock for its user: a revocation waits for the end of a creation that was abandoned.
  */
 import { createHash } from "node:crypto";
-import { LogicalError } from "@strongroom/logical";
-import type { Wait } from "../../../common/wait.ts";
+import { LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
 import type { ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";

@@ -1,5 +1,5 @@
 /** Describes errors of MySQL and MariaDB by their codes, because their texts quote statements. */
-import { describeNetworkFailure } from "../../../common/network-failure.ts";
+import { describeNetworkFailure } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
 
 const LOGIN_REFUSED: ReadonlySet<number> = new Set([1045, 1698, 1862, 3118, 4151]);

@@ -1,7 +1,7 @@
 /** Opens and closes sessions with a MySQL or MariaDB server. */
 import { connect, type Socket } from "node:net";
+import { networkFailureOf } from "@strongroom/logical";
 import type { Connection, SslOptions } from "mysql2";
-import { networkFailureOf } from "../../../common/network-failure.ts";
 import type { ConnectionSettings } from "../../driver.ts";
 import { MYSQL, type SqlDialect } from "../../sql-regions.ts";
 import type { SessionKind } from "../session-pool.ts";

@@ -3,9 +3,8 @@
  * concurrent grants on the same table, and a revocation must wait for the end of a creation that was abandoned, so that it
  * cannot miss its user.
  */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, type Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import type { Wait } from "../../../common/wait.ts";
 import type { ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";

@@ -1,5 +1,5 @@
 /** Turns the errors of PostgreSQL, of its client library and of the network into texts without secrets. */
-import { describeNetworkFailure, networkFailureOf } from "../../../common/network-failure.ts";
+import { describeNetworkFailure, networkFailureOf } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
 
 export interface FailureContext {

@@ -1,8 +1,7 @@
 /** Pooled sessions with the first server of a connection that answers. */
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
+import { networkFailureOf, type Wait } from "@strongroom/logical";
 import type { ClientConfig, Pool, PoolClient } from "pg";
-import { networkFailureOf } from "../../../common/network-failure.ts";
-import type { Wait } from "../../../common/wait.ts";
 import type { ConnectionSettings } from "../../driver.ts";
 import { type ConnectionTarget, readConnectionUrl, type SslMode } from "./connection-url.ts";
 import { isUnreachable, NoPrimaryError } from "./errors.ts";

@@ -2,10 +2,8 @@
  * The users of a Redis or Valkey server. A creation statement is a list of ACL rules; the server takes all of them or none.
  * Other statements have no meaning here.
  */
-import { LogicalError } from "@strongroom/logical";
+import { describeNetworkFailure, LogicalError, type Wait } from "@strongroom/logical";
 import type { Redis } from "ioredis";
-import { describeNetworkFailure } from "../../../common/network-failure.ts";
-import type { Wait } from "../../../common/wait.ts";
 import { DatabaseError } from "../../database-error.ts";
 import type { ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
 import { unpackTexts } from "../../statements.ts";

@@ -6,10 +6,10 @@ export interface Wait {
 }
 
 /** Below the 30 seconds that the revocation of a lease may take. */
-export const LIMIT_MS = 25_000;
+export const WAIT_LIMIT_MS = 25_000;
 
 /** Ends with the request, and after a time that no working system needs. */
 export function boundedWait(signal: AbortSignal | undefined): Wait {
-  const limit = AbortSignal.timeout(LIMIT_MS);
+  const limit = AbortSignal.timeout(WAIT_LIMIT_MS);
   return { signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) };
 }

@@ -1,0 +1,36 @@
+import { generateKeyPairSync } from "node:crypto";
+import { present, utf8 } from "@strongroom/runtime";
+import { exportJWK, SignJWT, UnsecuredJWT } from "jose";
+import { describe, expect, it } from "vitest";
+import { JWT_ALGORITHMS, parsePublicKey, verifiedClaims } from "./signed-jwt.ts";
+
+const trusted = generateKeyPairSync("ec", { namedCurve: "P-256" });
+const other = generateKeyPairSync("ed25519");
+const pem = trusted.publicKey.export({ type: "spki", format: "pem" });
+const key = present(parsePublicKey(pem), "the key is valid");
+const claims = { sub: "alice" };
+
+describe("verifiedClaims", () => {
+  it("finds the signer among keys of several types, if its algorithm is allowed", async () => {
+    const jwt = await new SignJWT(claims).setProtectedHeader({ alg: "ES256" }).sign(trusted.privateKey);
+    expect(await verifiedClaims(jwt, [other.publicKey, key], JWT_ALGORITHMS)).toEqual(claims);
+    expect(await verifiedClaims(jwt, [key], ["RS256"])).toBeUndefined();
+  });
+
+  it("refuses an unsigned token, an HMAC with the public key, and a key in the header", async () => {
+    const jwk = await exportJWK(other.publicKey);
+    for (const jwt of [
+      new UnsecuredJWT(claims).encode(),
+      await new SignJWT(claims).setProtectedHeader({ alg: "HS256" }).sign(utf8(pem)),
+      await new SignJWT(claims).setProtectedHeader({ alg: "EdDSA", jwk }).sign(other.privateKey),
+    ]) {
+      expect(await verifiedClaims(jwt, [key])).toBeUndefined();
+    }
+  });
+});
+
+describe("parsePublicKey", () => {
+  it("refuses a private key, which a read of the configuration would show", () => {
+    expect(parsePublicKey(trusted.privateKey.export({ type: "pkcs8", format: "pem" }))).toBeUndefined();
+  });
+});

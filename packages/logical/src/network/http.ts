@@ -1,0 +1,136 @@
+/**
+ * The HTTP client for calls to other systems. Every call has a deadline and a limit for its response, and stays at the
+ * origin that the operator configured. It is an entry point of its own, so that importing the contract loads no TLS.
+ */
+import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { request as httpsRequest, type RequestOptions } from "node:https";
+import { isIP } from "node:net";
+import { LogicalError } from "../errors.ts";
+import { describeNetworkFailure, type NetworkFailure, networkFailureOf } from "./network-failure.ts";
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: string | URL;
+  /** A `host` header is sent as given. It changes neither the address nor the name that TLS verifies. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly body?: string | Uint8Array | undefined;
+  readonly tls?: HttpClientTls | undefined;
+  /** Default: 1 MiB. */
+  readonly maxResponseBytes?: number | undefined;
+  /** Ends the call, including redirects and the response's body. `boundedWait` makes one. */
+  readonly signal: AbortSignal;
+}
+
+/** Certificates and keys are PEM. An empty string counts as absent. */
+export interface HttpClientTls {
+  /** Replaces the system's authorities. */
+  readonly ca?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  /** The name that the server's certificate must have, in place of the URL's host. */
+  readonly serverName?: string | undefined;
+  /** Accepts any certificate. */
+  readonly insecure?: boolean | undefined;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  /** By lower-case name. */
+  readonly headers: Readonly<IncomingHttpHeaders>;
+  readonly body: Uint8Array;
+}
+
+/** A call without a usable response. The message names the origin, never the path, a header or a body. */
+export class HttpCallError extends LogicalError {
+  /** The message without the origin. */
+  readonly reason: string;
+  /** True if the server certainly has not received the request. */
+  readonly unsent: boolean;
+
+  constructor(url: URL | undefined, reason: string, { unsent }: { readonly unsent: boolean } = { unsent: false }) {
+    super("external_error", url === undefined ? reason : `${url.origin}: ${reason}`);
+    this.reason = reason;
+    this.unsent = unsent;
+  }
+}
+
+const DEFAULT_MAX_RESPONSE_BYTES = 1024 * 1024;
+const MAX_REDIRECTS = 5;
+const BEFORE_SENDING: readonly (NetworkFailure | undefined)[] = ["refused", "unreachable", "unknown-host", "untrusted"];
+
+/** Returns the response, whatever its status. Throws `HttpCallError`. */
+export async function sendHttp(request: HttpRequest): Promise<HttpResponse> {
+  let url = parseHttpUrl(request.url);
+  if (url === undefined) throw new HttpCallError(url, "the address is not an http or https URL", { unsent: true });
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    const response = await exchange(url, request);
+    const { location } = response.headers;
+    if (location === undefined || !repeatsRequest(response.status, request.method)) return response;
+    const next = URL.parse(location, url.href);
+    if (next?.origin !== url.origin) {
+      throw new HttpCallError(url, "the server redirects to another origin: configure the final address");
+    }
+    url = next;
+  }
+  throw new HttpCallError(url, `the server redirects more than ${MAX_REDIRECTS} times`);
+}
+
+/** Undefined unless `address` is an absolute http or https URL. */
+export function parseHttpUrl(address: string | URL): URL | undefined {
+  const url = URL.parse(String(address));
+  return url?.protocol === "http:" || url?.protocol === "https:" ? url : undefined;
+}
+
+/** Only 307 and 308 keep a method other than GET (RFC 9110 §15.4). */
+function repeatsRequest(status: number, method: string): boolean {
+  return status === 307 || status === 308 || (method === "GET" && status >= 301 && status <= 303);
+}
+
+async function exchange(url: URL, request: HttpRequest): Promise<HttpResponse> {
+  const { method, body, signal, tls = {}, maxResponseBytes = DEFAULT_MAX_RESPONSE_BYTES } = request;
+  // Node does not announce the body of a DELETE by itself.
+  const length = body === undefined ? undefined : { "content-length": Buffer.byteLength(body) };
+  const options = { method, headers: { ...request.headers, ...length }, signal, agent: false };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const sent =
+        url.protocol === "https:"
+          ? httpsRequest(url, { ...options, ...tlsOptions(url, tls) })
+          : httpRequest(url, options);
+      sent.on("response", resolve).on("error", reject);
+      sent.on("close", () => reject(new Error("closed without a response"))).end(body);
+    });
+    const received = await readBounded(url, response, maxResponseBytes);
+    // A body without a length ends with its connection, and so looks complete after an abort.
+    signal.throwIfAborted();
+    return { status: response.statusCode ?? 0, headers: response.headers, body: received };
+  } catch (thrown) {
+    if (thrown instanceof HttpCallError) throw thrown;
+    const error = signal.aborted ? new Error("aborted") : thrown;
+    const unsent = BEFORE_SENDING.includes(networkFailureOf(error));
+    throw new HttpCallError(url, describeNetworkFailure(error), { unsent });
+  }
+}
+
+function tlsOptions(url: URL, { ca, cert, key, serverName, insecure }: HttpClientTls): RequestOptions {
+  const name = serverName || url.hostname.replace(/^\[|\]$/g, "");
+  return {
+    // Without this option, Node takes the name from the Host header. SNI carries no addresses (RFC 6066 §3).
+    servername: isIP(name) === 0 ? name : "",
+    rejectUnauthorized: insecure !== true,
+    ...(ca ? { ca } : undefined),
+    ...(cert && key ? { cert, key } : undefined),
+  };
+}
+
+async function readBounded(url: URL, response: IncomingMessage, maxBytes: number): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    // Leaving the loop closes the connection.
+    if (length > maxBytes) throw new HttpCallError(url, `the response is larger than ${maxBytes} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
