@@ -25,7 +25,7 @@ interface Row extends LoadResult {
 interface Pinned {
   readonly name: string;
   readonly pid: number;
-  readonly doors: Readonly<Partial<Record<Row["protocol"], string>>>;
+  readonly urls: Readonly<Partial<Record<Row["protocol"], string>>>;
   readonly recipe: Recipe;
 }
 
@@ -48,7 +48,7 @@ export async function oneCoreBench(args: readonly string[]): Promise<void> {
   const port = values["base-port"];
   const rows: Row[] = [];
   const measure = async (pinned: Pinned, protocol: Row["protocol"], warmUp: number): Promise<void> => {
-    const target = pinned.doors[protocol];
+    const target = pinned.urls[protocol];
     if (target === undefined) return;
     const row = await best(pinned, { target, protocol, warmUp, seconds: values.seconds });
     rows.push(row);
@@ -60,9 +60,9 @@ export async function oneCoreBench(args: readonly string[]): Promise<void> {
       const bare = await startBareServer({ directory, port, clear });
       const [target = ""] = bare.targets;
       const [pid = 0] = bare.pids();
-      const doors = clear ? { http: target } : { https: target };
+      const urls = clear ? { http: target } : { https: target };
       try {
-        await measure({ name: "bare", pid, doors, recipe: { method: "GET", path: PATH } }, clear ? "http" : "https", 3);
+        await measure({ name: "bare", pid, urls, recipe: { method: "GET", path: PATH } }, clear ? "http" : "https", 3);
       } finally {
         await bare.close();
       }
@@ -108,7 +108,7 @@ async function startNode(cluster: LocalCluster, directory: string, clearPort: nu
   return {
     name: "strongroom",
     pid: node.pid ?? 0,
-    doors: { http: `http://127.0.0.1:${clearPort}`, https: node.apiAddress },
+    urls: { http: `http://127.0.0.1:${clearPort}`, https: node.apiAddress },
     recipe: { method: "GET", path: PATH, token },
   };
 }

@@ -3,7 +3,7 @@
  *
  * Power loss: what is written to the write-ahead log (any file below a directory "wal") or through stdio (LevelDB's files)
  * stays in this process until it is synced. SIGKILL then loses just what a power cut may lose; a cut may also have written
- * pages that nobody had synced yet, in any order, so each held page goes through at once by chance (CHAOS_EARLY percent).
+ * pages that were not synced yet, in any order, so each held page goes through at once by chance (CHAOS_EARLY percent).
  *
  * Everything else is steered from outside, through the page that CHAOS_CONTROL names, mapped by both sides.
  */
@@ -123,7 +123,7 @@ static int is_log(const char *path, int flags) {
 static void opened(int fd, const char *path, int flags) {
   if (fd < 0 || fd >= FILES) return;
   pthread_mutex_lock(&lock);
-  /* Whoever opens a file reads what was written to it. */
+  /* A new descriptor must see the held writes. */
   for (int i = 0; i < FILES; i++)
     if (files[i].active && strcmp(files[i].path, path) == 0) flush_held(i);
   if (is_log(path, flags)) {
@@ -260,7 +260,7 @@ int fsync(int fd) {
   return sync_file(fd, real);
 }
 
-/* LevelDB writes through stdio: a buffer that nothing but a sync or a close empties does for it. */
+/* LevelDB writes through stdio: its writes stay in a buffer until a sync or a close. */
 FILE *fopen64(const char *path, const char *mode) {
   REAL("fopen64", FILE *, const char *, const char *);
   FILE *stream = real(path, mode);

@@ -36,7 +36,7 @@ export class ConflictQueue {
     return this.#lines.size;
   }
 
-  /** Whether somebody has the turn at `key`. */
+  /** Whether a request has the turn at `key`. */
   isQueued(key: Uint8Array): boolean {
     return this.#lines.size > 0 && this.#lines.has(mapKey(key));
   }

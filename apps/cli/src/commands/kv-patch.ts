@@ -19,7 +19,7 @@ interface Change {
 
 export const kvPatch: Command = defineCommand({
   usage: "[options] PATH [K=V… | @FILE | -]",
-  description: `Writes a new version of a secret with the given keys changed. The server merges them. If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless somebody else has changed it meanwhile. -method=rw always works this way, and replaces each value as a whole.
+  description: `Writes a new version of a secret with the given keys changed. The server merges them. If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless another client has changed it meanwhile. -method=rw always works this way, and replaces each value as a whole.
 
   strongroom kv patch secret/app password=-
   strongroom kv patch -remove-data=old_password secret/app

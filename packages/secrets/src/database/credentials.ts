@@ -70,7 +70,7 @@ export async function newSecretLater(
   return policy === "" ? randomPassword(context.entropy) : context.generatePassword(policy);
 }
 
-/** What the database is told of a password or private key. */
+/** The part of a password or private key that the database receives. */
 export function credentialFor({ type }: CredentialConfig, secret: string): Credential {
   if (type !== "rsa_private_key") return { type: "password", value: secret };
   return { type, value: createPublicKey(secret).export({ format: "pem", type: "spki" }).toString().trimEnd() };

@@ -26,7 +26,7 @@ export function pathRotateRoot(connections: Connections): PathDefinition {
     fields: { name: CONNECTION_NAME },
     operations: {
       update: {
-        summary: "Rotate the password of the connection's own user. Nobody can read the new one.",
+        summary: "Rotate the password of the connection's own user. The new one cannot be read.",
         prepare: async (context, _request, fields): Promise<Prepared> => {
           const name = nameOf(fields);
           const row = requireConnection(context.storage, name);

@@ -10,7 +10,7 @@ import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
 const MIN_DOWNTIME_SECONDS = 60;
-/** A week: whoever took a disk longer ago must not be able to use it. */
+/** A week: a disk that was stolen longer ago must not get the root key. */
 const MAX_DOWNTIME_SECONDS = 7 * 86_400;
 
 const FIELDS = {
