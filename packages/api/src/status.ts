@@ -58,6 +58,7 @@ const LOGICAL_RULES: Readonly<Record<LogicalErrorCode, Omit<Rule, "http">>> = {
   unsupported_media_type: { grpc: invalidArgument },
   permission_denied: { grpc: GRPC_STATUS.permissionDenied },
   overloaded: { grpc: resourceExhausted },
+  legacy_refusal: { grpc: failedPrecondition },
   external_error: { grpc: failedPrecondition },
 };
 

@@ -23,6 +23,8 @@ export type LogicalErrorCode =
   | "unsupported_media_type"
   | "permission_denied"
   | "overloaded"
+  /** An invalid request for which Vault's clients expect the status 500. */
+  | "legacy_refusal"
   /** A system that the engine depends on, such as a database, refused or did not answer. */
   | "external_error";
 
@@ -43,6 +45,7 @@ export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = 
   unsupported_media_type: 415,
   permission_denied: 403,
   overloaded: 429,
+  legacy_refusal: 500,
   external_error: 500,
 };
 

@@ -40,7 +40,7 @@ describe("a key that is not exportable", () => {
   it("does not become exportable by a backup", async () => {
     const mount = new TransitMount();
     await mount.create("k", { exportable: true });
-    expect(await mount.ask("GET backup/k")).toMatchObject({ status: 400 });
+    expect(await mount.ask("GET backup/k")).toMatchObject({ status: 500 });
   });
 });
 
@@ -71,7 +71,7 @@ describe("a backup", () => {
     const backup = await mount.get("backup", "GET backup/k");
     const ciphertext = await mount.get("ciphertext", "POST encrypt/k", { plaintext: SECRET });
     await mount.ask("POST keys/k/rotate");
-    expect(await mount.ask("POST restore", { backup })).toMatchObject({ status: 400 });
+    expect(await mount.ask("POST restore", { backup })).toMatchObject({ status: 500 });
     expect(await mount.ask("POST restore", { backup, force: true })).toMatchObject({ status: 204 });
     expect(await mount.data("GET keys/k")).toMatchObject({ latest_version: 1 });
     expect(await mount.data("POST decrypt/k", { ciphertext })).toEqual({ plaintext: SECRET });

@@ -43,10 +43,12 @@ export const pathBackup: PathDefinition = definePath({
       handler: ({ storage, nowMs }, _request, fields) => {
         const name = nameOf(fields);
         const before = requireSettings(storage, name, `key "${name}" not found`);
-        const refuse = (message: string): LogicalError =>
-          new LogicalError("invalid_request", message, { fromState: true });
-        if (!before.exportable) throw refuse("exporting is disallowed on the policy");
-        if (!before.allowPlaintextBackup) throw refuse("plaintext backup is disallowed on the policy");
+        if (!before.exportable) {
+          throw new LogicalError("invalid_request", "exporting is disallowed on the policy", { fromState: true });
+        }
+        if (!before.allowPlaintextBackup) {
+          throw new LogicalError("legacy_refusal", "plaintext backup is disallowed on the policy", { fromState: true });
+        }
         const settings = { ...before, backup: { timeMs: Math.floor(nowMs), version: before.latestVersion } };
         writeSettings(storage, name, settings);
         const versions = readPublicVersions(storage, name).map((shown) => ({
@@ -97,7 +99,7 @@ function restore(
   const existing = readSettings(storage, name);
   if (existing !== undefined) {
     if (!fields.get("force")) {
-      throw new LogicalError("invalid_request", `key "${name}" already exists`, { fromState: true });
+      throw new LogicalError("legacy_refusal", `key "${name}" already exists`, { fromState: true });
     }
     deleteKey(storage, name, existing);
   }
