@@ -4,6 +4,9 @@ modules:
 lint:
   use:
     - STANDARD
+  ignore:
+    # The gRPC project defines the names of these services.
+    - grpc
 breaking:
   use:
     - WIRE

@@ -1,8 +1,10 @@
 /** Generated messages and service descriptors of the wire, and what joins them to grpc-js. */
 
-export type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+export type { DescMessage, DescMethod, DescService, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 export { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 export { timestampDate, timestampFromMs } from "@bufbuild/protobuf/wkt";
+export { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "./gen/grpc/health/v1/health_pb.ts";
+export { ServerReflection } from "./gen/grpc/reflection/v1/reflection_pb.ts";
 export type {
   CallRequest,
   CallResponse,
@@ -18,6 +20,11 @@ export {
   JoinResponseSchema,
   MemberSchema,
 } from "./gen/strongroom/cluster/v1/control_pb.ts";
+export {
+  type DatabaseCredentials,
+  DatabaseCredentialsSchema,
+  DatabaseService,
+} from "./gen/strongroom/v1/database_pb.ts";
 export type {
   DeleteRequest,
   DeleteResponse,
@@ -40,6 +47,13 @@ export {
   PutResponseSchema,
   VersionSchema,
 } from "./gen/strongroom/v1/kv_pb.ts";
+export { type Lease, LeaseSchema, LeaseService } from "./gen/strongroom/v1/lease_pb.ts";
+export {
+  type ExecuteRequest,
+  type ExecuteResponse,
+  LogicalService,
+  Operation,
+} from "./gen/strongroom/v1/logical_pb.ts";
 export type {
   SealState,
   SealStatusRequest,
@@ -60,6 +74,8 @@ export {
   UnsealResponseSchema,
   WatchCeremonyResponseSchema,
 } from "./gen/strongroom/v1/sys_pb.ts";
+export { type TokenInfo, TokenInfoSchema, TokenService } from "./gen/strongroom/v1/token_pb.ts";
+export { type SignatureOptions, TransitService } from "./gen/strongroom/v1/transit_pb.ts";
 export type {
   Change,
   MonitorRequest,
@@ -77,3 +93,4 @@ export {
   WatchService,
 } from "./gen/strongroom/v1/watch_pb.ts";
 export { GrpcClient, methodDefinition, serviceDefinition } from "./grpc.ts";
+export { reflect } from "./reflection.ts";

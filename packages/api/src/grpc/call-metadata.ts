@@ -15,10 +15,15 @@ const TOKEN_FORM = /^[\x21-\x2b\x2d-\x7e]{1,8192}$/;
 
 /** Returns the token. Throws `GrpcRefusal`. */
 export function tokenOf(metadata: Metadata): Uint8Array {
+  const token = optionalTokenOf(metadata);
+  if (token === undefined) throw new GrpcRefusal("missing_token", `the call has no token: set the metadata "${TOKEN}"`);
+  return token;
+}
+
+/** Returns the token, if the call has one. Throws `GrpcRefusal`. */
+export function optionalTokenOf(metadata: Metadata): Uint8Array | undefined {
   const token = once(metadata, TOKEN);
-  if (token === undefined || token === "") {
-    throw new GrpcRefusal("missing_token", `the call has no token: set the metadata "${TOKEN}"`);
-  }
+  if (token === undefined || token === "") return undefined;
   if (!TOKEN_FORM.test(token)) {
     throw new GrpcRefusal("bad_metadata", `the metadata "${TOKEN}" is not a valid token`);
   }
@@ -33,12 +38,13 @@ export function namespaceOf(metadata: Metadata): string {
 }
 
 /**
- * Refuses a request for a wrapped response, which gRPC does not support: the client must not receive the secret
- * unwrapped. Throws `GrpcRefusal`.
+ * Refuses the header for response wrapping, which typed responses cannot carry: the client must not receive the
+ * secret unwrapped. Throws `GrpcRefusal`.
  */
 export function refuseWrapping(metadata: Metadata): void {
   const requested = metadata.get(WRAP_TTL).some((value) => value !== "" && value !== "0");
-  if (requested) throw new GrpcRefusal("bad_metadata", `the metadata "${WRAP_TTL}" is not supported: use the HTTP API`);
+  if (requested)
+    throw new GrpcRefusal("bad_metadata", `the metadata "${WRAP_TTL}" is not supported: use LogicalService`);
 }
 
 function once(metadata: Metadata, name: string): string | undefined {

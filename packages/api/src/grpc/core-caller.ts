@@ -3,7 +3,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import { type Core, type CoreRequest, type CoreResult, randomUuid } from "@strongroom/core";
 import type { Clock, Entropy } from "@strongroom/runtime";
 import type { ForwardedFor } from "../forwarded-for.ts";
-import { namespaceOf, refuseWrapping, tokenOf } from "./call-metadata.ts";
+import { namespaceOf, optionalTokenOf, refuseWrapping, tokenOf } from "./call-metadata.ts";
 import { GrpcRefusal } from "./errors.ts";
 
 /** A gRPC call, as its handler sees it. */
@@ -27,7 +27,7 @@ export interface CoreCallerParts {
   readonly entropy: Entropy;
 }
 
-export interface RequestParts {
+export interface RequestParts extends Pick<CoreRequest, "contentType" | "wrapTtlSeconds" | "answerHeaders"> {
   readonly operation: CoreRequest["operation"];
   readonly path: string;
   readonly query?: CoreRequest["query"];
@@ -60,13 +60,12 @@ export class CoreCaller {
     return randomUuid(this.#parts.entropy);
   }
 
-  /** Sets the address of the client; returns the refusal if the client cannot be determined. */
-  identifyClient(call: Call): GrpcRefusal | undefined {
-    if (this.#forwardedFor === undefined) return undefined;
+  /** Sets the address of the client. Throws `GrpcRefusal` if the client cannot be determined. */
+  identifyClient(call: Call): void {
+    if (this.#forwardedFor === undefined) return;
     const client = this.#forwardedFor.client(call.remoteAddress, call.metadata.get("x-forwarded-for").map(String));
-    if ("refusal" in client) return new GrpcRefusal("bad_metadata", client.refusal);
+    if ("refusal" in client) throw new GrpcRefusal("bad_metadata", client.refusal);
     call.remoteAddress = client.address;
-    return undefined;
   }
 
   /** Converts gRPC's deadline, which is a wall time or infinity. */
@@ -82,6 +81,11 @@ export class CoreCaller {
     return this.#call(call, request, tokenOf(call.metadata));
   }
 
+  /** Sends a request with the call's token, if it has one. The core decides whether the path needs a token. */
+  callWithOptionalToken(call: Call, request: RequestParts): Promise<CoreResult> {
+    return this.#call(call, request, optionalTokenOf(call.metadata));
+  }
+
   /** Sends a request to an endpoint that needs no token, and ignores a token in the metadata. */
   callWithoutToken(call: Call, request: RequestParts): Promise<CoreResult> {
     return this.#call(call, request, undefined);
@@ -95,7 +99,7 @@ export class CoreCaller {
   }
 
   #call(call: Call, request: RequestParts, token: Uint8Array | undefined): Promise<CoreResult> {
-    const { operation, path, query = NO_QUERY, body, idempotencyKey, engine } = request;
+    const { operation, path, query = NO_QUERY, body, idempotencyKey, engine, ...rest } = request;
     const namespace = namespaceOf(call.metadata);
     refuseWrapping(call.metadata);
     call.forwarded = true;
@@ -110,6 +114,7 @@ export class CoreCaller {
       namespace,
       deadlineMs: call.deadlineMs,
       signal: call.signal,
+      ...rest,
       ...(token === undefined ? undefined : { token }),
       ...(body === undefined ? undefined : { body }),
       ...(engine === undefined ? undefined : { engine }),

@@ -18,24 +18,26 @@ import {
   type PutRequest,
   type PutResponse,
   PutResponseSchema,
-  timestampFromMs,
   type Version,
   VersionSchema,
 } from "@strongroom/proto";
 import { assert, concatBytes, utf8 } from "@strongroom/runtime";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
 import { GrpcRefusal } from "./errors.ts";
-import { kvPath, secretPath } from "./kv-path.ts";
 import {
+  dataOf,
   entriesOf,
   flagMember,
   isMembers,
   type Members,
   numberMember,
   objectMember,
+  textList,
   textMap,
   textMember,
+  timeMember,
 } from "./members.ts";
+import { mountedPath, mountPathOf, secretPath } from "./paths.ts";
 
 export class KvHandlers {
   readonly #core: CoreCaller;
@@ -73,12 +75,10 @@ export class KvHandlers {
 
   async list(request: ListRequest, call: Call): Promise<ListResponse> {
     const directory = request.path === "" || request.path.endsWith("/") ? request.path : `${request.path}/`;
-    const path = kvPath(request.mount, "metadata", directory);
+    const path = mountedPath(request.mount, "metadata", directory);
     const result = await this.#call(call, request, { operation: "list", path });
     if (result.kind === "not-found") return create(ListResponseSchema, {});
-    const keys = found(result)["keys"];
-    assert(Array.isArray(keys), "a list has keys");
-    return create(ListResponseSchema, { keys: keys.map(String) });
+    return create(ListResponseSchema, { keys: textList(found(result), "keys") });
   }
 
   async delete(request: DeleteRequest, call: Call): Promise<DeleteResponse> {
@@ -100,8 +100,8 @@ export class KvHandlers {
     return create(GetMetadataResponseSchema, {
       currentVersion: BigInt(numberMember(answer, "current_version")),
       oldestVersion: BigInt(numberMember(answer, "oldest_version")),
-      createdTime: timestampOf(textMember(answer, "created_time")),
-      updatedTime: timestampOf(textMember(answer, "updated_time")),
+      createdTime: timeMember(answer, "created_time"),
+      updatedTime: timeMember(answer, "updated_time"),
       maxVersions: BigInt(numberMember(answer, "max_versions")),
       casRequired: flagMember(answer, "cas_required"),
       deleteVersionAfter: textMember(answer, "delete_version_after"),
@@ -114,7 +114,7 @@ export class KvHandlers {
 
   /** Only a versioned KV engine returns the data that these messages need. */
   #call(call: Call, { mount }: { readonly mount: string }, request: RequestParts): Promise<CoreResult> {
-    const mountPath = mount.endsWith("/") ? mount : `${mount}/`;
+    const mountPath = mountPathOf(mount);
     return this.#core.call(call, { ...request, engine: { mountPath, type: "kv", version: "2" } });
   }
 }
@@ -134,9 +134,7 @@ function putBody({ data, cas }: PutRequest): Uint8Array {
 /** Members of the response, also for a deleted version, for which HTTP returns 404 and a body. */
 function found(result: CoreResult): Members {
   if (result.kind === "not-found") throw new GrpcRefusal("not_found", "there is no such secret or version");
-  const data = result.kind === "data" ? result.data : null;
-  assert(data !== null && !(data instanceof RawJson), "the engine answers with members");
-  return data;
+  return dataOf(result);
 }
 
 function versionOf(metadata: Members): Version {
@@ -152,13 +150,9 @@ function version(number: number, times: Members, customMetadata: Record<string, 
   const deletion = textMember(times, "deletion_time");
   return create(VersionSchema, {
     number: BigInt(number),
-    createdTime: timestampOf(textMember(times, "created_time")),
-    ...(deletion === "" ? undefined : { deletionTime: timestampOf(deletion) }),
+    createdTime: timeMember(times, "created_time"),
+    ...(deletion === "" ? undefined : { deletionTime: timeMember(times, "deletion_time") }),
     destroyed: flagMember(times, "destroyed"),
     customMetadata,
   });
-}
-
-function timestampOf(text: string): ReturnType<typeof timestampFromMs> {
-  return timestampFromMs(Date.parse(text));
 }

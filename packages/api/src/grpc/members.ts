@@ -1,10 +1,28 @@
 /**
  * Reads the members of a response. Both sides are parts of this server, so a missing member or a wrong type is a bug.
  */
+
+import type { CoreResult } from "@strongroom/core";
 import { type JsonValue, RawJson } from "@strongroom/logical";
+import { timestampFromMs } from "@strongroom/proto";
 import { assert, fromUtf8 } from "@strongroom/runtime";
 
 export type Members = { readonly [name: string]: JsonValue };
+
+export function envelopeOf(result: CoreResult): Extract<CoreResult, { kind: "data" }> {
+  assert(result.kind === "data", "the response has an envelope");
+  return result;
+}
+
+export function dataOf(result: CoreResult): Members {
+  const { data } = envelopeOf(result);
+  assert(isMembers(data), "the response has members");
+  return data;
+}
+
+export function warningsOf(result: CoreResult): string[] {
+  return [...(envelopeOf(result).warnings ?? [])];
+}
 
 export function textMember(members: Members, name: string): string {
   const value = members[name];
@@ -15,6 +33,17 @@ export function textMember(members: Members, name: string): string {
 /** Empty if the member is missing. */
 export function optionalText(members: Members, name: string): string {
   return members[name] === undefined ? "" : textMember(members, name);
+}
+
+/** Empty if the member is missing. */
+export function textList(members: Members, name: string): string[] {
+  const value = members[name] ?? [];
+  assert(Array.isArray(value), `${name} is a list`);
+  return value.map(String);
+}
+
+export function timeMember(members: Members, name: string): ReturnType<typeof timestampFromMs> {
+  return timestampFromMs(Date.parse(textMember(members, name)));
 }
 
 export function numberMember(members: Members, name: string): number {

@@ -34,12 +34,14 @@ const LINGER_MS = 500;
 const PREFIX_BYTES = 5;
 
 export function limitMessages(parts: MessageLimitParts, maxDurationMs: number): ServerInterceptor {
-  return ({ path }, call) =>
+  return ({ path, requestStream }, call) =>
     new ServerInterceptingCall(call, {
       start: (next) =>
         next({
           onReceiveMetadata: (metadata, forward) => {
-            new MessageWatch(parts, { call, method: path.replace(/^\//, ""), metadata, maxDurationMs }).start();
+            const watch = new MessageWatch(parts, { call, method: path.replace(/^\//, ""), metadata, maxDurationMs });
+            watch.start();
+            if (requestStream) watch.limitDuration();
             forward(metadata);
           },
         }),
@@ -90,6 +92,12 @@ class MessageWatch {
     });
   }
 
+  /** Ends a stream of requests after the longest time of a request, because its bytes count until it ends. */
+  limitDuration(): void {
+    const cancel = this.#parts.timers.after(this.#maxDurationMs, () => this.#stream.destroy());
+    this.#stream.once("close", cancel);
+  }
+
   #add(chunk: Buffer): void {
     if (this.#refused) return;
     if (this.#received < PREFIX_BYTES) this.#readPrefix(chunk);
@@ -98,6 +106,9 @@ class MessageWatch {
     else if (this.#received < this.#expected) {
       if (this.#cancelWatch === undefined) this.#watch();
       if (!this.#checked && this.#expected > SMALL_BODY_BYTES) this.#checkToken();
+    } else if (this.#received > Math.max(this.#expected, SMALL_BODY_BYTES)) {
+      // Only reflection takes several messages, and it needs no token.
+      this.#stream.destroy();
     }
   }
 

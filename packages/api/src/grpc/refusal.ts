@@ -24,8 +24,14 @@ export function refusalStatus(error: Error, id: string, logger: Logger): Refusal
   if (grpc === status.INTERNAL || grpc === status.DATA_LOSS) {
     logger.error("a call failed", { request: id, code, error });
   }
-  const metadata = new Metadata();
+  const metadata = requestIdMetadata(id);
   metadata.set(CODE_METADATA, code);
-  metadata.set(REQUEST_ID_METADATA, id);
   return { code: grpc, details: text, metadata };
+}
+
+/** The trailing metadata that every call ends with. */
+export function requestIdMetadata(id: string): Metadata {
+  const metadata = new Metadata();
+  metadata.set(REQUEST_ID_METADATA, id);
+  return metadata;
 }

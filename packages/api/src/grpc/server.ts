@@ -2,46 +2,21 @@
  * The gRPC listener. It accepts the sockets itself and passes them to grpc-js, which cannot share a port between
  * workers and cannot set a minimum TLS version.
  */
-import { once } from "node:events";
 import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, Server as TlsServer } from "node:tls";
-import {
-  type handleServerStreamingCall,
-  type handleUnaryCall,
-  Server,
-  ServerCredentials,
-  type ServerOptions,
-  type ServerUnaryCall,
-  type ServerWritableStream,
-} from "@grpc/grpc-js";
+import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import type { Core } from "@strongroom/core";
-import {
-  type DeleteRequest,
-  type GetMetadataRequest,
-  type GetRequest,
-  KvService,
-  type ListRequest,
-  type PutRequest,
-  type SealStatusRequest,
-  type StatusRequest,
-  SysService,
-  serviceDefinition,
-  type UnsealRequest,
-  type WatchCeremonyRequest,
-} from "@strongroom/proto";
-import { asError, type Logger, type Timers } from "@strongroom/runtime";
+import type { Logger, Timers } from "@strongroom/runtime";
 import type { BodyMemory } from "../body-memory.ts";
-import { clientAddress } from "../client-address.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-options.ts";
-import { type Call, CoreCaller, type CoreCallerParts } from "./core-caller.ts";
-import { KvHandlers } from "./kv-service.ts";
+import { CoreCaller, type CoreCallerParts } from "./core-caller.ts";
+import { Dispatcher } from "./dispatcher.ts";
 import { limitMessages } from "./message-limits.ts";
-import { refusalStatus } from "./refusal.ts";
-import { SysHandlers } from "./sys-service.ts";
+import { addServices } from "./services.ts";
 
 export interface GrpcServerOptions {
   readonly host: string;
@@ -78,8 +53,8 @@ export interface GrpcServer {
   /** Accepts no new connections; existing calls continue. Idempotent. */
   stopListening(): Promise<void>;
   /**
-   * Accepts no new connections or calls, completes the current calls, and closes the remaining connections after
-   * `graceMs`. Idempotent.
+   * Accepts no new connections or calls, ends streams, completes the other calls, and closes the remaining
+   * connections after `graceMs`. Idempotent.
    */
   close(graceMs?: number): Promise<void>;
 }
@@ -112,22 +87,8 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
     maxRequestDurationMs,
     options.forwardedFor && new ForwardedFor(options.forwardedFor),
   );
-  const kv = new KvHandlers(core);
-  const sys = new SysHandlers(core, parts);
-  const { logger } = parts;
-  grpc.addService(serviceDefinition(KvService), {
-    get: unary(core, logger, (request: GetRequest, call) => kv.get(request, call)),
-    put: unary(core, logger, (request: PutRequest, call) => kv.put(request, call)),
-    list: unary(core, logger, (request: ListRequest, call) => kv.list(request, call)),
-    delete: unary(core, logger, (request: DeleteRequest, call) => kv.delete(request, call)),
-    getMetadata: unary(core, logger, (request: GetMetadataRequest, call) => kv.getMetadata(request, call)),
-  });
-  grpc.addService(serviceDefinition(SysService), {
-    status: unary(core, logger, (request: StatusRequest, call) => sys.status(request, call)),
-    sealStatus: unary(core, logger, (request: SealStatusRequest, call) => sys.sealStatus(request, call)),
-    unseal: unary(core, logger, (request: UnsealRequest, call) => sys.unseal(request, call)),
-    watchCeremony: streaming(core, logger, (request: WatchCeremonyRequest, call) => sys.watchCeremony(request, call)),
-  });
+  const dispatcher = new Dispatcher(grpc, core, parts.logger);
+  addServices(dispatcher, core, parts);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const server = createListener(options, (socket) => injector.injectConnection(socket));
   const proxyProtocol = options.proxyProtocol && new ProxyProtocol(options.proxyProtocol, parts.timers);
@@ -144,81 +105,11 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
       // Each session ends with its last call and closes its socket. grpc-js calls back before that, so the end is
       // detected by the listener, which closes with its last connection.
       grpc.tryShutdown(() => undefined);
+      dispatcher.endStreams();
       await listener.ended(graceMs);
       grpc.forceShutdown();
     },
   };
-}
-
-/** What unary and streaming calls have in common. */
-type ServerSurfaceCall = Pick<
-  ServerUnaryCall<unknown, unknown>,
-  "metadata" | "getPeer" | "getPath" | "getDeadline" | "once"
->;
-
-function unary<I, O>(
-  core: CoreCaller,
-  logger: Logger,
-  run: (request: I, call: Call) => Promise<O>,
-): handleUnaryCall<I, O> {
-  return (grpcCall, reply) => {
-    const call = callOf(grpcCall, core);
-    const refusal = core.identifyClient(call);
-    const running = refusal === undefined ? run(grpcCall.request, call) : Promise.reject(refusal);
-    running.then(
-      (response) => reply(null, response),
-      async (thrown: unknown) => reply(refusalStatus(asError(await core.refused(call, thrown)), call.id, logger)),
-    );
-  };
-}
-
-/** Sends each response when the client has room for it. */
-function streaming<I, O>(
-  core: CoreCaller,
-  logger: Logger,
-  run: (request: I, call: Call) => AsyncIterable<O>,
-): handleServerStreamingCall<I, O> {
-  const stream = async (grpcCall: ServerWritableStream<I, O>): Promise<void> => {
-    const call = callOf(grpcCall, core);
-    try {
-      const refusal = core.identifyClient(call);
-      if (refusal !== undefined) throw refusal;
-      for await (const response of run(grpcCall.request, call)) {
-        if (!grpcCall.write(response)) await once(grpcCall, "drain", { signal: call.signal });
-      }
-      grpcCall.end();
-    } catch (thrown) {
-      if (call.signal.aborted) return;
-      grpcCall.emit("error", refusalStatus(asError(await core.refused(call, thrown)), call.id, logger));
-    }
-  };
-  return (grpcCall) => void stream(grpcCall);
-}
-
-function callOf(grpcCall: ServerSurfaceCall, core: CoreCaller): Call {
-  const abort = new AbortController();
-  grpcCall.once("cancelled", () => abort.abort());
-  return {
-    id: core.newId(),
-    metadata: grpcCall.metadata,
-    remoteAddress: hostOf(grpcCall.getPeer()),
-    remotePort: portOf(grpcCall.getPeer()),
-    method: grpcCall.getPath().replace(/^\//, ""),
-    forwarded: false,
-    deadlineMs: core.deadlineFrom(grpcCall.getDeadline()),
-    signal: abort.signal,
-  };
-}
-
-/** Removes the port from `1.2.3.4:5` and `::1:5`. */
-function hostOf(peer: string): string {
-  const colon = peer.lastIndexOf(":");
-  return clientAddress(colon < 0 ? peer : peer.slice(0, colon));
-}
-
-function portOf(peer: string): number {
-  const port = Number(peer.slice(peer.lastIndexOf(":") + 1));
-  return Number.isInteger(port) ? port : 0;
 }
 
 function createListener(options: GrpcServerOptions, accept: (socket: Socket) => void): NetServer {

@@ -295,8 +295,10 @@ class KeptWrites extends Error {
 /** Runs before the handler, whose writes could not be taken back afterwards. Throws `LogicalError`. */
 function checkEngine({ mount }: Target, expected: ExpectedEngine): void {
   const { mountPath, type, version } = expected;
-  if (mount.path === mountPath && mount.type === type && mount.options.get("version") === version) return;
-  throw new LogicalError("unsupported_path", `there is no ${type} engine of version ${version} at ${mountPath}`, {
+  const hasVersion = version === undefined || mount.options.get("version") === version;
+  if (mount.path === mountPath && mount.type === type && hasVersion) return;
+  const engine = version === undefined ? `${type} engine` : `${type} engine of version ${version}`;
+  throw new LogicalError("unsupported_path", `there is no ${engine} at ${mountPath}`, {
     fromState: true,
   });
 }

@@ -44,8 +44,8 @@ export interface ExpectedEngine {
   /** The mount's path with a trailing slash. */
   readonly mountPath: string;
   readonly type: string;
-  /** The mount's `version` option. */
-  readonly version: string;
+  /** The mount's `version` option, for engines that have one. */
+  readonly version?: string;
 }
 
 /** Object members, in output order. */

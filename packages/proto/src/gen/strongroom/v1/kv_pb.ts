@@ -269,7 +269,7 @@ export type GetMetadataResponse = Message<"strongroom.v1.GetMetadataResponse"> &
   updatedTime?: Timestamp | undefined;
 
   /**
-   * 0: as the mount says.
+   * 0: the mount's setting.
    *
    * @generated from field: uint64 max_versions = 5;
    */
@@ -281,7 +281,7 @@ export type GetMetadataResponse = Message<"strongroom.v1.GetMetadataResponse"> &
   casRequired: boolean;
 
   /**
-   * As Go writes durations: "3h25m19s"; "0s": as the mount says.
+   * As Go writes durations: "3h25m19s"; "0s": the mount's setting.
    *
    * @generated from field: string delete_version_after = 7;
    */
@@ -353,15 +353,13 @@ export const VersionSchema: GenMessage<Version> = /*@__PURE__*/
   messageDesc(file_strongroom_v1_kv, 10);
 
 /**
- * Secrets with versions: the KV engine, version 2. Each call carries exactly one token, in metadata "x-vault-token", and
- * may carry a namespace in "x-vault-namespace". An error has its stable code in the trailing metadata "strongroom-code",
- * and in "strongroom-request-id" the id under which the audit has the call.
+ * Secrets with versions: the KV engine, version 2.
  *
  * @generated from service strongroom.v1.KvService
  */
 export const KvService: GenService<{
   /**
-   * The newest version, or the one asked for. NOT_FOUND for a secret or version that never was.
+   * The newest version, or the one asked for. NOT_FOUND for a secret or version that never existed.
    *
    * @generated from rpc strongroom.v1.KvService.Get
    */
@@ -401,7 +399,7 @@ export const KvService: GenService<{
     output: typeof DeleteResponseSchema;
   },
   /**
-   * A secret's settings, and its versions without their data. NOT_FOUND for a secret that never was.
+   * A secret's settings, and its versions without their data. NOT_FOUND for a secret that never existed.
    *
    * @generated from rpc strongroom.v1.KvService.GetMetadata
    */

@@ -42,7 +42,7 @@ export type StatusResponse = Message<"strongroom.v1.StatusResponse"> & {
   sealed: boolean;
 
   /**
-   * Whether the node asked leads the cluster.
+   * Whether this node leads the cluster.
    *
    * @generated from field: bool leader = 3;
    */
@@ -76,7 +76,7 @@ export type StatusResponse = Message<"strongroom.v1.StatusResponse"> & {
   version: string;
 
   /**
-   * Told by an open node only.
+   * Empty while the node is sealed.
    *
    * @generated from field: string cluster_name = 9;
    */
@@ -221,7 +221,7 @@ export type SealState = Message<"strongroom.v1.SealState"> & {
   version: string;
 
   /**
-   * Told by an open node only.
+   * Empty while the node is sealed.
    *
    * @generated from field: string cluster_name = 9;
    */
@@ -421,13 +421,13 @@ export const CeremonySettingsSchema: GenMessage<CeremonySettings> = /*@__PURE__*
   messageDesc(file_strongroom_v1_sys, 11);
 
 /**
- * The node that is asked, and its seal. Open to anybody, sealed or not, as the same paths of the HTTP API are.
+ * The status and seal of the node that receives the call. Needs no token, and works on a sealed node.
  *
  * @generated from service strongroom.v1.SysService
  */
 export const SysService: GenService<{
   /**
-   * Whether this node serves, and who leads.
+   * Whether this node serves, and which node leads.
    *
    * @generated from rpc strongroom.v1.SysService.Status
    */

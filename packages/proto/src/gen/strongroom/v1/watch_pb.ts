@@ -388,7 +388,7 @@ export const ChangeKindSchema: GenEnum<ChangeKind> = /*@__PURE__*/
   enumDesc(file_strongroom_v1_watch, 0);
 
 /**
- * Streams that stay open. Token, namespace and errors are as in KvService. A stream ends with PERMISSION_DENIED when its
+ * Streams that stay open. A stream ends with PERMISSION_DENIED when its
  * token expires or loses access, and with UNAVAILABLE when its node stops, is sealed or loses the leader.
  *
  * @generated from service strongroom.v1.WatchService
