@@ -77,6 +77,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "request",
     "idempotency",
     "node",
+    "namespaces",
     "identity",
     "policies",
     "mounts",

@@ -1,7 +1,7 @@
 /** Parses a client's namespace, for HTTP and gRPC. */
 
 const MAX_LENGTH = 1024;
-const FORM = /^[A-Za-z0-9_-]+(\/[A-Za-z0-9_-]+)*$/;
+const FORM = /^[\w-][\w.-]*(\/[\w-][\w.-]*)*$/;
 
 /**
  * Returns the namespace without surrounding slashes; empty for the root namespace, which clients also call `root` or

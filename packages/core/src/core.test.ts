@@ -316,14 +316,6 @@ describe("the core", () => {
     expect(await wireCode(duplicate)).toMatch(/^duplicate_json_key/);
   });
 
-  it("has only the root namespace", async () => {
-    await mountKv();
-    const request = { id: "id", query: new Map(), remoteAddress: "", namespace: "team", deadlineMs: 1000 };
-    const token = Buffer.from(node.rootToken);
-    const read = node.core.handle({ ...request, operation: "read", path: "secret/data/a", token });
-    expect(await wireCode(read)).toMatch(/^unsupported_path/);
-  });
-
   it("distinguishes failed commits", async () => {
     await mountKv();
     node.store.failCommits("not-committed", "unknown-lost", "unavailable");

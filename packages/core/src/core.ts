@@ -27,7 +27,7 @@ import { metricsResponse } from "./system/node/metrics.ts";
 import type { CoreServices } from "./system/services.ts";
 import { systemBackends } from "./system/system-backend.ts";
 import { isOpen, type SystemBackend } from "./system/system-path.ts";
-import { type SystemTarget, systemTarget } from "./system/target.ts";
+import { systemTarget } from "./system/target.ts";
 
 /** Codes of errors that are caused by a stored row with wrong contents. */
 const DAMAGE: ReadonlySet<string> = new Set(["table_read_failed", "corrupt_row", "integrity"]);
@@ -68,7 +68,7 @@ export class Core {
     const services = createServices(dependencies, this.background);
     this.#services = services;
     this.systems = systemBackends(services);
-    this.#pipeline = new Pipeline(services);
+    this.#pipeline = new Pipeline(services, this.systems);
     this.#demand = new DemandExchange({ ...dependencies, limiter: services.limiter });
     this.#durations = requestDurations(metrics);
     this.#stopReleasing = timers.every(RELEASE_CHECK_MS, () => {
@@ -98,11 +98,13 @@ export class Core {
     this.#enter();
     this.#running.set(request, startMs);
     try {
-      const system = this.#endpoint(request);
-      if (system !== undefined && isOpen(system.declared, request.operation))
+      const route = this.#pipeline.route(request);
+      const { system } = route;
+      // Clients send their namespace header with every request, so open endpoints ignore it. They take no path prefix.
+      if (system !== undefined && route.request === request && isOpen(system.declared, request.operation))
         return await runOpenRequest(this.#services, system, request);
       if (barrier.sealed) throw await this.refused(request, new SealedError());
-      return await this.#pipeline.run(request, system);
+      return await this.#pipeline.run(route);
     } catch (error) {
       throw this.#isDamage(error) && !changesState(request.operation) ? new DataDamagedError(error) : error;
     } finally {
@@ -121,16 +123,10 @@ export class Core {
     this.#enter();
     try {
       if (this.#dependencies.barrier.sealed) throw await this.refused(request, new SealedError());
-      return await this.#pipeline.admitBody(request, this.#endpoint(request));
+      return await this.#pipeline.admitBody(request);
     } finally {
       this.#leave();
     }
-  }
-
-  /** The endpoint, if the path is one of the server's own. Other namespaces have only those that need no token. */
-  #endpoint({ path, namespace, operation }: CoreRequest): SystemTarget | undefined {
-    const target = systemTarget(this.systems, path);
-    return namespace === "" || isOpen(target?.declared, operation) ? target : undefined;
   }
 
   /** `sys/metrics` for listeners that serve it without a token, sealed or not. */
@@ -222,6 +218,7 @@ export class Core {
   /** Removes what the services have cached of changed rows. */
   #invalidate(event: Invalidation): void {
     const { tokens, mounts, identities, quotas, policies, auditTable } = this.#services;
+    this.#services.namespaces.onInvalidation(event);
     tokens.store.onInvalidation(event);
     identities.onInvalidation(event);
     quotas.onInvalidation(event);

@@ -8,12 +8,15 @@ import { ExpiringRowSweeper } from "./identity/expiring-rows.ts";
 import { GroupSweeper } from "./identity/group-sweeper.ts";
 import { Identities } from "./identity/identities.ts";
 import { IdentityRows } from "./identity/identity-rows.ts";
+import { inEachNamespace } from "./identity/in-each-namespace.ts";
 import { OidcKeyRotation } from "./identity/oidc/key-rotation.ts";
 import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
 import { EngineDuties } from "./mounts/engine-duties.ts";
 import { MountTableSplit } from "./mounts/mount-table-split.ts";
 import { Mounts } from "./mounts/mounts.ts";
+import { NamespaceStore } from "./namespaces/namespace-store.ts";
+import { NamespaceSweeper } from "./namespaces/namespace-sweeper.ts";
 import { KeyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
@@ -30,6 +33,7 @@ import { ResponseWrapper } from "./wrapping/response-wrapper.ts";
 
 export function createServices(dependencies: CoreDependencies, background: BackgroundWork): CoreServices {
   const { store, barrier, backends, timers, entropy, logger, metrics } = dependencies;
+  const namespaces = new NamespaceStore(barrier);
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout);
   const identities = new Identities(new IdentityRows(barrier));
   const passwordPolicies = new PasswordPolicyStore(barrier);
@@ -55,14 +59,20 @@ export function createServices(dependencies: CoreDependencies, background: Backg
   const tokenSweeper = new TokenSweeper(tokens);
   const { configuredAuditDevices = [] } = dependencies;
   for (const task of [
-    new EngineDuties({ mounts, passwordPolicies, entropy, timers, logger }),
+    new EngineDuties({ mounts, namespaces, passwordPolicies, entropy, timers, logger }),
     mountSweeper,
+    new NamespaceSweeper({
+      namespaces,
+      hasMounts: (tx) => mounts.table(tx, "read").state.closing.length > 0,
+      logger,
+      metrics,
+    }),
     new MountTableSplit({ mounts, cluster: dependencies.cluster, logger }),
     new IdempotencySweeper(barrier),
     tokenSweeper,
-    new GroupSweeper(identities.groups),
-    new ExpiringRowSweeper(identities.expiring),
-    new OidcKeyRotation({ oidc: identities.oidc, entropy }),
+    inEachNamespace(namespaces, new GroupSweeper(identities.groups)),
+    inEachNamespace(namespaces, new ExpiringRowSweeper(identities.expiring)),
+    inEachNamespace(namespaces, new OidcKeyRotation({ oidc: identities.oidc, entropy })),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     new KeyRotation({ barrier, logger }),
@@ -75,6 +85,7 @@ export function createServices(dependencies: CoreDependencies, background: Backg
   }
   return {
     dependencies,
+    namespaces,
     mounts,
     identities,
     quotas: new QuotaStore({ store, barrier }),
@@ -84,7 +95,7 @@ export function createServices(dependencies: CoreDependencies, background: Backg
     policies: new PolicyStore(barrier, identities),
     passwordPolicies,
     leases,
-    wrapper: new ResponseWrapper({ barrier, tokens }),
+    wrapper: new ResponseWrapper({ barrier, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,
   };

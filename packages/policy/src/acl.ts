@@ -16,9 +16,10 @@ export const ROOT_POLICY = "root";
 
 /**
  * Skips a rule if its template has no value for `identity`. Throws `MixedRootPolicyError` if root is combined with
- * other policies.
+ * other policies. `prefix` is put before every path that is checked: the way from the namespace of the policies to that
+ * of the request.
  */
-export function compileAcl(policies: readonly Policy[], identity: TemplateContext): CompiledAcl {
+export function compileAcl(policies: readonly Policy[], identity: TemplateContext, prefix = ""): CompiledAcl {
   if (policies.some(({ name }) => name === ROOT_POLICY)) {
     if (policies.length !== 1) throw new MixedRootPolicyError();
     return new CompiledAcl("root");
@@ -36,7 +37,7 @@ export function compileAcl(policies: readonly Policy[], identity: TemplateContex
       merged.add(rule);
     }
   }
-  return new CompiledAcl([...rules.values()]);
+  return new CompiledAcl([...rules.values()], prefix);
 }
 
 /** The capability that each operation needs. */
@@ -74,10 +75,12 @@ export class CompiledAcl implements Acl {
   /** All rules, one per pattern. */
   readonly rules: readonly MergedRule[];
   readonly #index: PatternIndex<MergedRule>;
+  readonly #prefix: string;
   /** Cached decisions that depend only on the rule and the capability, which is nearly all of them. */
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
 
-  constructor(rules: readonly MergedRule[] | "root") {
+  constructor(rules: readonly MergedRule[] | "root", prefix = "") {
+    this.#prefix = prefix;
     this.root = rules === "root";
     this.rules = rules === "root" ? [] : rules;
     this.#index = new PatternIndex(this.rules);
@@ -111,7 +114,7 @@ export class CompiledAcl implements Acl {
   reaches(mountPath: string): boolean {
     const granted = this.capabilities(mountPath);
     if (granted[0] !== "deny") return true;
-    return this.rules.some((rule) => rule.grantsSomething && liesBelow(rule, mountPath));
+    return this.rules.some((rule) => rule.grantsSomething && liesBelow(rule, this.#prefix + mountPath));
   }
 
   /**
@@ -127,7 +130,7 @@ export class CompiledAcl implements Acl {
   }
 
   #decidingOn(given: string, operation: AclOperation): readonly MergedRule[] {
-    const path = withoutLeadingSlashes(given);
+    const path = this.#prefix + withoutLeadingSlashes(given);
     if (hasAmbiguousSegment(path)) return [];
     if (operation !== "list" && operation !== "scan") return this.#forAccess(path);
     const rule = this.#forListing(path);
@@ -136,7 +139,7 @@ export class CompiledAcl implements Acl {
 
   /** All matching rules, including those that do not apply. */
   matching({ path, canonicalPath = path }: AskedPath): readonly MergedRule[] {
-    const given = [path, canonicalPath].map(withoutLeadingSlashes);
+    const given = [path, canonicalPath].map((each) => this.#prefix + withoutLeadingSlashes(each));
     const paths = [...given, ...given.filter((each) => each.endsWith("/")).map((each) => each.slice(0, -1))];
     return this.rules.filter((rule) => paths.some((each) => rule.matches(each)));
   }

@@ -412,7 +412,7 @@ const NO_BODY = new Uint8Array(0);
 function operationOf(method: string, path: string, query: Query): Operation | "help" | undefined {
   switch (method) {
     case "GET":
-      return readOperation(query);
+      return readOperation(path, query);
     case "HEAD":
       return path === "sys/health" ? "read" : undefined;
     case "LIST":
@@ -425,18 +425,26 @@ function operationOf(method: string, path: string, query: Query): Operation | "h
     case "DELETE":
       return "delete";
     case "SCAN":
-      throw new LogicalError("unsupported_operation", "unsupported operation");
+      return scanOperation(path, query);
     default:
       return undefined;
   }
 }
 
-function readOperation(query: Query): Operation | "help" {
+/** Only the list of namespaces has a recursive form. */
+function scanOperation(path: string, query: Query): Operation {
+  if (!/(?:^|\/)sys\/namespaces\/?$/.test(path))
+    throw new LogicalError("unsupported_operation", "unsupported operation");
+  query.set("scan", ["true"]);
+  return "list";
+}
+
+function readOperation(path: string, query: Query): Operation | "help" {
   if (query.size === 0) return "read";
   const list = queryBoolean(query, "list");
   const scan = queryBoolean(query, "scan");
   if (list && scan) throw new BadTargetError('"list" and "scan" cannot both be true');
-  if (scan) throw new LogicalError("unsupported_operation", "unsupported operation");
+  if (scan) return scanOperation(path, query);
   const help = query.has("help");
   for (const name of ["list", "scan", "help"]) query.delete(name);
   return help ? "help" : list ? "list" : "read";

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import type { Reply } from "./response-body.ts";
 
-const PATH = /^\/ui\/vault\/identity\/oidc\/provider\/[\w.-]+\/authorize(?:\?|$)/;
+const PATH = /^\/ui\/vault\/(?:[\w.-]+\/)*identity\/oidc\/provider\/[\w.-]+\/authorize(?:\?|$)/;
 
 const STYLE = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
@@ -24,12 +24,13 @@ const SCRIPT = `
 const form = document.querySelector("form");
 const alertBox = document.querySelector("[role=alert]");
 const provider = location.pathname.split("/").at(-2);
+const base = ["/v1", ...location.pathname.split("/").slice(3, -5), ""].join("/");
 let pending;
 
 async function call(method, path, body, token) {
   const headers = { "X-Vault-Request": "true" };
   if (token) headers["X-Vault-Token"] = token;
-  const response = await fetch("/v1/" + path, { method, headers, body: body && JSON.stringify(body) });
+  const response = await fetch(base + path, { method, headers, body: body && JSON.stringify(body) });
   const json = response.status === 204 ? {} : await response.json();
   if (!response.ok) throw new Error(json.error_description || (json.errors || []).join(" ") || "The server refused the login.");
   return json;

@@ -54,9 +54,9 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
  * Vault's id of a client for counting: the entity, or without one all tokens with the same policies, by
  * SHA-256(policies in order, joined by 0x7f ‖ 0x00 ‖ namespace).
  */
-function clientIdOf({ entityId, policies = [] }: AuditAuth): string {
+function clientIdOf({ entityId, policies = [], namespaceId = "root" }: AuditAuth): string {
   if (entityId !== undefined && entityId !== "") return entityId;
-  const named = `${[...policies].sort().join("\u007f")}\u0000root`;
+  const named = `${[...policies].sort().join("\u007f")}\u0000${namespaceId}`;
   return createHash("sha256").update(named).digest("base64");
 }
 
@@ -82,7 +82,7 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   return members
     .plain("client_token", token)
     .text("client_token_accessor", auth?.accessor ?? hashedAccessor(request.clientTokenAccessor, options))
-    .json("namespace", namespaceJson(request.namespace))
+    .json("namespace", namespaceJson(request))
     .text("path", request.path)
     .json("data", requestData(request, salt))
     .text("remote_address", request.remoteAddress)
@@ -153,9 +153,11 @@ function requestData({ body, query, mount }: AuditRequest, salt: AuditSalt): str
   return hashedData(new RawJson(encodeJson(members)), salt, clearRequestKeys);
 }
 
-function decisionJson({ allowed, grantingPolicies }: AuditDecision): string {
+function decisionJson({ allowed, grantingPolicies, namespaceId = "root" }: AuditDecision): string {
   if (grantingPolicies.length === 0) return `{"allowed":${allowed}}`;
-  const granting = grantingPolicies.map((name) => `{"name":${quote(name)},"namespace_id":"root","type":"acl"}`);
+  const granting = grantingPolicies.map(
+    (name) => `{"name":${quote(name)},"namespace_id":"${namespaceId}","type":"acl"}`,
+  );
   return `{"allowed":${allowed},"granting_policies":[${granting.join(",")}]}`;
 }
 
@@ -178,8 +180,10 @@ function hashedHeaders(headers: AuditResponse["headers"], salt: AuditSalt): Audi
   return headers && new Map([...headers].map(([name, value]) => [name, [salt.hash(value)]]));
 }
 
-function namespaceJson(namespace: string): string {
-  return namespace === "" ? '{"id":"root"}' : `{"path":${quote(`${namespace}/`)}}`;
+function namespaceJson({ namespace, namespaceId }: AuditRequest): string {
+  return namespace === ""
+    ? '{"id":"root"}'
+    : new Members().text("id", namespaceId).text("path", `${namespace}/`).object();
 }
 
 function wrapJson(wrap: AuditWrap, options: EncodeOptions): string {

@@ -15,6 +15,8 @@ export interface AuditAuth {
   readonly numUses?: number;
   readonly remainingUses?: number;
   readonly entityId?: string;
+  /** The token's namespace (default: `root`). */
+  readonly namespaceId?: string;
   readonly tokenType?: string;
   readonly tokenTtlSeconds?: number;
   readonly tokenIssueTimeMs?: number;
@@ -38,6 +40,8 @@ export interface AuditRequest {
   readonly path: string;
   /** Empty: the root namespace. */
   readonly namespace: string;
+  /** Missing if the request was refused before its namespace was found. */
+  readonly namespaceId?: string | undefined;
   readonly remoteAddress: string;
   /** 0 if unknown. */
   readonly remotePort: number;
@@ -56,6 +60,8 @@ export interface AuditDecision {
   readonly allowed: boolean;
   /** The names of the ACL policies that allowed the request. */
   readonly grantingPolicies: readonly string[];
+  /** The namespace of these policies (default: `root`). */
+  readonly namespaceId?: string;
 }
 
 export interface AuditWrap {

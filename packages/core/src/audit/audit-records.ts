@@ -1,5 +1,6 @@
 /** Converts the request path's data into the fields of audit records. */
 import type { AuditAuth, AuditMount, AuditResponse, AuditWrap } from "@strongroom/audit";
+import { ownerId } from "../common/namespace.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
 import { isAuthMount, type MountEntry } from "../mounts/mount-entry.ts";
@@ -40,6 +41,7 @@ export function auditAuth(entry: TokenEntry, identity: Identity, token: Uint8Arr
     numUses: entry.numUses,
     remainingUses: Math.max(0, entry.numUses - 1),
     entityId: entry.entityId,
+    namespaceId: ownerId(entry),
     tokenType: entry.type,
     tokenTtlSeconds: entry.ttlSeconds,
     tokenIssueTimeMs: entry.issueTimeMs === 0 ? entry.creationTimeMs : entry.issueTimeMs,

@@ -13,8 +13,10 @@ import {
 import type { JsonObject, Operation } from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
+import { ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
+import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
 import type { CoreResult, WrapInfo } from "../request/request.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import { auditAuth, auditMount, auditResponse } from "./audit-records.ts";
@@ -54,6 +56,7 @@ export class AuditTrail {
   #written: Promise<void> | undefined;
   /** Set as soon as they are known, for the next record. */
   operation: AuditRequest["operation"];
+  place: NamespacedPath | undefined;
   mount: MountEntry | undefined;
   entry: TokenEntry | undefined;
   identity: Identity = EMPTY_IDENTITY;
@@ -123,12 +126,13 @@ export class AuditTrail {
 
   #request({ headers }: AuditSettings): AuditRequest {
     const { id, path, namespace, query, token, wrapTtlSeconds, remoteAddress, remotePort, header } = this.#incoming;
-    const { mount, body, entry } = this;
+    const { place, mount, body, entry } = this;
     return {
       id,
       operation: this.operation,
-      path,
-      namespace,
+      path: place?.path ?? path,
+      namespace: place?.namespace.path.slice(0, -1) ?? namespace,
+      namespaceId: place?.namespace.id,
       remoteAddress,
       remotePort: remotePort ?? 0,
       ...(token === undefined ? undefined : { clientToken: token }),
@@ -157,7 +161,7 @@ export class AuditTrail {
   #who(granted: boolean): Parameters<AuditLog["request"]>[1] {
     const { entry, identity, grantedBy } = this;
     if (entry === undefined) return undefined;
-    const decision = { allowed: granted, grantingPolicies: granted ? grantedBy : [] };
+    const decision = { allowed: granted, grantingPolicies: granted ? grantedBy : [], namespaceId: ownerId(entry) };
     const caller = callerOf(entry, identity);
     return { caller, auth: () => auditAuth(entry, identity, this.#incoming.token), decision };
   }

@@ -12,10 +12,12 @@ import {
   type WaitOptions,
 } from "@strongroom/storage";
 import { firstRows } from "../common/first-rows.ts";
+import { enterNamespace, type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
 
 /** For one command or read. If the cluster takes longer than this, background work is not urgent. */
 const DEADLINE_MS = 10_000;
 const ROWS_COUNTED_AT_ONCE = 64;
+const ROWS_DELETED_AT_ONCE = 512;
 
 interface Counted {
   next(count: number): Promise<readonly unknown[]>;
@@ -26,11 +28,19 @@ export class LeaderStore {
   readonly raftTerm: number;
   readonly signal: AbortSignal;
   readonly #store: ReplicatedStore;
+  #namespace = ROOT_NAMESPACE;
 
-  constructor(store: ReplicatedStore, signal: AbortSignal) {
+  constructor(store: ReplicatedStore, signal: AbortSignal, raftTerm: number = store.raftTerm()) {
     this.#store = store;
-    this.raftTerm = store.raftTerm();
+    this.raftTerm = raftTerm;
     this.signal = signal;
+  }
+
+  /** The same work, with transactions that are bound to `namespace`. */
+  in(namespace: Namespace): LeaderStore {
+    const store = new LeaderStore(this.#store, this.signal, this.raftTerm);
+    store.#namespace = namespace;
+    return store;
   }
 
   /** The log time, which alone decides what has expired. */
@@ -55,14 +65,28 @@ export class LeaderStore {
   async write<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
     const guarded = (tx: Transaction): Promise<T> | T => {
       tx.guardRaftTerm(this.raftTerm);
-      return body(tx);
+      return body(enterNamespace(tx, this.#namespace));
     };
     return (await runTransaction(this.#store, guarded, { mode: "write", ...this.#wait() })).result;
   }
 
   /** Reads a state at least as new as this call. */
   async read<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
-    return (await runTransaction(this.#store, body, { mode: "read", ...this.#wait() })).result;
+    const bound = (tx: Transaction): Promise<T> | T => body(enterNamespace(tx, this.#namespace));
+    return (await runTransaction(this.#store, bound, { mode: "read", ...this.#wait() })).result;
+  }
+
+  /** Deletes the rows of a range that gets no new ones, in commands of limited size. Returns their number. */
+  async deleteRange(range: KeyRange): Promise<number> {
+    let deleted = 0;
+    for (;;) {
+      const rows = await this.rows(range, ROWS_DELETED_AT_ONCE);
+      if (rows.length === 0) return deleted;
+      await this.write((tx) => {
+        for (const { key } of rows) tx.delete(key);
+      });
+      deleted += rows.length;
+    }
   }
 
   /**

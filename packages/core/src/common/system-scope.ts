@@ -6,19 +6,45 @@
 import type { Scope } from "@strongroom/barrier";
 import { fromHex } from "@strongroom/runtime";
 import { EPOCH_KEY, type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
+import { type Namespace, type Owned, ownedBy } from "./namespace.ts";
 
-/** The root namespace, the only one so far. */
+/** The root namespace in storage keys. */
 export const ROOT_NAMESPACE_ID: Uint8Array = new Uint8Array(4);
 
+/** The settings of the cluster and of the root namespace. */
 export const SYSTEM_SCOPE: Scope = { namespaceId: ROOT_NAMESPACE_ID, mountId: new Uint8Array(16) };
 
 /** The identity store. Its mount cannot be moved or disabled. */
 export const IDENTITY_MOUNT_UUID = "00000000-0000-0000-0000-000000000003";
 
-export const IDENTITY_SCOPE: Scope = {
-  namespaceId: ROOT_NAMESPACE_ID,
-  mountId: fromHex(IDENTITY_MOUNT_UUID.replaceAll("-", "")),
-};
+interface NamespaceScopes {
+  /** Policies, token roles and other settings. */
+  readonly system: Scope;
+  readonly identity: Scope;
+}
+
+/** Scopes are cached, since each new object hashes its names again. */
+const scopes = new WeakMap<Namespace, NamespaceScopes>();
+
+/** The scopes of the rows that core itself keeps for a namespace. */
+export function scopesOf(namespace: Namespace): NamespaceScopes {
+  let known = scopes.get(namespace);
+  if (known === undefined) {
+    const owner = ownedBy(namespace);
+    const identity = scopeOf({ ...owner, uuid: IDENTITY_MOUNT_UUID });
+    known = { system: { ...SYSTEM_SCOPE, namespaceId: identity.namespaceId }, identity };
+    scopes.set(namespace, known);
+  }
+  return known;
+}
+
+/** The scope with the rows of a mount. */
+export function scopeOf({ namespaceId, uuid }: Owned & { readonly uuid: string }): Scope {
+  return {
+    namespaceId: namespaceId === undefined ? ROOT_NAMESPACE_ID : fromHex(namespaceId),
+    mountId: fromHex(uuid.replaceAll("-", "")),
+  };
+}
 
 /** Requests guard the row's revision; it has no content. */
 export function bumpEpoch(tx: Transaction): void {

@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { BackgroundWork } from "../background/background-work.ts";
 import { Core } from "../core.ts";
+import { NAMESPACES } from "../node/cluster-view.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
@@ -172,6 +173,8 @@ describe("a write with an idempotency key", () => {
       { namespace: "team" },
       { query: new Map([["version", ["1"]]]) },
     ];
+    node.cluster.summary = { ...node.cluster.summary, clusterVersion: NAMESPACES };
+    await node.call("update", "sys/namespaces/team");
     for (const options of others) {
       expect(await wireCode(write(id, options)), JSON.stringify(options)).toMatch(/^idempotency_key_reused: /);
     }

@@ -7,6 +7,7 @@ import { canonicalPolicyName } from "@strongroom/logical";
 import { NO_IDENTITY, parseTemplate, ROOT_POLICY, renderTemplate } from "@strongroom/policy";
 import { equalBytes } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Row, type Transaction } from "@strongroom/storage";
+import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import type { Entity } from "./entity.ts";
 import { EntityStore } from "./entity-store.ts";
@@ -53,6 +54,16 @@ export class Identities {
     if (identity !== undefined) return identity.entity?.disabled === true ? undefined : identity;
     const target = this.entities.mergedInto(tx, entityId);
     return target === undefined ? undefined : this.of(tx, target);
+  }
+
+  /**
+   * Like `of`, from the token's own namespace. Also undefined if the token is not valid in the transaction's namespace:
+   * its own does not enclose that one, or is being deleted.
+   */
+  ofToken(tx: Transaction, token: Owned & { readonly entityId: string }): Identity | undefined {
+    const home = enclosingOwner(namespaceOf(tx), token);
+    if (home === undefined || home.closing) return undefined;
+    return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId));
   }
 
   onInvalidation(event: Invalidation): void {

@@ -5,8 +5,9 @@
 import type { Barrier, BarrierView, DecodedRow } from "@strongroom/barrier";
 import { assert, fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { IDENTITY_SCOPE } from "../common/system-scope.ts";
+import { scopesOf } from "../common/system-scope.ts";
 
 const CACHED_ROWS = 8192;
 const VERSION = 1;
@@ -26,7 +27,7 @@ export class IdentityRows {
   }
 
   view(tx: Transaction): BarrierView {
-    return this.#barrier.view(tx, IDENTITY_SCOPE, {
+    return this.#barrier.view(tx, scopesOf(namespaceOf(tx)).identity, {
       decodedRows: this.#decodedRows,
       listings: this.#barrier.listings,
     });

@@ -7,12 +7,12 @@ import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runt
 import { keyAfter, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
-import { TOKEN_MOUNT } from "../mounts/mount-entry.ts";
+import { namespaceOf, ownerId } from "../common/namespace.ts";
 import type { Mounts, MountTable } from "../mounts/mounts.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import { tokenRange } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
-import { leaseIdOf, refsOf } from "./lease-paths.ts";
+import { leaseIdOf, leaseOwner, leaseSuffix, refsOf } from "./lease-paths.ts";
 import type { LeaseRef, LeaseRows } from "./lease-rows.ts";
 import type { Lease, LeaseStore, NewLease } from "./lease-store.ts";
 
@@ -52,7 +52,7 @@ export class LeaseManager implements LeaseStore {
       kind === "token"
         ? `h${toHex(present(tokenHash, "a token's lease is the token's"))}`
         : fromUtf8(randomBase62(entropy, ID_LENGTH));
-    const leaseId = `${lease.path.replace(/\/$/, "")}/${own}`;
+    const leaseId = `${lease.path.replace(/\/$/, "")}/${own}${leaseSuffix(namespaceOf(tx))}`;
     assert(leaseId.startsWith(mountPath), "a lease's path begins with its mount's, so that it can be found");
     const expireTimeMs = Math.ceil(lease.expireTimeMs);
     rows.add(
@@ -142,7 +142,8 @@ export class LeaseManager implements LeaseStore {
   }
 
   release(tx: Transaction, leaseId: string): void {
-    const found = this.find(tx, leaseId, "write");
+    const table = this.#parts.mounts.all(tx, "write").of(ownerId(leaseOwner(leaseId)));
+    const found = this.#findIn(tx, table, leaseId);
     if (found !== undefined) this.#parts.rows.remove(tx, found.ref, found.entry);
   }
 
@@ -164,10 +165,13 @@ export class LeaseManager implements LeaseStore {
     }
   }
 
-  /** Finds a lease in any state; guarded. */
+  /** Finds a lease of the transaction's namespace, in any state; guarded. */
   find(tx: Transaction, leaseId: string, mode: "read" | "write"): FoundLease | undefined {
-    const { rows, mounts } = this.#parts;
-    const table = mounts.table(tx, mode);
+    return this.#findIn(tx, this.#parts.mounts.table(tx, mode), leaseId);
+  }
+
+  #findIn(tx: Transaction, table: MountTable, leaseId: string): FoundLease | undefined {
+    const { rows } = this.#parts;
     for (const ref of refsOf(table, leaseId)) {
       const entry = rows.get(tx, ref);
       if (entry !== undefined) return { ref, entry, leaseId: leaseIdOf(table, ref) };
@@ -204,6 +208,6 @@ export function unknownLease(): LogicalError {
 }
 
 function mountPathOf(table: MountTable, uuid: string): string {
-  if (uuid === TOKEN_MOUNT.uuid) return TOKEN_MOUNT.path;
+  if (uuid === table.token.entry.uuid) return table.token.entry.path;
   return present(table.byUuid.get(uuid), "a lease is made by a mount of the table").entry.path;
 }

@@ -2,6 +2,7 @@
  * Converts between lease ids, which begin with the path of a mount, and the locations of lease rows, which are under
  * the mount's UUID. An id from before its mount moved stays valid, because each mount records its former paths.
  */
+import { type Namespace, type Owned, ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { MountTable } from "../mounts/mounts.ts";
 import type { LeaseRef } from "./lease-rows.ts";
@@ -43,6 +44,19 @@ export function prefixesOf(table: MountTable, prefix: string): readonly LeasePre
   }
   return [...covered.values()];
 }
+
+/** The end of the ids of a namespace's leases. */
+export function leaseSuffix(namespace: Namespace): string {
+  return namespace === ROOT_NAMESPACE ? "" : `.${namespace.id}`;
+}
+
+/** The namespace that the end of a lease's id or path names. */
+export function leaseOwner(leaseId: string): Owned {
+  return leaseId.at(-SUFFIX_LENGTH) === "." ? { namespaceId: leaseId.slice(1 - SUFFIX_LENGTH) } : {};
+}
+
+/** A dot and a namespace's id. The last segment of a lease id has no other dot. */
+const SUFFIX_LENGTH = 9;
 
 interface Place {
   readonly entry: MountEntry;

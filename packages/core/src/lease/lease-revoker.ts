@@ -10,10 +10,11 @@ import { asError, assert, type Clock, type Logger, present, StrongroomError, typ
 import { LeadershipLostError, type Transaction } from "@strongroom/storage";
 import { eachAtMost } from "../background/each-at-most.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { ownerId } from "../common/namespace.ts";
 import type { Mount, Mounts, MountTable } from "../mounts/mounts.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
-import { leaseIdOf } from "./lease-paths.ts";
+import { leaseIdOf, leaseOwner } from "./lease-paths.ts";
 import type { LeaseRef, LeaseRows } from "./lease-rows.ts";
 import type { TokenExpiry } from "./lease-store.ts";
 
@@ -92,7 +93,7 @@ export class LeaseRevoker {
   ): Promise<{ readonly claimed: readonly ClaimedLease[]; readonly done: number }> {
     return store.write((tx) => {
       const { rows, mounts, metrics } = this.#parts;
-      const table = mounts.table(tx, "write");
+      const tables = mounts.all(tx, "write");
       const nowMs = Math.floor(store.nowMs());
       const claimed: ClaimedLease[] = [];
       let done = 0;
@@ -105,6 +106,7 @@ export class LeaseRevoker {
           continue;
         }
         if (entry.dueMs > nowMs) continue;
+        const table = tables.of(ownerId(leaseOwner(ref.path)));
         const mount = table.byUuid.get(ref.mountUuid);
         if (!hasEffect(tx, entry, mount)) {
           if (entry.kind === "secret" && mount?.backend.forget !== undefined) {

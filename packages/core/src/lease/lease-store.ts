@@ -39,7 +39,7 @@ export interface LeaseStore {
   lookup(tx: Transaction, leaseId: string): Lease | undefined;
   /** Changes the lease's expiry. */
   renew(tx: Transaction, leaseId: string, to: { readonly expireTimeMs: number; readonly internal?: Internal }): void;
-  /** Deletes a lease whose effect was undone or that had none, as the sweep of a token does with the token's own. */
+  /** Deletes a lease of any namespace that has no effect to undo, as the sweep of a token does with the token's own. */
   release(tx: Transaction, leaseId: string): void;
   /**
    * Ends all secret leases of a token that is marked `closing`, in commands of their own: none can be renewed after

@@ -9,15 +9,14 @@
 
 import { scopeKey } from "@strongroom/barrier";
 import type { Gauge, Logger, Metrics } from "@strongroom/runtime";
-import { type Invalidation, prefixRange } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, prefixRange } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { changesEpoch } from "../common/system-scope.ts";
-import { type Mounts, scopeOf } from "../mounts/mounts.ts";
+import { changesEpoch, scopeOf } from "../common/system-scope.ts";
+import { isAuthMount, type MountEntry } from "../mounts/mount-entry.ts";
+import type { Mounts } from "../mounts/mounts.ts";
 import { closingMounts } from "./lease-metrics.ts";
 import type { LeaseTasks } from "./lease-tasks.ts";
-
-const ROWS_PER_COMMAND = 512;
 
 export class MountSweeper implements BackgroundTask {
   readonly name = "mount-sweep";
@@ -28,6 +27,8 @@ export class MountSweeper implements BackgroundTask {
   readonly #closing: Gauge;
   /** UUIDs of mounts whose leases are being revoked. */
   readonly #waiting = new Set<string>();
+  /** True while an auth method is closing: its leases are deleted with their tokens, not by the expiry worker. */
+  #waitsForTokens = false;
 
   constructor(parts: {
     readonly mounts: Mounts;
@@ -47,12 +48,14 @@ export class MountSweeper implements BackgroundTask {
   }
 
   wakesOn(event: Invalidation): boolean {
-    return changesEpoch(event);
+    if (event.type === "all" || changesEpoch(event)) return true;
+    return this.#waitsForTokens && event.keys.some((key) => key[0] === KEY_KIND.accessor);
   }
 
   /** Sweeps all mounts that are closing now. */
   async run(store: LeaderStore): Promise<void> {
-    const closing = await store.read((tx) => this.#mounts.table(tx, "read").state.closing);
+    const closing = await store.read((tx) => this.#mounts.all(tx, "read").state.closing);
+    this.#waitsForTokens = closing.some(isAuthMount);
     let open = closing.length;
     this.#closing.set(open);
     const left = new Set(closing.map(({ uuid }) => uuid));
@@ -62,35 +65,21 @@ export class MountSweeper implements BackgroundTask {
       this.#waiting.add(mount.uuid);
       await this.#leases.endAll(store, mount);
       if (await this.#leases.hasLeases(store, mount)) continue;
-      await this.#sweepMount(store, mount.uuid);
+      await this.#sweepMount(store, mount);
       this.#waiting.delete(mount.uuid);
       this.#closing.set(--open);
     }
   }
 
   standBy(): void {
+    this.#waitsForTokens = false;
     this.#closing.set(0);
   }
 
-  async #sweepMount(store: LeaderStore, uuid: string): Promise<void> {
-    const range = prefixRange(scopeKey(scopeOf(uuid)));
-    let deleted = 0;
-    for (;;) {
-      const rows = await store.rows(range, ROWS_PER_COMMAND);
-      if (rows.length === 0) break;
-      await store.write((tx) => {
-        for (const { key } of rows) tx.delete(key);
-      });
-      deleted += rows.length;
-    }
-    await store.write((tx) => {
-      const { state } = this.#mounts.table(tx, "write");
-      if (state.closing.every((entry) => entry.uuid !== uuid)) return;
-      this.#mounts.change(tx, (current) => ({
-        ...current,
-        closing: current.closing.filter((entry) => entry.uuid !== uuid),
-      }));
-    });
+  async #sweepMount(store: LeaderStore, mount: MountEntry): Promise<void> {
+    const { uuid } = mount;
+    const deleted = await store.deleteRange(prefixRange(scopeKey(scopeOf(mount))));
+    await store.write((tx) => this.#mounts.remove(tx, uuid));
     this.#logger.info("deleted the data of a disabled mount", { mount: uuid, rows: deleted });
   }
 }

@@ -1,7 +1,8 @@
 /** Lets the engines work that do so without requests, such as to rotate passwords. */
-import { asError, type Entropy, type Logger, type Timers } from "@strongroom/runtime";
+import { asError, type Entropy, type Logger, present, type Timers } from "@strongroom/runtime";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import { EngineWork } from "./engine-work.ts";
 import type { Mount, Mounts } from "./mounts.ts";
@@ -12,6 +13,7 @@ const LIMIT_MS = 60_000;
 
 export interface EngineDutiesParts {
   readonly mounts: Mounts;
+  readonly namespaces: NamespaceStore;
   readonly passwordPolicies: PasswordPolicyStore;
   readonly entropy: Entropy;
   readonly timers: Timers;
@@ -31,11 +33,14 @@ export class EngineDuties implements BackgroundTask {
 
   async run(store: LeaderStore): Promise<void> {
     const nowMs = store.monotonicMs();
-    const mounts = await store.read((tx) => {
-      const { byUuid, uuids } = this.#parts.mounts.table(tx, "read");
-      return [...byUuid.values()].filter(
-        ({ entry, backend }) => backend.periodic !== undefined && uuids.has(entry.uuid),
-      );
+    const { mounts, tree } = await store.read((tx) => {
+      const { byUuid, uuids } = this.#parts.mounts.all(tx, "read");
+      return {
+        mounts: [...byUuid.values()].filter(
+          ({ entry, backend }) => backend.periodic !== undefined && uuids.has(entry.uuid),
+        ),
+        tree: this.#parts.namespaces.tree(tx, "read"),
+      };
     });
     const started = new Map<string, number>();
     const due: Mount[] = [];
@@ -47,7 +52,9 @@ export class EngineDuties implements BackgroundTask {
       if (isDue) due.push(mount);
     }
     this.#started = started;
-    await Promise.all(due.map((mount) => this.#runMount(store, mount)));
+    const storeOf = ({ entry }: Mount): LeaderStore =>
+      store.in(present(tree.ownerOf(entry), "a mount has a namespace"));
+    await Promise.all(due.map((mount) => this.#runMount(storeOf(mount), mount)));
   }
 
   async #runMount(store: LeaderStore, { backend, info }: Mount): Promise<void> {

@@ -1,9 +1,10 @@
 /** A mount as it is stored, and the table of all mounts, as JSON with a version. `mount-rows.ts` has its rows. */
 import type { TokenType, UserLockout } from "@strongroom/logical";
 import { JsonRow } from "../common/json-row.ts";
+import type { Owned } from "../common/namespace.ts";
 import { IDENTITY_MOUNT_UUID } from "../common/system-scope.ts";
 
-export interface MountEntry {
+export interface MountEntry extends Owned {
   /** With a trailing slash: `secret/`. For an auth method it begins with `auth/`. */
   readonly path: string;
   readonly type: string;
@@ -105,6 +106,13 @@ export const TOKEN_MOUNT: MountEntry = {
   accessor: "auth_token_00000000",
   description: "token based credentials",
 };
+
+/** A namespace's `auth/token/`. Its id replaces zeros of the root's UUID and accessor, so it has leases of its own. */
+export function tokenMountOf({ namespaceId }: Owned): MountEntry {
+  if (namespaceId === undefined) return TOKEN_MOUNT;
+  const uuid = namespaceId + TOKEN_MOUNT.uuid.slice(namespaceId.length);
+  return { ...TOKEN_MOUNT, namespaceId, uuid, accessor: `auth_token_${namespaceId}` };
+}
 
 export function isAuthMount(entry: Pick<MountEntry, "path">): boolean {
   return entry.path.startsWith(AUTH_PREFIX);

@@ -12,10 +12,11 @@ import {
   type RequestContext,
   type UserLockout,
 } from "@strongroom/logical";
-import { fromHex, fromUtf8, present, utf8 } from "@strongroom/runtime";
+import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, type Revision, type Transaction } from "@strongroom/storage";
+import { type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { bumpEpoch, changesEpoch, ROOT_NAMESPACE_ID, SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { bumpEpoch, changesEpoch, scopeOf, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import {
   builtInMount,
@@ -24,9 +25,10 @@ import {
   type MountEntry,
   type MountTableState,
   SYSTEM_MOUNT,
-  TOKEN_MOUNT,
+  tokenMountOf,
 } from "./mount-entry.ts";
 import { createMountRows, MountRows } from "./mount-rows.ts";
+import { byNamespace, withNamespace } from "./namespace-mounts.ts";
 
 const MOVES_PATH = "core/mount-moves";
 const MOVES_KEPT = 100;
@@ -53,8 +55,9 @@ export interface Mount extends MountView {
   readonly scope: Scope;
 }
 
-/** The mount table of one state, prepared for routing. */
+/** The mounts of one namespace in one state, prepared for routing. */
 export interface MountTable {
+  readonly namespaceId: string;
   readonly state: MountTableState;
   readonly byPath: ReadonlyMap<string, Mount>;
   /** Includes closing mounts, whose leases must still be revoked. */
@@ -66,10 +69,16 @@ export interface MountTable {
   readonly token: MountView;
 }
 
-/** Default lease TTLs. */
+/** The mounts of all namespaces in one state. */
+export interface ClusterMounts extends Pick<MountTable, "state" | "byUuid" | "uuids"> {
+  /** The table of the namespace with this id. */
+  of(namespaceId: string): MountTable;
+}
+
 /** By the type of an auth mount. */
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
+/** Default lease TTLs. */
 export interface SystemTtls {
   readonly defaultLeaseTtlSeconds: number;
   readonly maxLeaseTtlSeconds: number;
@@ -86,13 +95,13 @@ export class Mounts {
   readonly #lockouts: LockoutDefaults;
   readonly #factories = new Map<string, BackendFactory>();
   readonly #aliases = new Map<string, { readonly type: string; readonly options: ReadonlyMap<string, string> }>();
-  readonly #cache = new StateCache<{ readonly table: MountTable; readonly epoch: Revision }>(1);
+  readonly #cache = new StateCache<{ readonly table: ClusterMounts; readonly epoch: Revision }>(1);
   /** Rows that engines read for their decisions: metadata, settings, roles. */
   readonly #decodedRows = new StateCache<DecodedRow>(DECODED_ROWS);
   readonly #caches: ViewCaches;
   readonly #tableRows: MountRows;
   /** The table that was last loaded, for hints. */
-  #latest: MountTable | undefined;
+  #latest: ClusterMounts | undefined;
   /** By UUID: a mount stays the same object while other mounts change. */
   #running = new Map<string, Mount>();
 
@@ -114,8 +123,13 @@ export class Mounts {
     }
   }
 
-  /** The table in the transaction's state. A transaction that may write fails at its commit if the table changed. */
+  /** The table of the transaction's namespace. A transaction that may write fails at its commit if it changed. */
   table(tx: Transaction, mode: "read" | "write"): MountTable {
+    return this.all(tx, mode).of(namespaceOf(tx).id);
+  }
+
+  /** Like `table`, for all namespaces. */
+  all(tx: Transaction, mode: "read" | "write"): ClusterMounts {
     let cached = this.#cache.get(CACHE_KEY, tx.appliedIndex);
     if (cached === undefined) {
       cached = { table: this.#activate(this.#tableRows.load(tx)), epoch: tx.epochRevision() };
@@ -128,12 +142,23 @@ export class Mounts {
   }
 
   /** True if the engine at `path` declares that it mostly reads. A hint: the mount may have changed since. */
-  mostlyReads(path: string): boolean {
-    return this.#latest !== undefined && findMount(this.#latest, path)?.backend.mostlyReads === true;
+  mostlyReads({ id }: Namespace, path: string): boolean {
+    return this.#latest !== undefined && findMount(this.#latest.of(id), path)?.backend.mostlyReads === true;
   }
 
-  /** Replaces the table with the result of `change`, in one command with the epoch. */
+  /** Replaces the table of the transaction's namespace with the result of `change`, in one command with the epoch. */
   change(tx: Transaction, change: (state: MountTableState) => MountTableState): void {
+    const { id } = namespaceOf(tx);
+    this.#change(tx, (state) => withNamespace(state, id, change(byNamespace(state)(id))));
+  }
+
+  /** Removes a closing mount of any namespace, once its leases and rows are deleted. */
+  remove(tx: Transaction, uuid: string): void {
+    if (this.all(tx, "write").state.closing.every((entry) => entry.uuid !== uuid)) return;
+    this.#change(tx, (state) => ({ ...state, closing: state.closing.filter((entry) => entry.uuid !== uuid) }));
+  }
+
+  #change(tx: Transaction, change: (state: MountTableState) => MountTableState): void {
     // Parts of the table that are not rewritten have no guard of their own.
     tx.guardEpoch();
     const before = this.#tableRows.load(tx);
@@ -241,26 +266,43 @@ export class Mounts {
   }
 
   #rows(tx: Transaction): BarrierView {
-    return this.#barrier.view(tx, SYSTEM_SCOPE);
+    return this.#barrier.view(tx, scopesOf(namespaceOf(tx)).system);
   }
 
-  #activate(state: MountTableState): MountTable {
+  #activate(state: MountTableState): ClusterMounts {
     const running = new Map<string, Mount>();
-    const byPath = new Map<string, Mount>();
     for (const entry of [CUBBYHOLE_MOUNT, ...state.mounts, ...state.closing]) {
       const mount = this.#make(entry, this.#running.get(entry.uuid));
       if (mount !== undefined) running.set(entry.uuid, mount);
     }
-    for (const { path, uuid } of [CUBBYHOLE_MOUNT, ...state.mounts]) {
-      const mount = running.get(uuid);
-      if (mount !== undefined) byPath.set(path, mount);
-    }
     const kept = new Set([...running.values()].map(({ backend }) => backend));
     for (const { backend } of this.#running.values()) if (!kept.has(backend)) backend.release?.();
     this.#running = running;
-    const builtIn = (mount: MountEntry): MountView => this.#view(builtInMount(state, mount));
-    const uuids = new Set(state.mounts.map(({ uuid }) => uuid));
-    return { state, byPath, byUuid: running, uuids, system: builtIn(SYSTEM_MOUNT), token: builtIn(TOKEN_MOUNT) };
+    const stateOf = byNamespace(state);
+    const tables = new Map<string, MountTable>();
+    const of = (id: string): MountTable => {
+      let table = tables.get(id);
+      if (table === undefined) {
+        table = this.#tableOf(id, stateOf(id), running);
+        tables.set(id, table);
+      }
+      return table;
+    };
+    return { state, byUuid: running, uuids: new Set(state.mounts.map(({ uuid }) => uuid)), of };
+  }
+
+  #tableOf(id: string, state: MountTableState, running: ClusterMounts["byUuid"]): MountTable {
+    const active = [CUBBYHOLE_MOUNT, ...state.mounts].flatMap(({ uuid }) => running.get(uuid) ?? []);
+    const closing = state.closing.flatMap(({ uuid }) => running.get(uuid) ?? []);
+    return {
+      namespaceId: id,
+      state,
+      byPath: new Map(active.map((mount) => [mount.entry.path, mount])),
+      byUuid: new Map([...active, ...closing].map((mount) => [mount.entry.uuid, mount])),
+      uuids: new Set(state.mounts.map(({ uuid }) => uuid)),
+      system: this.#view(builtInMount(state, SYSTEM_MOUNT)),
+      token: this.#view(builtInMount(state, tokenMountOf(ownedBy({ id })))),
+    };
   }
 
   /** Undefined for a type or an option that this version does not know: only this mount is then unavailable. */
@@ -271,7 +313,7 @@ export class Mounts {
     const factory = this.#factories.get(entry.type);
     if (factory === undefined) return undefined;
     try {
-      return { entry, info, backend: factory.create(info), scope: scopeOf(entry.uuid) };
+      return { entry, info, backend: factory.create(info), scope: scopeOf(entry) };
     } catch (error) {
       if (error instanceof LogicalError) return undefined;
       throw error;
@@ -281,11 +323,6 @@ export class Mounts {
   #view(entry: MountEntry): MountView {
     return { entry, info: mountInfoOf(entry, this.#systemTtls, this.#lockouts) };
   }
-}
-
-/** The scope with the rows of a mount. */
-export function scopeOf(uuid: string): Scope {
-  return { namespaceId: ROOT_NAMESPACE_ID, mountId: fromHex(uuid.replaceAll("-", "")) };
 }
 
 /** Writes core's first rows: an empty table and the first epoch. */

@@ -55,6 +55,8 @@ export const ANY_POLICY_NAME = 3;
 export const IDENTITIES = 6;
 /** The cluster version from which on all members apply rate limits. */
 export const QUOTAS = 6;
+/** The cluster version from which on all members keep the mounts and tokens of namespaces apart. */
+export const NAMESPACES = 6;
 
 export interface ClusterSummary {
   readonly nodeId: number;

@@ -36,7 +36,7 @@ export async function runEngineEffect(
   try {
     outcome = await perform(services, state, effect);
   } catch (error) {
-    if (granted !== undefined) await giveUp(services, granted, error);
+    if (granted !== undefined) await giveUp(services, state, granted, error);
     throw error instanceof NoEffectError ? error.reason : error;
   }
   const warnings = [...(response.warnings ?? []), ...(outcome.warnings ?? []), ...(granted?.warnings ?? [])];
@@ -46,10 +46,12 @@ export async function runEngineEffect(
   const wraps = request.wrapTtlSeconds !== undefined && services.wrapper.wraps(result);
   if (granted === undefined && !wraps) return result;
   const { store } = services.dependencies;
-  const settled = await requestCommands(store, settleWait(services)).write((tx): CoreResult | undefined => {
-    if (granted !== undefined && !confirm(tx, services, state, effect)) return undefined;
-    return wraps ? services.wrapper.wrap(tx, result, { request, nowMs: store.logTimeMs() }) : result;
-  });
+  const settled = await requestCommands(store, state.namespace, settleWait(services)).write(
+    (tx): CoreResult | undefined => {
+      if (granted !== undefined && !confirm(tx, services, state, effect)) return undefined;
+      return wraps ? services.wrapper.wrap(tx, result, { request, nowMs: store.logTimeMs() }) : result;
+    },
+  );
   if (settled === undefined) {
     throw new LogicalError("invalid_request", "the token or the mount was revoked while the credential was created", {
       fromState: true,
@@ -61,12 +63,12 @@ export async function runEngineEffect(
 
 function perform(
   { dependencies, mounts, passwordPolicies }: CoreServices,
-  { request }: RequestState,
+  { request, namespace }: RequestState,
   { mount, response, granted, deadlineMs }: BegunEffect,
 ): Promise<EffectResult> {
   const { store, clock, entropy, timers } = dependencies;
   return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
-    const commands = requestCommands(store, { deadlineMs, signal });
+    const commands = requestCommands(store, namespace, { deadlineMs, signal });
     const work = new EngineWork({ mounts, passwordPolicies, entropy, mount, signal, commands, store });
     return response.run(work.withLease(granted?.held));
   });
@@ -94,13 +96,18 @@ function confirm(
 }
 
 /** Best effort: without it the claim lapses, and the leader revokes the lease. */
-async function giveUp(services: CoreServices, { info }: GrantedLease, error: unknown): Promise<void> {
+async function giveUp(
+  services: CoreServices,
+  { namespace }: RequestState,
+  { info }: GrantedLease,
+  error: unknown,
+): Promise<void> {
   const { dependencies, tokens } = services;
   // The other system may still be working on it, so the claim must expire by itself.
   if (error instanceof EngineTimeoutError) return;
   const outcome = error instanceof NoEffectError ? "forget" : "revoke";
   try {
-    const commands = requestCommands(dependencies.store, settleWait(services));
+    const commands = requestCommands(dependencies.store, namespace, settleWait(services));
     await commands.write((tx) => void tokens.leases.settle(tx, info.leaseId, outcome));
   } catch (failure) {
     dependencies.logger.warn("a lease whose secret was not created is revoked later", {

@@ -1,5 +1,5 @@
 /**
- * The stages of a request, in order: token, route, path policy, body, parameter policy, audit, handler, its grants,
+ * The stages of a request, in order: namespace, token, path policy, body, parameter policy, audit, handler, its grants,
  * wrapping, token use. All of them are one transaction, which may run several times. Around it are the parts that must
  * run only once (preparations, effects) and the audit of the response.
  */
@@ -7,11 +7,14 @@ import { LogicalError, PreparedStaleError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
+import { enterNamespace } from "../common/namespace.ts";
+import type { OnceOnly } from "../idempotency/idempotency.ts";
 import { IDENTITY_MOUNT, type MountEntry } from "../mounts/mount-entry.ts";
 import { findMount } from "../mounts/mounts.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
-import { engineTarget, isLogin, type SystemTarget, type Target, takesPolicy } from "../system/target.ts";
+import type { SystemBackend } from "../system/system-path.ts";
+import { engineTarget, isLogin, type Target, takesPolicy } from "../system/target.ts";
 import type { Bearer, Presented } from "../token/authenticator.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -23,6 +26,7 @@ import { checkRate, RateLimitError } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import { requestCommands } from "./request-commands.ts";
 import { changesState, type Outcome, type RequestState, RunAgain } from "./request-state.ts";
+import { enterRoute, Rerouted, type Route, type RoutedRequest, routeTo } from "./route.ts";
 import { runEffect } from "./run-effect.ts";
 
 /** `login`: the path needs no token. `bearer`: the token may write to it. */
@@ -30,20 +34,24 @@ export type BodyAdmission = "login" | "bearer";
 
 export class Pipeline {
   readonly #services: CoreServices;
+  readonly #systems: readonly SystemBackend[];
 
-  constructor(services: CoreServices) {
+  constructor(services: CoreServices, systems: readonly SystemBackend[]) {
+    this.#systems = systems;
     this.#services = services;
   }
 
-  /**
-   * Serves a request on an unsealed node. `system`: the endpoint, if the path is one of the server's own; the mount that
-   * serves any other path depends on the state. Refusals are thrown as `StrongroomError`s.
-   */
-  async run(request: CoreRequest, system: SystemTarget | undefined): Promise<CoreResult> {
-    const state = this.#begin(request, system);
+  /** The likely route of a request. Throws `LogicalError` invalid_path. */
+  route(request: CoreRequest): Route {
+    return routeTo(this.#systems, request, this.#services.namespaces.latest.locate(request));
+  }
+
+  /** Serves a request on an unsealed node. Refusals are thrown as `StrongroomError`s. */
+  async run(route: Route): Promise<CoreResult> {
+    const state = this.#begin(route);
     let result: CoreResult;
     try {
-      checkRate(this.#services, request, state.body);
+      checkRate(this.#services, state);
       result = await this.#serve(state);
     } catch (error) {
       if (error instanceof RateLimitError && !error.isAudited) throw error;
@@ -60,13 +68,15 @@ export class Pipeline {
   }
 
   /** Decides without the body, and does not use up the token. Audits refusals. */
-  async admitBody(request: CoreRequest, system: SystemTarget | undefined): Promise<BodyAdmission> {
-    const { policies, dependencies } = this.#services;
-    const { deadlineMs, signal } = request;
-    const trail = new AuditTrail(this.#services, request);
+  async admitBody(sent: CoreRequest): Promise<BodyAdmission> {
+    const { policies, namespaces, dependencies } = this.#services;
+    const { deadlineMs, signal } = sent;
+    const trail = new AuditTrail(this.#services, sent);
     const admit = (tx: Transaction): BodyAdmission => {
-      const presented = this.#present(request);
-      const { target, bearer } = this.#identify(tx, { request, system, presented, trail }, "read");
+      const route = routeTo(this.#systems, sent, namespaces.tree(tx, "read").locate(sent));
+      const { request } = route;
+      const routed = { ...route, presented: this.#present(sent), body: new RequestBody(undefined), trail };
+      const { target, bearer } = this.#identify(tx, routed, "read");
       if (bearer === undefined) return "login";
       if (takesPolicy(target, request.operation))
         checkWritable(policies, tx, { bearer, request, target, mode: "read" });
@@ -79,27 +89,31 @@ export class Pipeline {
     }
   }
 
-  /** Throws `PermissionDeniedError` if the token is invalid; does not use it up. */
+  /** Throws `PermissionDeniedError` unless the token is valid in its own namespace; does not use it up. */
   async checkToken(request: Pick<CoreRequest, "token" | "remoteAddress" | "deadlineMs" | "signal">): Promise<void> {
     const { store } = this.#services.dependencies;
     const { authenticator } = this.#services.tokens;
     const { remoteAddress, deadlineMs, signal } = request;
     const presented = this.#present(request);
     const check = (tx: Transaction): void => {
+      const entry = presented && authenticator.find(tx, presented, "read", store.logTimeMs());
+      const home = entry && this.#services.namespaces.tree(tx, "read").ownerOf(entry);
+      if (home !== undefined) enterNamespace(tx, home);
       authenticator.authenticate(tx, presented, "read", { remoteAddress, nowMs: store.logTimeMs() });
     };
     await runTransaction(store, check, { mode: "read", deadlineMs, signal });
   }
 
-  #begin(request: CoreRequest, system: SystemTarget | undefined): RequestState {
-    const { idempotency } = this.#services;
-    const keepsId = changesState(request.operation) && system?.declared?.idempotent !== true;
+  #begin(route: Route): RequestState {
+    const { sent, request, system, namespace } = route;
     return {
+      sent,
       request,
       system,
+      namespace,
       presented: this.#present(request),
       body: new RequestBody(request.body),
-      once: keepsId && system?.declared?.run !== "effect" ? idempotency.begin(request) : undefined,
+      once: this.#once(route),
       trail: new AuditTrail(this.#services, request),
       writes: request.wrapTtlSeconds !== undefined,
       prepared: undefined,
@@ -110,19 +124,28 @@ export class Pipeline {
     };
   }
 
+  #once({ sent, system }: Route): OnceOnly | undefined {
+    const keepsId = changesState(sent.operation) && system?.declared?.idempotent !== true;
+    return keepsId && system?.declared?.run !== "effect" ? this.#services.idempotency.begin(sent) : undefined;
+  }
+
   #present({ token }: Pick<CoreRequest, "token">): Presented | undefined {
     return token === undefined ? undefined : this.#services.tokens.authenticator.present(token);
   }
 
   async #serve(state: RequestState): Promise<CoreResult> {
     const { clock } = this.#services.dependencies;
-    for (;;) {
+    for (let prepares = false; ; ) {
       try {
+        if (prepares) state.prepared = { value: await this.#prepare(state) };
         return await this.#settle(state, await this.#transact(state, false));
       } catch (error) {
+        prepares = error instanceof RunAgain && error.as === "prepared";
         if (error instanceof RunAgain) {
-          if (error.as === "write") state.writes = true;
-          else state.prepared = { value: await this.#prepare(state) };
+          state.writes ||= error.as === "write";
+        } else if (error instanceof Rerouted) {
+          const route = routeTo(this.#systems, state.sent, error.place);
+          Object.assign(state, route, { once: this.#once(route), prepared: undefined });
         } else if (error instanceof PreparedStaleError && clock.monotonicMs() < state.request.deadlineMs) {
           state.prepared = undefined;
           state.stale = true;
@@ -137,11 +160,11 @@ export class Pipeline {
     await state.trail.written();
     switch (outcome.kind) {
       case "answer":
-        await outcome.afterCommit?.(this.#commands(state.request), state.revision);
+        await outcome.afterCommit?.(this.#commands(state), state.revision);
         return outcome.result;
       case "effect":
         state.tookEffect ||= changesState(state.request.operation);
-        return runEffect(state, outcome, this.#commands(state.request), this.#services.wrapper);
+        return runEffect(state, outcome, this.#commands(state), this.#services.wrapper);
       case "engine-effect":
         state.tookEffect = true;
         return runEngineEffect(this.#services, state, outcome);
@@ -171,7 +194,7 @@ export class Pipeline {
       return outcome;
     };
     const body = mode === "read" ? run : provingRoutes(run);
-    const fresh = state.writes || (state.system === undefined && mounts.mostlyReads(path));
+    const fresh = state.writes || (state.system === undefined && mounts.mostlyReads(state.namespace, path));
     const options = { mode, fresh, deadlineMs, signal };
     const { result, revision } = await runTransaction(dependencies.store, body, options);
     if (revision !== undefined) {
@@ -207,11 +230,13 @@ export class Pipeline {
    */
   #identify(
     tx: Transaction,
-    { request, system, presented, trail }: Pick<RequestState, "request" | "system" | "presented" | "trail">,
+    routed: RoutedRequest,
     mode: Mode,
   ): { readonly target: Target | undefined; readonly bearer: Bearer | undefined; readonly nowMs: number } {
     const { dependencies, tokens } = this.#services;
     const nowMs = dependencies.store.logTimeMs();
+    const { request, system, presented, trail } = routed;
+    enterRoute(this.#services, tx, routed, mode);
     const target = system ?? this.#engine(tx, request, mode);
     trail.mount = this.#mountEntry(tx, target, mode);
     if (isLogin(target) && request.operation !== "help") return { target, bearer: undefined, nowMs };
@@ -232,13 +257,12 @@ export class Pipeline {
   }
 
   #engine(tx: Transaction, request: CoreRequest, mode: Mode): Target | undefined {
-    if (request.namespace !== "") return undefined;
     const mount = findMount(this.#services.mounts.table(tx, mode), request.path);
     return mount === undefined ? undefined : engineTarget(mount, request.path);
   }
 
-  #commands({ deadlineMs, signal }: CoreRequest): Commands {
-    return requestCommands(this.#services.dependencies.store, { deadlineMs, signal });
+  #commands({ namespace, request: { deadlineMs, signal } }: Route): Commands {
+    return requestCommands(this.#services.dependencies.store, namespace, { deadlineMs, signal });
   }
 }
 

@@ -1,10 +1,11 @@
 /** Applies the rate limits to a request before anything else is done for it. */
 import { LogicalError, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { Transaction } from "@strongroom/storage";
+import { enterNamespace } from "../common/namespace.ts";
 import { findMount } from "../mounts/mounts.ts";
-import type { CoreRequest } from "../request/request.ts";
+import { namespacePrefix } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
-import type { RequestBody } from "./request-body.ts";
+import type { RoutedRequest } from "./route.ts";
 
 type Services = Pick<CoreServices, "quotas" | "limiter" | "mounts" | "dependencies">;
 
@@ -19,12 +20,14 @@ export class RateLimitError extends LogicalError {
 }
 
 /** Throws `RateLimitError`. */
-export function checkRate(services: Services, request: CoreRequest, body: RequestBody): void {
+export function checkRate(services: Services, routed: RoutedRequest): void {
   const { quotas, limiter, dependencies } = services;
   const { settings, rules } = quotas.latest();
-  const { path, remoteAddress } = request;
+  const { request } = routed;
+  const { remoteAddress } = request;
+  const path = namespacePrefix(request) + request.path;
   if (rules.isEmpty || settings.exemptPaths.some((exempt) => covers(exempt, path))) return;
-  const role = rules.needsRole(path) ? roleOf(services, request, body) : undefined;
+  const role = rules.needsRole(path) ? roleOf(services, routed) : undefined;
   const limit = rules.find(path, role);
   if (limit === undefined) return;
   const decision = limiter.decide(limit, remoteAddress, dependencies.clock.monotonicMs());
@@ -42,11 +45,11 @@ export function checkRate(services: Services, request: CoreRequest, body: Reques
 }
 
 /** The role of a login, as far as this worker's own state shows it. */
-function roleOf({ mounts, dependencies }: Services, request: CoreRequest, body: RequestBody): string | undefined {
+function roleOf({ mounts, dependencies }: Services, { request, namespace, body }: RoutedRequest): string | undefined {
   if (request.operation !== "update") return undefined;
   const snapshot = dependencies.store.localSnapshot();
   try {
-    const tx = new Transaction(snapshot, { readOnly: true });
+    const tx = enterNamespace(new Transaction(snapshot, { readOnly: true }), namespace);
     const mount = findMount(mounts.table(tx, "read"), request.path);
     if (mount?.backend.roleOfLogin === undefined) return undefined;
     if (mount.backend.route(request.path.slice(mount.entry.path.length))?.route.access !== "login") return undefined;

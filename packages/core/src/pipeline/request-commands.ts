@@ -1,12 +1,16 @@
-/** Commands of a request outside its own transaction, limited by its deadline. */
-import { type ReplicatedStore, runTransaction, type WaitOptions } from "@strongroom/storage";
+/** Commands of a request outside its own transaction, in its namespace and limited by its deadline. */
+import { type ReplicatedStore, runTransaction, type Transaction, type WaitOptions } from "@strongroom/storage";
 import { firstRows } from "../common/first-rows.ts";
+import { enterNamespace, type Namespace } from "../common/namespace.ts";
 import type { Commands } from "../token/token-revoker.ts";
+import type { Mode } from "../token/token-store.ts";
 
-export function requestCommands(store: ReplicatedStore, wait: WaitOptions): Commands {
+export function requestCommands(store: ReplicatedStore, namespace: Namespace, wait: WaitOptions): Commands {
+  const run = async <T>(mode: Mode, body: (tx: Transaction) => Promise<T> | T): Promise<T> =>
+    (await runTransaction(store, (tx) => body(enterNamespace(tx, namespace)), { mode, ...wait })).result;
   return {
-    write: async (body) => (await runTransaction(store, body, { mode: "write", ...wait })).result,
-    read: async (body) => (await runTransaction(store, body, { mode: "read", ...wait })).result,
+    write: (body) => run("write", body),
+    read: (body) => run("read", body),
     rows: async (range, count) => firstRows(await store.linearizableSnapshot(wait), range, count),
   };
 }

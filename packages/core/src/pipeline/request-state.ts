@@ -1,23 +1,15 @@
 /** The state of one request: determined once and valid for each run of its transaction. */
 import type { EffectResponse, LogicalRequest, MountInfo, Operation } from "@strongroom/logical";
 import type { Revision } from "@strongroom/storage";
-import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
-import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { CoreResult } from "../request/request.ts";
 import type { AfterCommit, SystemContext } from "../system/system-context.ts";
 import type { SystemTarget } from "../system/target.ts";
-import type { Presented } from "../token/authenticator.ts";
 import type { GrantedLease } from "./grants.ts";
-import type { RequestBody } from "./request-body.ts";
+import type { RoutedRequest } from "./route.ts";
 
-export interface RequestState {
-  readonly request: CoreRequest;
-  /** The endpoint, if the path is one of the server's own; it does not depend on state. */
-  readonly system: SystemTarget | undefined;
-  readonly presented: Presented | undefined;
-  readonly body: RequestBody;
+export interface RequestState extends RoutedRequest {
   readonly once: OnceOnly | undefined;
-  readonly trail: AuditTrail;
   /**
    * True if the request must commit even though its operation only reads: it uses up a limited token, or its response
    * is wrapped. Its state must then be fresh.

@@ -1,5 +1,5 @@
 /**
- * The cluster's password policies: one encrypted row each, read only to generate a password and therefore not cached.
+ * A namespace's password policies: one encrypted row each, read only to generate a password and therefore not cached.
  */
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { LogicalError } from "@strongroom/logical";
@@ -7,7 +7,8 @@ import { generatePassword, parsePasswordPolicy, requirePlainPolicyName } from "@
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
-import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { namespaceOf } from "../common/namespace.ts";
+import { scopesOf } from "../common/system-scope.ts";
 
 const DIRECTORY = "core/policies/password";
 const ROW = new JsonRow<{ readonly text: string }>("a password policy's row", 1);
@@ -51,7 +52,7 @@ export class PasswordPolicyStore {
   }
 
   #view(tx: Transaction): BarrierView {
-    return this.#barrier.view(tx, SYSTEM_SCOPE);
+    return this.#barrier.view(tx, scopesOf(namespaceOf(tx)).system);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * The cluster's policies: one encrypted system row each. Every request reads them and few change them, so compiled ACLs
+ * A namespace's policies: one encrypted system row each. Every request reads them and few change them, so compiled ACLs
  * are cached by the set of policy names and by the identity values in their templates. Each change bumps the epoch,
  * which clears these caches on every node. No entry expires by time.
  */
@@ -23,8 +23,9 @@ import {
 import { fromHex, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
 import type { Invalidation, Revision, Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
+import { enclosingOwner, inNamespace, type Namespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { bumpEpoch, changesEpoch, SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { bumpEpoch, changesEpoch, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
@@ -43,7 +44,7 @@ interface PolicySet {
 }
 
 /** The part of a token that decides about its permissions. */
-export interface PolicyHolder {
+export interface PolicyHolder extends Owned {
   readonly policies: readonly string[];
   /** Empty if it has no entity. */
   readonly entityId: string;
@@ -51,51 +52,60 @@ export interface PolicyHolder {
 
 export class PolicyStore {
   readonly #barrier: Barrier;
-  readonly #identities: Pick<Identities, "of">;
+  readonly #identities: Pick<Identities, "ofToken">;
   readonly #sets = new StateCache<PolicySet>(CACHED_SETS);
   readonly #acls = new StateCache<CompiledAcl>(CACHED_ACLS);
 
-  constructor(barrier: Barrier, identities: Pick<Identities, "of">) {
+  constructor(barrier: Barrier, identities: Pick<Identities, "ofToken">) {
     this.#barrier = barrier;
     this.#identities = identities;
   }
 
   /**
-   * The token's permissions, with those of its identity; none if its entity is disabled. A transaction that may write
-   * fails at its commit if a policy or the identity has changed. Missing policies are ignored. Throws
-   * `MixedRootPolicyError`.
+   * The token's permissions on the paths of the transaction's namespace, with those of its identity. It has none if its
+   * entity is disabled, or outside of its own namespace and those below. A transaction that may write fails at its
+   * commit if a policy or the identity has changed. Missing policies are ignored. Throws `MixedRootPolicyError`.
    */
   aclOf(tx: Transaction, token: PolicyHolder, mode: "read" | "write"): CompiledAcl {
-    const identity = this.#identities.of(tx, token.entityId);
+    const identity = this.#identities.ofToken(tx, token);
     return identity === undefined ? this.acl(tx, [], NO_IDENTITY, mode) : this.aclWith(tx, token, identity, mode);
   }
 
   /** Like `aclOf`, for a token whose identity is known. */
   aclWith(
     tx: Transaction,
-    { policies }: Pick<PolicyHolder, "policies">,
+    token: Omit<PolicyHolder, "entityId">,
     identity: Identity,
     mode: "read" | "write",
   ): CompiledAcl {
-    return this.acl(tx, allPolicies(policies, identity), identity.templates, mode);
+    const home = enclosingOwner(namespaceOf(tx), token);
+    if (home === undefined) return this.acl(tx, [], NO_IDENTITY, mode);
+    return this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
   }
 
   /** The names of the policies that `aclOf` combines. */
-  namesOf(tx: Transaction, { policies, entityId }: PolicyHolder): readonly string[] {
-    const identity = this.#identities.of(tx, entityId);
-    return identity === undefined ? [] : allPolicies(policies, identity);
+  namesOf(tx: Transaction, token: PolicyHolder): readonly string[] {
+    const identity = this.#identities.ofToken(tx, token);
+    return identity === undefined ? [] : allPolicies(token.policies, identity);
   }
 
-  /** Like `aclOf`, for any set of names and any identity. */
-  acl(tx: Transaction, names: readonly string[], identity: TemplateContext, mode: "read" | "write"): CompiledAcl {
-    const setKey = keyOf(names);
-    const set = this.#set(tx, setKey, names);
+  /** Like `aclOf`, for any identity and any policies of `home`, which encloses the transaction's namespace. */
+  acl(
+    tx: Transaction,
+    names: readonly string[],
+    identity: TemplateContext,
+    mode: "read" | "write",
+    home: Namespace = namespaceOf(tx),
+  ): CompiledAcl {
+    const setKey = home.path + keyOf(names);
+    const set = this.#sets.get(setKey, tx.appliedIndex) ?? inNamespace(tx, home, () => this.#load(tx, setKey, names));
+    const prefix = namespaceOf(tx).path.slice(home.path.length);
     if (mode === "write") tx.guardEpoch(set.epoch);
     const values = set.selectors.map((selector) => resolveSelector(selector, identity) ?? null);
-    const key = values.length === 0 ? setKey : `${setKey}\n${JSON.stringify(values)}`;
+    const key = (values.length === 0 ? setKey : `${setKey}\n${JSON.stringify(values)}`) + prefix;
     let acl = this.#acls.get(key, tx.appliedIndex);
     if (acl === undefined) {
-      acl = compileAcl(set.policies, identity);
+      acl = compileAcl(set.policies, identity, prefix);
       // A transaction's own writes are not committed yet.
       if (!tx.dirty) this.#acls.fill(key, tx.appliedIndex, acl);
     }
@@ -146,17 +156,15 @@ export class PolicyStore {
     this.#acls.clear(event.index);
   }
 
-  #set(tx: Transaction, key: string, names: readonly string[]): PolicySet {
-    let set = this.#sets.get(key, tx.appliedIndex);
-    if (set !== undefined) return set;
+  #load(tx: Transaction, key: string, names: readonly string[]): PolicySet {
     const policies = [...new Set(names)].flatMap((name) => this.get(tx, name) ?? []);
-    set = { policies, selectors: selectorsOf(policies), epoch: tx.epochRevision() };
+    const set = { policies, selectors: selectorsOf(policies), epoch: tx.epochRevision() };
     if (!tx.dirty) this.#sets.fill(key, tx.appliedIndex, set);
     return set;
   }
 
   #view(tx: Transaction): BarrierView {
-    return this.#barrier.view(tx, SYSTEM_SCOPE);
+    return this.#barrier.view(tx, scopesOf(namespaceOf(tx)).system);
   }
 }
 

@@ -25,7 +25,10 @@ export interface CoreRequest {
   readonly header?: (name: string) => readonly string[];
   /** Receives headers for the response, whatever kind it has, before `handle` settles. */
   readonly answerHeaders?: (headers: ReadonlyMap<string, string>) => void;
-  /** Empty for the root namespace. */
+  /**
+   * Without surrounding slashes; empty for the root namespace. `path` may begin with further namespaces. The pipeline
+   * moves them here before a handler gets the request.
+   */
   readonly namespace: string;
   /**
    * The request is refused unless its path leads to this engine: set by a listener whose messages only one kind of
@@ -38,6 +41,11 @@ export interface CoreRequest {
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
+}
+
+/** The request's namespace as the beginning of a path from the root. */
+export function namespacePrefix({ namespace }: Pick<CoreRequest, "namespace">): string {
+  return namespace === "" ? "" : `${namespace}/`;
 }
 
 export interface ExpectedEngine {

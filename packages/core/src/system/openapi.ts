@@ -9,6 +9,7 @@ import {
   openApiDocument,
   openApiPaths,
 } from "@strongroom/logical";
+import { namespaceOf, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { AUTH_PREFIX, isAuthMount, type MountEntry } from "../mounts/mount-entry.ts";
 import { visibleMounts } from "./mounts/internal-ui-mounts.ts";
 import type { CoreServices } from "./services.ts";
@@ -58,17 +59,22 @@ function describedPaths(
   { generic, systems }: { readonly generic: boolean; readonly systems: readonly SystemBackend[] },
 ): ReadonlyMap<string, JsonValue> {
   const table = services.mounts.table(context.transaction, "read");
+  const inRoot = namespaceOf(context.transaction) === ROOT_NAMESPACE;
   const seen = visibleMounts(services, context);
   const paths = new Map<string, JsonValue>();
   for (const entry of [...seen.secret, ...seen.auth]) {
-    const system = systems.find(({ mount }) => mount.uuid === entry.uuid);
+    const system = systems.find(({ mount }) => mount.path === entry.path);
     const backend = system?.backend ?? table.byPath.get(entry.path)?.backend;
     if (backend === undefined) continue;
     const path = generic && system === undefined ? genericPath(entry) : entry.path;
     const described =
       system === undefined
         ? openApiPaths(backend.paths, { path })
-        : openApiPaths(backend.paths, { path }, (definition) => accessOf(system.declaration(definition)));
+        : openApiPaths(
+            backend.paths.filter((definition) => inRoot || system.declaration(definition).namespaced),
+            { path },
+            (definition) => accessOf(system.declaration(definition)),
+          );
     for (const [at, item] of described) paths.set(at, path === entry.path ? item : withMountParameter(item, entry));
   }
   return paths;

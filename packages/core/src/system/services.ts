@@ -4,6 +4,7 @@ import type { Idempotency } from "../idempotency/idempotency.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Leases } from "../lease/leases.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
 import type { QuotaStore } from "../quotas/quota-store.ts";
@@ -15,6 +16,7 @@ import type { CoreDependencies } from "./dependencies.ts";
 
 export interface CoreServices {
   readonly dependencies: CoreDependencies;
+  readonly namespaces: NamespaceStore;
   readonly mounts: Mounts;
   readonly identities: Identities;
   readonly quotas: QuotaStore;

@@ -28,6 +28,9 @@ import { authMountPath, mountPath } from "./mounts/mount.ts";
 import { authMountTunePath, mountTunePath } from "./mounts/mount-tune.ts";
 import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
+import { namespaceLockPaths } from "./namespaces/api-lock.ts";
+import { namespacePath } from "./namespaces/namespace.ts";
+import { internalUiNamespacesPath, namespacesPath } from "./namespaces/namespaces.ts";
 import { haStatusPath } from "./node/ha-status.ts";
 import { healthPath } from "./node/health.ts";
 import { hostInfoPath } from "./node/host-info.ts";
@@ -87,6 +90,7 @@ import { rewrapPath } from "./wrapping/rewrap.ts";
 import { unwrapPath } from "./wrapping/unwrap.ts";
 import { wrapPath } from "./wrapping/wrap.ts";
 
+/** Endpoints that concern the whole cluster. Only the root namespace has them. */
 const SYSTEM_PATHS = [
   auditPath,
   auditDevicePath,
@@ -94,18 +98,6 @@ const SYSTEM_PATHS = [
   auditHeaderPath,
   auditHeadersPath,
   auditStatusPath,
-  hashByAlgorithmPath,
-  hashPath,
-  randomByLengthPath,
-  randomBySourcePath,
-  randomPath,
-  rewrapPath,
-  unwrapPath,
-  wrapPath,
-  wrappingLookupPath,
-  authMountPath,
-  authMountsPath,
-  authMountTunePath,
   ceremoniesPath,
   ceremonyPath,
   ceremonyWatchPath,
@@ -125,34 +117,12 @@ const SYSTEM_PATHS = [
   inFlightRequestsPath,
   initPath,
   keyStatusPath,
-  internalUiMountPath,
-  internalUiMountsPath,
-  internalUiResultantAclPath,
   leaderPath,
-  leaseRenewPaths,
-  leaseRevokePaths,
-  leaseRevokePrefixPaths,
-  leasesCountPath,
-  leasesListPath,
-  leasesLookupPath,
-  leasesPath,
   leasesTidyPath,
-  lockedUsersPath,
   metricsPath,
-  mfaValidatePath,
   quotasConfigPath,
   rateLimitPath,
   rateLimitsPath,
-  mountPath,
-  mountsPath,
-  mountTunePath,
-  policiesAclPath,
-  policiesAclNamePath,
-  policiesPasswordPath,
-  policiesPasswordGeneratePath,
-  policiesPasswordNamePath,
-  policyPath,
-  policyNamePath,
   raftAutopilotConfigurationPath,
   raftAutopilotStatePath,
   raftBootstrapPaths,
@@ -172,15 +142,57 @@ const SYSTEM_PATHS = [
   rekeyVerifyPaths,
   rotateConfigPaths,
   rotatePaths,
-  remountPath,
-  remountStatusPath,
   sealPath,
   sealStatusPath,
   stepDownPath,
-  unlockUserPath,
   unsealPath,
   memberUnsealPath,
+];
+
+/** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
+const NAMESPACE_PATHS = [
+  authMountPath,
+  authMountsPath,
+  authMountTunePath,
+  hashByAlgorithmPath,
+  hashPath,
+  internalUiMountPath,
+  internalUiMountsPath,
+  internalUiNamespacesPath,
+  internalUiResultantAclPath,
+  leaseRenewPaths,
+  leaseRevokePaths,
+  leaseRevokePrefixPaths,
+  leasesCountPath,
+  leasesListPath,
+  leasesLookupPath,
+  leasesPath,
+  lockedUsersPath,
+  mfaValidatePath,
+  mountPath,
+  mountsPath,
+  mountTunePath,
+  namespaceLockPaths,
+  namespacePath,
+  namespacesPath,
+  policiesAclNamePath,
+  policiesAclPath,
+  policiesPasswordGeneratePath,
+  policiesPasswordNamePath,
+  policiesPasswordPath,
+  policyNamePath,
+  policyPath,
+  randomByLengthPath,
+  randomBySourcePath,
+  randomPath,
+  remountPath,
+  remountStatusPath,
+  rewrapPath,
+  unlockUserPath,
+  unwrapPath,
   versionHistoryPath,
+  wrapPath,
+  wrappingLookupPath,
 ];
 
 /** Endpoints that describe all paths, these included. */
@@ -209,7 +221,6 @@ const TOKEN_PATHS = [
   tokenRevokeSelfPath,
   tokenRolePath,
   tokenRolesPath,
-  tokenTidyPath,
 ];
 
 export function systemBackends(services: CoreServices): readonly SystemBackend[] {
@@ -219,19 +230,29 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
       SYSTEM_MOUNT,
       [
         ...SYSTEM_PATHS.flatMap((make) => make(services)),
-        ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)),
+        ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
+        ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)).map(namespaced),
       ],
       "The server itself.",
     ),
     systemBackend(
       "auth/token/",
       TOKEN_MOUNT,
-      TOKEN_PATHS.map((make) => make(services)),
+      [...TOKEN_PATHS.map((make) => make(services)).map(namespaced), tokenTidyPath(services)],
       "Tokens.",
     ),
-    systemBackend("identity/", IDENTITY_MOUNT, identityPaths(services), "Entities, groups and their policies."),
+    systemBackend(
+      "identity/",
+      IDENTITY_MOUNT,
+      identityPaths(services).map(namespaced),
+      "Entities, groups and their policies.",
+    ),
   ];
   return backends;
+}
+
+function namespaced(declared: SystemPath): SystemPath {
+  return { ...declared, namespaced: true };
 }
 
 function systemBackend(

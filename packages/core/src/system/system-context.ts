@@ -2,6 +2,8 @@
 import type { LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
+import { namespaceOf, ownerId } from "../common/namespace.ts";
+import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { AuthInfo, CoreRequest, LeaseInfo, WrapInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
@@ -61,6 +63,11 @@ export class SystemContext implements RequestContext {
 
   get token(): TokenEntry {
     return this.bearer.entry;
+  }
+
+  /** The token's identity in the request's namespace: a token of a namespace above has none here. */
+  get identity(): Identity {
+    return ownerId(this.token) === namespaceOf(this.transaction).id ? this.bearer.identity : EMPTY_IDENTITY;
   }
 
   /** True if the token has the sudo capability, or root's, on this path. */

@@ -40,11 +40,18 @@ interface SystemAccess {
   readonly idempotent?: true;
   /** A write's body is never read, however long it is, and no field is taken from it. */
   readonly body?: "ignored";
+  /**
+   * The request runs in another namespace than the one that it names, and policies are checked there. `token`: that of
+   * its own token. `lease`: that of the lease in its path or body. `path`: the one that the capture `path` leads into.
+   */
+  readonly follows?: "token" | "lease" | "path";
 }
 
 /** An endpoint as the router and the pipeline use it. */
 export interface SystemPath extends SystemAccess {
   readonly path: PathDefinition;
+  /** True if every namespace has the endpoint, and not only the root; `system-backend.ts` decides. */
+  readonly namespaced?: true;
 }
 
 /** What a handler gets that runs without a transaction. */

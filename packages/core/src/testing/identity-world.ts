@@ -9,7 +9,7 @@ import { authOf, bodyOf, type CallOptions, TestNode } from "./test-node.ts";
 import { wireCode } from "./wire-code.ts";
 
 /** Stores passwords as they are. */
-const PLAIN_KDF: PasswordHasher = {
+export const PLAIN_KDF: PasswordHasher = {
   hash: async (password) => Buffer.from(password).toString("hex"),
   verify: async (password, hash) => Buffer.from(password).toString("hex") === hash,
 };

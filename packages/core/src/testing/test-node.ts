@@ -127,6 +127,7 @@ export interface CallOptions {
   readonly body?: unknown;
   /** Null sends none. */
   readonly token?: string | null;
+  readonly namespace?: string;
   readonly query?: CoreRequest["query"];
   readonly contentType?: string;
   readonly remoteAddress?: string;
@@ -240,7 +241,7 @@ export class TestNode {
       path,
       query: options.query ?? new Map(),
       remoteAddress: options.remoteAddress ?? "127.0.0.1",
-      namespace: "",
+      namespace: options.namespace ?? "",
       header: (name) => options.headers?.[name] ?? [],
       deadlineMs: this.store.clock.monotonicMs() + 10_000,
       ...(token === "" ? undefined : { token: utf8(token) }),

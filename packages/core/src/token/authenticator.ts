@@ -1,6 +1,6 @@
 /**
  * Authenticates a token. The error is the same whether it is missing, unknown, closing, expired, sent from a network
- * that it is not bound to, or belongs to a disabled entity.
+ * that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
  */
 import type { Caller } from "@strongroom/logical";
 import { Networks, present } from "@strongroom/runtime";
@@ -41,13 +41,13 @@ export class Authenticator {
   readonly #tokens: TokenStore;
   readonly #batch: BatchTokens;
   readonly #mounts: Mounts;
-  readonly #identities: Pick<Identities, "of">;
+  readonly #identities: Pick<Identities, "ofToken">;
 
   constructor(parts: {
     readonly tokens: TokenStore;
     readonly batch: BatchTokens;
     readonly mounts: Mounts;
-    readonly identities: Pick<Identities, "of">;
+    readonly identities: Pick<Identities, "ofToken">;
   }) {
     this.#tokens = parts.tokens;
     this.#batch = parts.batch;
@@ -74,17 +74,17 @@ export class Authenticator {
     if (presented === undefined || entry === undefined || !mayComeFrom(entry, remoteAddress)) {
       throw new PermissionDeniedError();
     }
-    const identity = this.#identities.of(tx, entry.entityId);
+    const identity = this.#identities.ofToken(tx, entry);
     if (identity === undefined) throw new PermissionDeniedError();
     return { entry, hash: presented.hash, useLimited: entry.numUses > 0, identity };
   }
 
-  /** Like `authenticate`, but from any network; undefined for an invalid token. */
+  /** Like `authenticate`, but from any network and of any namespace; undefined for an invalid token. */
   find(tx: Transaction, presented: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     const entry = this.#find(tx, presented, mode, nowMs);
     // Disabling an auth method invalidates its tokens at once, batch tokens included; the sweep follows.
     if (entry === undefined || entry.origin === "") return entry;
-    return this.#mounts.table(tx, mode).uuids.has(entry.origin) ? entry : undefined;
+    return this.#mounts.all(tx, mode).uuids.has(entry.origin) ? entry : undefined;
   }
 
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {

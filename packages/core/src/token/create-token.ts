@@ -2,8 +2,11 @@
 import { LogicalError, type MountInfo } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks, utf8 } from "@strongroom/runtime";
+import { type Namespace, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { calculateTtl, leastOf } from "../common/ttl.ts";
 import type { Bearer } from "./authenticator.ts";
+import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
+import type { TokenEntry } from "./token-entry.ts";
 import type { NewToken } from "./token-issuer.ts";
 import { grantPolicies } from "./token-policies.ts";
 import type { TokenRole } from "./token-role.ts";
@@ -26,6 +29,8 @@ export interface TokenWish {
 
 export interface Maker {
   readonly bearer: Bearer;
+  /** The namespace of the new token. */
+  readonly namespace: Namespace;
   /** True if the client has sudo on the request's path. */
   readonly sudo: boolean;
   /** True for `create-orphan`, which has its own path for policies. */
@@ -45,11 +50,11 @@ export interface DecidedToken {
 /** Throws `LogicalError` for a token that the parent may not create. */
 export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   const { bearer, sudo, role: named, mount, nowMs } = maker;
-  const parent = bearer.entry;
+  const parent = parentOf(wish, maker);
   const role = named?.role;
   if (parent.type === "batch") throw refused("batch tokens cannot create more tokens");
   if (bearer.useLimited) throw refused("restricted use token cannot generate child tokens");
-  if (wish.id !== "") checkId(wish.id, sudo);
+  if (wish.id !== "") checkId(wish.id, maker);
   if (wish.noParent && !sudo && !maker.orphan) throw refused("root or sudo privileges required to create orphan token");
   if (wish.periodSeconds > 0 && !sudo) throw refused("root or sudo privileges required to create periodic token");
   const type = typeOf(wish.type, role);
@@ -104,6 +109,16 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   return { token, warnings: uncounted ? [...ttl.warnings, UNCOUNTED] : ttl.warnings };
 }
 
+/** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */
+function parentOf(wish: TokenWish, { bearer: { entry }, namespace, sudo }: Maker): TokenEntry {
+  if (ownerId(entry) === namespace.id) return entry;
+  if (!sudo) throw refused("root or sudo privileges required to directly generate a token in a child namespace");
+  if (cleanPolicies(wish.policies, false).includes(ROOT_POLICY)) {
+    throw refused("root tokens may not be created from a parent namespace");
+  }
+  return { ...entry, policies: [DEFAULT_POLICY], entityId: "" };
+}
+
 const UNCOUNTED = "The role's token_num_uses does not apply: the uses of a batch token are not counted";
 
 type Limits = Pick<TokenWish, "explicitMaxTtlSeconds" | "periodSeconds" | "numUses">;
@@ -152,7 +167,8 @@ function checkBatch(wish: TokenWish, root: boolean): void {
 
 const ID = /^[!#-[\]-~]{1,512}$/;
 
-function checkId(id: string, sudo: boolean): void {
+function checkId(id: string, { sudo, namespace }: Maker): void {
+  if (namespace !== ROOT_NAMESPACE) throw refused("token IDs can only be manually specified in the root namespace");
   if (!sudo) throw refused("root or sudo privileges required to specify token id");
   for (const prefix of ["hvs.", "s."]) {
     if (id.startsWith(prefix)) throw refused(`custom token ID cannot have the '${prefix}' prefix`);

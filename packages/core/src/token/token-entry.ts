@@ -4,8 +4,9 @@
  */
 import { fromHex, toHex } from "@strongroom/runtime";
 import { JsonRow } from "../common/json-row.ts";
+import type { Owned } from "../common/namespace.ts";
 
-export interface TokenEntry {
+export interface TokenEntry extends Owned {
   readonly type: "service" | "batch";
   /** Empty for a batch token. */
   readonly accessor: string;

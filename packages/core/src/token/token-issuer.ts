@@ -5,6 +5,7 @@
 import { type Internal, LogicalError } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
@@ -16,7 +17,14 @@ import type { TokenStore } from "./token-store.ts";
 export interface NewToken
   extends Omit<
     TokenEntry,
-    "accessor" | "orphan" | "creationTimeMs" | "issueTimeMs" | "expireTimeMs" | "closing" | "leaseHandle"
+    | "accessor"
+    | "orphan"
+    | "creationTimeMs"
+    | "issueTimeMs"
+    | "expireTimeMs"
+    | "closing"
+    | "leaseHandle"
+    | "namespaceId"
   > {
   /** The mount that issued it, and the path for its lease there (default: the token's own path). */
   readonly mountUuid: string;
@@ -47,6 +55,7 @@ export class TokenIssuer {
     const creationTimeMs = Math.floor(nowMs);
     const entry: TokenEntry = {
       ...token,
+      ...ownedBy(namespaceOf(tx)),
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,

@@ -2,7 +2,8 @@
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import type { Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
-import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { namespaceOf } from "../common/namespace.ts";
+import { scopesOf } from "../common/system-scope.ts";
 
 export interface TokenRole {
   readonly allowedPolicies: readonly string[];
@@ -71,6 +72,6 @@ export class TokenRoles {
   }
 
   #view(tx: Transaction): BarrierView {
-    return this.#barrier.view(tx, SYSTEM_SCOPE);
+    return this.#barrier.view(tx, scopesOf(namespaceOf(tx)).system);
   }
 }

@@ -22,7 +22,7 @@ export interface TokenServices {
 export function tokenServices(parts: {
   readonly barrier: Barrier;
   readonly mounts: Mounts;
-  readonly identities: Pick<Identities, "of">;
+  readonly identities: Pick<Identities, "ofToken">;
   readonly leases: LeaseStore;
   readonly entropy: Entropy;
 }): TokenServices {

@@ -5,6 +5,7 @@
 import { accessorRowKey, type Barrier, tokenRowKey } from "@strongroom/barrier";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
+import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 import { childKey, TOKEN_HASH_BYTES } from "./token-keys.ts";
@@ -81,11 +82,14 @@ export class TokenStore {
     if (entry.parentHash !== undefined) tx.delete(childKey(entry.parentHash, hash));
   }
 
-  /** The hash of the accessor's token. */
+  /** The hash of the accessor's token, if that belongs to the transaction's namespace. */
   byAccessor(tx: Transaction, accessor: string, mode: Mode): Uint8Array | undefined {
     const rowKey = accessorRowKey(this.hash(utf8(accessor)));
     const row = mode === "read" ? tx.peek(rowKey) : tx.get(rowKey);
-    return row === undefined ? undefined : this.openAccessor(rowKey, row).hash;
+    if (row === undefined) return undefined;
+    const { hash } = this.openAccessor(rowKey, row);
+    const entry = this.lookup(tx, hash, mode);
+    return entry !== undefined && ownerId(entry) === namespaceOf(tx).id ? hash : undefined;
   }
 
   /** `accessor` is empty if an older version wrote the row; it is then only in the token's entry. */

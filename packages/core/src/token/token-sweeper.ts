@@ -6,7 +6,7 @@
  */
 import { scopeKey } from "@strongroom/barrier";
 import { equalBytes } from "@strongroom/runtime";
-import { type Invalidation, KEY_KIND, type KeyRange, prefixRange } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, prefixRange } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { eachAtMost } from "../background/each-at-most.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -18,7 +18,6 @@ import { type Closing, closingOf, type TokenRevoker } from "./token-revoker.ts";
 import type { TokenServices } from "./token-services.ts";
 import { hasExpired, type TokenStore } from "./token-store.ts";
 
-const ROWS_PER_COMMAND = 512;
 const TOKENS_PER_COMMAND = 64;
 const TOKENS_AT_A_TIME = 16;
 
@@ -94,8 +93,8 @@ export class TokenSweeper implements BackgroundTask, TokenExpiry {
         else await this.#revoker.markDescendants(store, [hash]);
       }
       if (leases.has(each.leases)) await this.#leases.revokeOf(store, hash);
-      if (cubbyholes.has(each.cubbyhole)) await deleteRange(store, each.cubbyhole);
-      if (children.has(each.children)) await deleteRange(store, each.children);
+      if (cubbyholes.has(each.cubbyhole)) await store.deleteRange(each.cubbyhole);
+      if (children.has(each.children)) await store.deleteRange(each.children);
     });
   }
 
@@ -116,14 +115,4 @@ const CLOSING_PREFIX = CLOSING_RANGE.gte;
 
 function isClosingKey(key: Uint8Array): boolean {
   return key[0] === KEY_KIND.index && equalBytes(key.subarray(0, CLOSING_PREFIX.length), CLOSING_PREFIX);
-}
-
-async function deleteRange(store: LeaderStore, range: KeyRange): Promise<void> {
-  for (;;) {
-    const rows = await store.rows(range, ROWS_PER_COMMAND);
-    if (rows.length === 0) return;
-    await store.write((tx) => {
-      for (const { key } of rows) tx.delete(key);
-    });
-  }
 }

@@ -7,7 +7,10 @@ import type { Barrier } from "@strongroom/barrier";
 import { encodeJson, formatTimestamp, LogicalError, parseJson, STORED_JSON_LIMITS } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { TOKEN_MOUNT } from "../mounts/mount-entry.ts";
+import { inNamespace, isWithin, type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
+import { TOKEN_MOUNT, tokenMountOf } from "../mounts/mount-entry.ts";
+import { requireUnlocked } from "../namespaces/errors.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { envelopeJson } from "../request/envelope.ts";
 import type { CoreRequest, CoreResult, WrapInfo } from "../request/request.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";
@@ -33,13 +36,20 @@ export interface Wrapping {
 export interface WrappingToken extends Wrapping {
   readonly hash: Uint8Array;
   readonly entry: TokenEntry;
+  readonly namespace: Namespace;
 }
 
 export class ResponseWrapper {
   readonly #barrier: Barrier;
   readonly #tokens: TokenServices;
+  readonly #namespaces: NamespaceStore;
 
-  constructor(parts: { readonly barrier: Barrier; readonly tokens: TokenServices }) {
+  constructor(parts: {
+    readonly barrier: Barrier;
+    readonly tokens: TokenServices;
+    readonly namespaces: NamespaceStore;
+  }) {
+    this.#namespaces = parts.namespaces;
     this.#barrier = parts.barrier;
     this.#tokens = parts.tokens;
   }
@@ -74,7 +84,7 @@ export class ResponseWrapper {
 
   /**
    * The wrapping token with this id. Throws `LogicalError` for any other: unknown, used, expired, or not a wrapping
-   * token. Guarded.
+   * token. Its namespace must be the transaction's, or above or below it. Guarded.
    */
   find(tx: Transaction, id: Uint8Array, nowMs: number): WrappingToken {
     const { store } = this.#tokens;
@@ -82,7 +92,12 @@ export class ResponseWrapper {
     const entry = store.live(tx, hash, "write", nowMs);
     const info = entry?.policies[0] === WRAPPING_POLICY ? this.#view(tx, hash).get(WRAP_INFO) : undefined;
     if (entry === undefined || info === undefined) throw notAWrappingToken();
-    return { hash, entry, ...decodeInfo(info) };
+    const here = namespaceOf(tx);
+    const namespace = this.#namespaces.tree(tx, "write").ownerOf(entry);
+    if (namespace === undefined || namespace.closing) throw notAWrappingToken();
+    if (!isWithin(namespace, here) && !isWithin(here, namespace)) throw notAWrappingToken();
+    requireUnlocked(namespace);
+    return { hash, entry, namespace, ...decodeInfo(info) };
   }
 
   /** The complete wrapped response; the token is deleted with the transaction's commit. */
@@ -102,8 +117,11 @@ export class ResponseWrapper {
 
   /** Creates a new token for the content of `old` with the same TTL, and deletes `old`. */
   rewrap(tx: Transaction, old: WrappingToken, nowMs: number): WrapInfo {
+    if (!isWithin(old.namespace, namespaceOf(tx))) throw notAWrappingToken();
     const envelope = this.unwrap(tx, old);
-    return this.#store(tx, envelope, { ...old, creationTimeMs: Math.floor(nowMs) });
+    return inNamespace(tx, old.namespace, () =>
+      this.#store(tx, envelope, { ...old, creationTimeMs: Math.floor(nowMs) }),
+    );
   }
 
   #store(tx: Transaction, envelope: Uint8Array, wrapping: Wrapping): WrapInfo {
@@ -120,7 +138,7 @@ export class ResponseWrapper {
         ttlSeconds,
         explicitMaxTtlSeconds: ttlSeconds,
         noDefaultPolicy: true,
-        mountUuid: TOKEN_MOUNT.uuid,
+        mountUuid: tokenMountOf(ownedBy(namespaceOf(tx))).uuid,
         leasePath: LEASE_PATH,
         internal: {},
       },

@@ -37,13 +37,13 @@ export function entityBody(
     merged_entity_ids: orNull(entity.mergedIds),
     metadata: recordBody(entity.metadata),
     name: entity.name,
-    namespace_id: "root",
+    namespace_id: table.namespaceId,
     policies: entity.policies,
   };
 }
 
 export function aliasBody(table: MountTable, alias: Alias, entityId: string): JsonMembers {
-  return { ...aliasMembers(table, alias, entityId), namespace_id: "root" };
+  return { ...aliasMembers(table, alias, entityId), namespace_id: table.namespaceId };
 }
 
 function aliasMembers(table: MountTable, alias: Alias, entityId: string): JsonMembers {
@@ -72,7 +72,7 @@ export function groupBody(table: MountTable, group: Group, memberEntityIds: read
     metadata: recordBody(group.metadata),
     modify_index: group.modifyIndex,
     name: group.name,
-    namespace_id: "root",
+    namespace_id: table.namespaceId,
     parent_group_ids: orNull(group.parentIds),
     policies: group.policies,
     type: group.type,
@@ -80,7 +80,12 @@ export function groupBody(table: MountTable, group: Group, memberEntityIds: read
 }
 
 export function groupAliasBody(table: MountTable, alias: GroupAlias, groupId: string): JsonMembers {
-  return { ...groupAliasMembers(table, alias, groupId), custom_metadata: null, local: false, namespace_id: "root" };
+  return {
+    ...groupAliasMembers(table, alias, groupId),
+    custom_metadata: null,
+    local: false,
+    namespace_id: table.namespaceId,
+  };
 }
 
 function groupAliasMembers(table: MountTable, alias: GroupAlias, groupId: string): JsonMembers {

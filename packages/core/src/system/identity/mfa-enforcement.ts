@@ -1,6 +1,8 @@
 /** `identity/mfa/login-enforcement`: which logins need a second factor. */
 import { LogicalError } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import { randomUuid } from "../../common/base62.ts";
+import { namespaceOf } from "../../common/namespace.ts";
 import type { Enforcement } from "../../identity/mfa/mfa-store.ts";
 import { isAuthMount } from "../../mounts/mount-entry.ts";
 import type { JsonMembers } from "../../request/request.ts";
@@ -25,7 +27,9 @@ export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath
             const { enforcements } = mfa.settings(transaction);
             const names = Object.keys(enforcements).sort();
             if (names.length === 0) return { kind: "not-found" };
-            const info = new Map(Object.entries(enforcements).map(([name, each]) => [name, bodyOf(name, each)]));
+            const info = new Map(
+              Object.entries(enforcements).map(([name, each]) => [name, bodyOf(transaction, name, each)]),
+            );
             return { kind: "data", data: { key_info: info, keys: names } };
           },
         },
@@ -53,7 +57,9 @@ export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath
             const name = fields.get("name");
             const { enforcements } = mfa.settings(transaction);
             const known = Object.hasOwn(enforcements, name) ? enforcements[name] : undefined;
-            return known === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(name, known) };
+            return known === undefined
+              ? { kind: "not-found" }
+              : { kind: "data", data: bodyOf(transaction, name, known) };
           },
         },
         update: {
@@ -118,7 +124,7 @@ export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath
   ];
 }
 
-function bodyOf(name: string, each: Enforcement): JsonMembers {
+function bodyOf(tx: Transaction, name: string, each: Enforcement): JsonMembers {
   return {
     auth_method_accessors: each.mountAccessors,
     auth_method_types: each.mountTypes,
@@ -127,8 +133,8 @@ function bodyOf(name: string, each: Enforcement): JsonMembers {
     identity_group_ids: each.groupIds,
     mfa_method_ids: each.methodIds,
     name,
-    namespace_id: "root",
-    namespace_path: "",
+    namespace_id: namespaceOf(tx).id,
+    namespace_path: namespaceOf(tx).path,
   };
 }
 

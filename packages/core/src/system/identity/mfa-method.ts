@@ -8,7 +8,9 @@ import {
   qrImage,
   writeOtpauthUrl,
 } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import { randomUuid } from "../../common/base62.ts";
+import { namespaceOf } from "../../common/namespace.ts";
 import type { MfaMethod } from "../../identity/mfa/mfa-store.ts";
 import type { JsonMembers } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
@@ -48,7 +50,7 @@ export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
   const { mfa } = services.identities;
   const read = ({ transaction }: SystemContext, id: string): LogicalResponse => {
     const method = mfa.settings(transaction).methods[id];
-    return method === undefined ? { kind: "not-found" } : { kind: "data", data: methodBody(method) };
+    return method === undefined ? { kind: "not-found" } : { kind: "data", data: methodBody(transaction, method) };
   };
   return [
     defineSystemPath({
@@ -60,7 +62,7 @@ export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
       operations: {
         list: {
           summary: "All MFA methods.",
-          handler: ({ transaction }) => listed(Object.values(mfa.settings(transaction).methods)),
+          handler: ({ transaction }) => listed(transaction, Object.values(mfa.settings(transaction).methods)),
         },
       },
       synopsis: "All MFA methods.",
@@ -87,7 +89,7 @@ export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
       operations: {
         list: {
           summary: "All TOTP methods.",
-          handler: ({ transaction }) => listed(Object.values(mfa.settings(transaction).methods)),
+          handler: ({ transaction }) => listed(transaction, Object.values(mfa.settings(transaction).methods)),
         },
         update: {
           summary: "Create a TOTP method.",
@@ -148,7 +150,7 @@ function secretPaths(services: CoreServices): readonly SystemPath[] {
         update: {
           summary: "Create the TOTP secret of this request's entity.",
           handler: (context, fields) => {
-            const id = context.bearer.identity.entity?.id;
+            const id = context.identity.entity?.id;
             if (id === undefined) throw refused("missing entityID");
             return generate(services, context, { methodId: fields.get("method_id"), entityId: id });
           },
@@ -282,13 +284,13 @@ function digitsOf(given: number): MfaMethod["digits"] {
   throw refused("digits can only be 6 or 8");
 }
 
-function listed(methods: readonly MfaMethod[]): LogicalResponse {
+function listed(tx: Transaction, methods: readonly MfaMethod[]): LogicalResponse {
   if (methods.length === 0) return { kind: "not-found" };
-  const info = new Map(methods.map((method) => [method.id, methodBody(method)]));
+  const info = new Map(methods.map((method) => [method.id, methodBody(tx, method)]));
   return { kind: "data", data: { key_info: info, keys: [...info.keys()] } };
 }
 
-function methodBody(method: MfaMethod): JsonMembers {
+function methodBody(tx: Transaction, method: MfaMethod): JsonMembers {
   return {
     algorithm: method.algorithm,
     digits: method.digits,
@@ -297,8 +299,8 @@ function methodBody(method: MfaMethod): JsonMembers {
     key_size: method.keyBytes,
     max_validation_attempts: method.maxAttempts,
     name: method.name,
-    namespace_id: "root",
-    namespace_path: "",
+    namespace_id: namespaceOf(tx).id,
+    namespace_path: namespaceOf(tx).path,
     period: method.periodSeconds,
     qr_size: method.qrPixels,
     skew: method.skew,

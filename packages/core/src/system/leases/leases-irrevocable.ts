@@ -1,21 +1,23 @@
 /** `sys/leases` and `sys/leases/count`: leases that could not be revoked. `sys/leases/tidy`: a check of all leases. */
 import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
 import type { KeyedRow, Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../../common/namespace.ts";
 import { irrevocableRange, mountUuidOf } from "../../lease/lease-keys.ts";
-import { leaseIdOf } from "../../lease/lease-paths.ts";
 import { addLeaseTask } from "../../lease/lease-tasks.ts";
+import type { MountEntry } from "../../mounts/mount-entry.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
 const FIELDS = {
   type: { type: "string", description: 'Only "irrevocable".', default: "irrevocable" },
-  include_child_namespaces: { type: "bool", description: "Ignored: there is only one namespace.", default: false },
+  include_child_namespaces: { type: "bool", description: "Include the namespaces below this one.", default: false },
 } as const satisfies FieldSchemas;
 
 const ROWS_PER_PAGE = 1000;
 const MAX_LISTED = 10_000;
 
-export function leasesPath({ leases, mounts }: CoreServices): SystemPath {
+export function leasesPath(services: CoreServices): SystemPath {
+  const { leases } = services;
   return defineSystemPath({
     pattern: "leases",
     access: "sudo",
@@ -32,14 +34,15 @@ export function leasesPath({ leases, mounts }: CoreServices): SystemPath {
           checkType(fields.get("type"));
           const limit = Math.min(MAX_LISTED, Math.max(0, fields.get("limit")));
           const { transaction } = context;
-          const table = mounts.table(transaction, "read");
+          const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
           const shown: JsonValue[] = [];
           let count = 0;
           for await (const row of irrevocableRows(transaction)) {
-            if (count++ >= limit) continue;
+            const mount = visible.get(mountUuidOf(row.key));
+            if (mount === undefined || count++ >= limit) continue;
             const ref = leases.rows.refOf(row);
             const error = leases.rows.get(transaction, ref)?.error ?? "";
-            shown.push({ error, lease_id: leaseIdOf(table, ref) });
+            shown.push({ error, lease_id: mount.path + ref.path });
           }
           const data = { lease_count: count, leases: shown };
           if (shown.length === count) return { kind: "data", data };
@@ -52,7 +55,7 @@ export function leasesPath({ leases, mounts }: CoreServices): SystemPath {
   });
 }
 
-export function leasesCountPath({ mounts }: CoreServices): SystemPath {
+export function leasesCountPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "leases/count",
     access: "policy",
@@ -65,14 +68,12 @@ export function leasesCountPath({ mounts }: CoreServices): SystemPath {
         handler: async (context, fields) => {
           checkType(fields.get("type"));
           const { transaction } = context;
-          const { state, token } = mounts.table(transaction, "read");
-          const accessors = new Map(
-            [...state.mounts, ...state.closing, token.entry].map(({ uuid, accessor }) => [uuid, accessor]),
-          );
+          const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
           const counts = new Map<string, number>();
           let total = 0;
           for await (const { key } of irrevocableRows(transaction)) {
-            const accessor = accessors.get(mountUuidOf(key)) ?? "";
+            const accessor = visible.get(mountUuidOf(key))?.accessor;
+            if (accessor === undefined) continue;
             counts.set(accessor, (counts.get(accessor) ?? 0) + 1);
             total++;
           }
@@ -109,6 +110,21 @@ export function leasesTidyPath({ dependencies }: CoreServices): SystemPath {
     description:
       "Revokes those whose token no longer exists, and repairs the index. Runs in the background on the leader.",
   });
+}
+
+/** The mounts whose leases the request covers, by UUID. */
+function mountsInView(
+  { mounts, namespaces }: CoreServices,
+  tx: Transaction,
+  withChildren: boolean,
+): ReadonlyMap<string, MountEntry> {
+  const own = namespaceOf(tx);
+  const below = withChildren ? namespaces.tree(tx, "read").descendants(own) : [];
+  const entries = [own, ...below].flatMap(({ id }) => {
+    const { state, token } = mounts.all(tx, "read").of(id);
+    return [...state.mounts, ...state.closing, token.entry];
+  });
+  return new Map(entries.map((entry) => [entry.uuid, entry]));
 }
 
 function checkType(type: string): void {

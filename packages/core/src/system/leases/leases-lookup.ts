@@ -12,6 +12,7 @@ export function leasesLookupPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "leases/lookup",
     access: "policy",
+    follows: "lease",
     run: "transaction",
     reply: "envelope",
     fields: { lease_id: { type: "string", description: "The lease." } },

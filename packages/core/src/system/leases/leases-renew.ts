@@ -31,6 +31,7 @@ function pathOf(services: CoreServices, pattern: string): SystemPath {
   return defineSystemPath({
     pattern,
     access: "policy",
+    follows: "lease",
     run: "transaction",
     reply: "envelope",
     fields: FIELDS,

@@ -27,6 +27,7 @@ function pathOf({ leases, dependencies }: CoreServices, pattern: string): System
   return defineSystemPath({
     pattern,
     access: "policy",
+    follows: "lease",
     run: "transaction",
     reply: "envelope",
     idempotent: true,

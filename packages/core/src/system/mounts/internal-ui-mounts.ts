@@ -1,8 +1,9 @@
 /** `sys/internal/ui/mounts`: the CLI reads it before each `kv` command to find the mount and its version. */
+import { namespaceOf } from "../../common/namespace.ts";
 import { AUTH_PREFIX, type MountEntry } from "../../mounts/mount-entry.ts";
 import { findMount } from "../../mounts/mounts.ts";
 import { PermissionDeniedError } from "../../request/errors.ts";
-import type { JsonMembers } from "../../request/request.ts";
+import { type JsonMembers, namespacePrefix } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
@@ -78,6 +79,7 @@ export function internalUiMountPath({ mounts, policies }: CoreServices): SystemP
   return defineSystemPath({
     pattern: "internal/ui/mounts/*path",
     access: "authenticated",
+    follows: "path",
     run: "transaction",
     reply: "envelope",
     fields: { path: { type: "string", description: "A path at or below the mount." } },
@@ -88,14 +90,16 @@ export function internalUiMountPath({ mounts, policies }: CoreServices): SystemP
           const wanted = (fields.get("path") ?? "").replace(/\/?$/, "/");
           const { transaction, token } = context;
           const table = mounts.table(transaction, "read");
-          const mount = findMount(table, wanted);
+          // The namespaces at the start of the path, which the request has followed.
+          const prefix = namespaceOf(transaction).path.slice(namespacePrefix(context.request).length);
+          const mount = findMount(table, wanted.slice(prefix.length));
           // The same message for a missing mount and a hidden one, so that clients cannot distinguish them.
           if (mount === undefined || !policies.aclOf(transaction, token, "read").reaches(mount.entry.path)) {
             throw new PermissionDeniedError(
               `preflight capability check returned 403, please ensure client's policies grant access to path "${wanted}"`,
             );
           }
-          return { kind: "data", data: { ...mountBody(mounts.shown(mount.entry)), path: mount.entry.path } };
+          return { kind: "data", data: { ...mountBody(mounts.shown(mount.entry)), path: prefix + mount.entry.path } };
         },
       },
     },

@@ -1,5 +1,7 @@
 /** Checks and applies changes of the mount table: valid paths, and no mount above, below or on another. */
 import { LogicalError } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../../common/namespace.ts";
 import {
   AUTH_PREFIX,
   isAuthMount,
@@ -7,6 +9,7 @@ import {
   type MountTableState,
   TOKEN_MOUNT,
 } from "../../mounts/mount-entry.ts";
+import type { NamespaceStore } from "../../namespaces/namespace-store.ts";
 
 export type MountCategory = "secret" | "auth";
 
@@ -37,6 +40,14 @@ export function checkReserved(category: MountCategory, at: string, what: "mount"
   }
   const strange = isAuthMount({ path: at }) ? category !== "auth" : RESERVED.some((name) => at.startsWith(name));
   if (strange) throw new LogicalError("invalid_request", `cannot ${what} "${at}"`);
+}
+
+/** Throws `LogicalError` if the path leads into a child namespace. */
+export function checkOutsideChildren(namespaces: NamespaceStore, tx: Transaction, at: string): void {
+  const { path } = namespaces.tree(tx, "write").resolve(namespaceOf(tx), at);
+  if (path === at) return;
+  const child = at.slice(0, at.indexOf("/") + 1);
+  throw new LogicalError("invalid_request", `path is already in use by the namespace ${child}`, { fromState: true });
 }
 
 const UNDOING = { mount: "mounted", unmount: "disabled", remount: "moved" } as const;

@@ -5,6 +5,7 @@ import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { randomUuid } from "../../common/base62.ts";
+import { namespaceOf, ownedBy } from "../../common/namespace.ts";
 import {
   AUTH_PREFIX,
   CUBBYHOLE_MOUNT,
@@ -17,7 +18,14 @@ import type { Mounts } from "../../mounts/mounts.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 import { mountBody } from "./mount-body.ts";
-import { checkReserved, type MountCategory, mountPathOf, withMount, withoutMount } from "./mount-change.ts";
+import {
+  checkOutsideChildren,
+  checkReserved,
+  type MountCategory,
+  mountPathOf,
+  withMount,
+  withoutMount,
+} from "./mount-change.ts";
 import { configOf, withConfig } from "./mount-config.ts";
 
 const FIELDS = {
@@ -53,7 +61,7 @@ export function authMountPath(services: CoreServices): SystemPath {
   return pathOf(services, "auth");
 }
 
-function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
+function pathOf({ mounts, namespaces }: CoreServices, category: MountCategory): SystemPath {
   const auth = category === "auth";
   return defineSystemPath({
     pattern: auth ? "auth/*path" : "mounts/*path",
@@ -82,6 +90,7 @@ function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
           const { transaction, nowMs, entropy } = context;
           const at = mountPathOf(category, fields.get("path"));
           checkReserved(category, at, "mount");
+          checkOutsideChildren(namespaces, transaction, at);
           const type = fields.get("type") || fields.get("plugin_name") || "";
           if (type === "") throw new LogicalError("invalid_request", "backend type must be specified as a string");
           if (fields.get("plugin_version") !== "") {
@@ -90,6 +99,7 @@ function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
           const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
           const plain: MountEntry = {
             ...PLAIN_MOUNT,
+            ...ownedBy(namespaceOf(transaction)),
             path: at,
             type: resolved.type,
             uuid: randomUuid(entropy),

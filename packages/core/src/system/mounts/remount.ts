@@ -7,9 +7,15 @@ import { randomUuid } from "../../common/base62.ts";
 import { AUTH_PREFIX } from "../../mounts/mount-entry.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
-import { checkReserved, type MountCategory, mountPathOf, withMountMoved } from "./mount-change.ts";
+import {
+  checkOutsideChildren,
+  checkReserved,
+  type MountCategory,
+  mountPathOf,
+  withMountMoved,
+} from "./mount-change.ts";
 
-export function remountPath({ mounts }: CoreServices): SystemPath {
+export function remountPath({ mounts, namespaces }: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "remount",
     access: "sudo",
@@ -37,6 +43,7 @@ export function remountPath({ mounts }: CoreServices): SystemPath {
           }
           checkReserved(from.category, from.path, "remount");
           checkReserved(to.category, to.path, "mount");
+          for (const { path } of [from, to]) checkOutsideChildren(namespaces, transaction, path);
           mounts.change(transaction, (state) => withMountMoved(state, from.path, to.path));
           const id = randomUuid(entropy);
           mounts.recordMove(transaction, { id, from: from.path, to: to.path });

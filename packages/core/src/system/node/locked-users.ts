@@ -1,5 +1,6 @@
 /** `sys/locked-users`: lists users that are locked after too many failed logins, and unlocks them. */
 import { type JsonValue, LogicalError, type RequestContext } from "@strongroom/logical";
+import { namespaceOf } from "../../common/namespace.ts";
 import type { Mount } from "../../mounts/mounts.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
@@ -28,10 +29,9 @@ export function lockedUsersPath({ mounts }: CoreServices): SystemPath {
             total += names.length;
             accessors.push({ mount_accessor: mount.entry.accessor, counts: names.length, alias_identifiers: names });
           }
+          const { id, path } = namespaceOf(transaction);
           const byNamespace =
-            total === 0
-              ? []
-              : [{ namespace_id: "root", namespace_path: "", counts: total, mount_accessors: accessors }];
+            total === 0 ? [] : [{ namespace_id: id, namespace_path: path, counts: total, mount_accessors: accessors }];
           return { kind: "data", data: { by_namespace: byNamespace, total } };
         },
       },

@@ -4,13 +4,11 @@ import type { Transaction } from "@strongroom/storage";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemBackend, type SystemPath } from "../system-path.ts";
-import { aclPathOf, targetOf } from "../target.ts";
-import { PATHS_FIELDS, pathsOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
 type Systems = () => readonly SystemBackend[];
 
 export function capabilitiesPath(services: CoreServices, systems: Systems): SystemPath {
-  const { tokens } = services;
   return defineSystemPath({
     pattern: "capabilities",
     access: "policy",
@@ -31,7 +29,7 @@ export function capabilitiesPath(services: CoreServices, systems: Systems): Syst
           const { transaction, token: own } = context;
           const paths = pathsOf(fields);
           const id = fields.get("token");
-          const token = id === "" ? own : tokenOfId(tokens, transaction, id, context.nowMs);
+          const token = id === "" ? own : tokenOfId(services, transaction, id, context.nowMs);
           return capabilitiesOf(services, systems(), transaction, { token, paths });
         },
       },
@@ -92,16 +90,14 @@ export function capabilitiesAccessorPath(services: CoreServices, systems: System
 
 /** By path. For a single path also under `capabilities`; with several, that would look like another path. */
 function capabilitiesOf(
-  { policies, mounts }: CoreServices,
+  services: CoreServices,
   systems: readonly SystemBackend[],
   transaction: Transaction,
   { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },
 ): DataResponse {
-  const acl = policies.aclOf(transaction, token, "read");
-  const table = mounts.table(transaction, "read");
   const byPath = paths.map((path) => {
-    const { canonicalPath } = aclPathOf(targetOf(systems, table, path), path);
-    return [path, acl.capabilities(path, canonicalPath)] as const;
+    const { acl, asked } = policyCheckOf(services, systems, transaction, { token, path });
+    return [path, acl.capabilities(asked.path, asked.canonicalPath)] as const;
   });
   // Creates own members, whatever the paths are called.
   const data = Object.fromEntries(byPath.length === 1 ? [["capabilities", byPath[0]?.[1] ?? []], ...byPath] : byPath);

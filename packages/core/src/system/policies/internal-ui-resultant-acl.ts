@@ -14,6 +14,7 @@ export function internalUiResultantAclPath({ policies }: CoreServices): SystemPa
   return defineSystemPath({
     pattern: "internal/ui/resultant-acl",
     access: "policy",
+    follows: "token",
     run: "transaction",
     reply: "envelope",
     fields: {},

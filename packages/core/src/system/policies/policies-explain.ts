@@ -1,17 +1,17 @@
 /** `sys/policies/explain`: explains why a request would be allowed or denied, without executing it. */
 import { type JsonValue, LogicalError, OPERATIONS, type Operation } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
+import { present } from "@strongroom/runtime";
+import { inNamespace } from "../../common/namespace.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemBackend, type SystemPath } from "../system-path.ts";
-import { aclPathOf, takesPolicy, targetOf } from "../target.ts";
-import { tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+import { takesPolicy } from "../target.ts";
+import { policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
 const MAX_PATH_LENGTH = 4_096;
 
-export function policiesExplainPath(
-  { policies, tokens, mounts }: CoreServices,
-  systems: () => readonly SystemBackend[],
-): SystemPath {
+export function policiesExplainPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+  const { policies, tokens, namespaces } = services;
   return defineSystemPath({
     pattern: "policies/explain",
     access: "policy",
@@ -55,14 +55,13 @@ export function policiesExplainPath(
             token =
               id === ""
                 ? tokenOfAccessor(tokens, transaction, accessor, context.nowMs)
-                : tokenOfId(tokens, transaction, id, context.nowMs);
+                : tokenOfId(services, transaction, id, context.nowMs);
           }
           const parameters = fields.get("parameters");
           const wrapTtlSeconds = fields.get("wrap_ttl");
           const path = pathOf(fields.get("path"));
           const operation = operationOf(fields.get("operation"));
-          const target = targetOf(systems(), mounts.table(transaction, "read"), path);
-          const asked = aclPathOf(target, path);
+          const { acl: asker, target, asked } = policyCheckOf(services, systems(), transaction, { token, path });
           const query: AclQuery = {
             ...asked,
             operation,
@@ -70,13 +69,14 @@ export function policiesExplainPath(
             ...(parameters?.isObject() === true ? { parameters } : undefined),
             ...(wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds }),
           };
-          const names = policies.namesOf(transaction, token);
-          const asker = token === own ? acl : policies.aclOf(transaction, token, "read");
+          const home = present(namespaces.tree(transaction, "read").ownerOf(token), "a valid token has a namespace");
+          const names = inNamespace(transaction, home, () => policies.namesOf(transaction, token));
+          const reader = inNamespace(transaction, home, () => policies.aclOf(transaction, own, "read"));
           const explanation = takesPolicy(target, operation)
             ? explain(
                 asker,
                 query,
-                names.every((name) => mayRead(acl, name)),
+                names.every((name) => mayRead(reader, name)),
               )
             : explainOpen(asker, query);
           return { kind: "data", data: explanationBody(query, explanation, names) };

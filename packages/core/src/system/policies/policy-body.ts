@@ -1,10 +1,16 @@
 /** Shared by the endpoints about policies: texts, paths, and the token in question. */
 
 import { type Fields, LogicalError } from "@strongroom/logical";
+import type { CompiledAcl } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { enclosingOwner, inNamespace, namespaceOf } from "../../common/namespace.ts";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import type { TokenServices } from "../../token/token-services.ts";
+import type { CoreServices } from "../services.ts";
+import type { SystemBackend } from "../system-path.ts";
+import { aclPathOf, type Target, targetOf } from "../target.ts";
+import { namespaceOfNamed } from "../token/named-token.ts";
 
 /**
  * The text in `policy`, plain or in base64. As in Vault, a text that decodes is decoded; no real policy does by
@@ -47,10 +53,12 @@ export function pathsOf(fields: Fields<typeof PATHS_FIELDS>): readonly string[] 
   return paths;
 }
 
-/** Throws `LogicalError` for an invalid token. */
-export function tokenOfId(tokens: TokenServices, tx: Transaction, id: string, nowMs: number): TokenEntry {
+/** Throws `LogicalError` for an invalid token, and `PermissionDeniedError` for one of another tenant. */
+export function tokenOfId(services: CoreServices, tx: Transaction, id: string, nowMs: number): TokenEntry {
+  const { tokens } = services;
   const entry = tokens.authenticator.find(tx, tokens.authenticator.present(utf8(id)), "read", nowMs);
   if (entry === undefined) throw new LogicalError("invalid_request", "invalid token", { fromState: true });
+  namespaceOfNamed(services, tx, entry);
   return entry;
 }
 
@@ -61,4 +69,31 @@ export function tokenOfAccessor(tokens: TokenServices, tx: Transaction, accessor
   const entry = hash === undefined ? undefined : tokens.store.live(tx, hash, "read", nowMs);
   if (entry === undefined) throw new LogicalError("invalid_request", "invalid accessor", { fromState: true });
   return entry;
+}
+
+/** The policy check that a request would get. */
+interface PolicyCheck {
+  readonly acl: CompiledAcl;
+  readonly target: Target | undefined;
+  /** As the token's policies name the path: from the token's own namespace. */
+  readonly asked: ReturnType<typeof aclPathOf>;
+}
+
+/** `path` may lead into a namespace below the transaction's. */
+export function policyCheckOf(
+  { namespaces, mounts, policies }: CoreServices,
+  systems: readonly SystemBackend[],
+  tx: Transaction,
+  { token, path }: { readonly token: TokenEntry; readonly path: string },
+): PolicyCheck {
+  const { namespace, path: below } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), path);
+  const target = targetOf(systems, mounts.all(tx, "read").of(namespace.id), below);
+  const home = enclosingOwner(namespace, token) ?? namespace;
+  const prefix = namespace.path.slice(home.path.length);
+  const { canonicalPath = below, sudo = false } = aclPathOf(target, below);
+  return {
+    acl: inNamespace(tx, home, () => policies.aclOf(tx, token, "read")),
+    target,
+    asked: { path: prefix + below, canonicalPath: prefix + canonicalPath, sudo },
+  };
 }

@@ -5,6 +5,7 @@
 
 import { ListTooLargeError } from "@strongroom/barrier";
 import { listResponse } from "@strongroom/logical";
+import { namespaceOf, ownerId } from "../../common/namespace.ts";
 import { ACCESSOR_RANGE } from "../../token/token-keys.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
@@ -28,11 +29,12 @@ export function tokenAccessorsPath({ tokens }: CoreServices): SystemPath {
           const rows = transaction.iterate(ACCESSOR_RANGE);
           try {
             for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
-              if (accessors.length + page.length > MOST) throw new ListTooLargeError(MOST);
               for (const { key, row } of page) {
                 const { hash, accessor } = tokens.store.openAccessor(key, row);
                 const entry = tokens.store.live(transaction, hash, "read", nowMs);
-                if (entry !== undefined) accessors.push(accessor === "" ? entry.accessor : accessor);
+                if (entry === undefined || ownerId(entry) !== namespaceOf(transaction).id) continue;
+                if (accessors.length === MOST) throw new ListTooLargeError(MOST);
+                accessors.push(accessor === "" ? entry.accessor : accessor);
               }
             }
           } finally {

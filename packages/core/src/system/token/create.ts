@@ -1,6 +1,7 @@
 /** `auth/token/create`, `create-orphan` and `create/:role_name`: create a token. */
 import { type FieldSchemas, type Fields, LogicalError } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { namespaceOf } from "../../common/namespace.ts";
 import type { Entity } from "../../identity/entity.ts";
 import { entityOfLogin } from "../../identity/login-entity.ts";
 import { withIdentity } from "../../identity/token-identity.ts";
@@ -107,7 +108,8 @@ function create(
   // With the mount's tuned TTLs.
   const mount = mounts.table(transaction, "write").token.info;
   const wish = wishOf(fields);
-  const decided = decideToken(wish, { ...by, bearer, sudo, mount, nowMs, path: request.path });
+  const namespace = namespaceOf(transaction);
+  const decided = decideToken(wish, { ...by, bearer, namespace, sudo, mount, nowMs, path: request.path });
   const alias = fields.get("entity_alias").trim().toLowerCase();
   const entity = alias === "" ? undefined : entityOfAlias(identities, context, { alias, mount, role: by.role?.role });
   const token = entity === undefined ? decided.token : { ...decided.token, entityId: entity.id };

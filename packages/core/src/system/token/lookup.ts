@@ -11,23 +11,25 @@ import {
   RawJson,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import { inNamespace, ROOT_NAMESPACE } from "../../common/namespace.ts";
 import { textJson } from "../../common/secret-json.ts";
-import type { Identity } from "../../identity/identity.ts";
 import { PermissionDeniedError } from "../../request/errors.ts";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { namespaceOfNamed } from "./named-token.ts";
 
-export function tokenLookupSelfPath({ identities }: CoreServices): SystemPath {
+export function tokenLookupSelfPath(services: CoreServices): SystemPath {
   const lookup = (context: SystemContext): DataResponse => {
-    const { request, token, transaction, nowMs } = context;
+    const { request, token } = context;
     const id = present(request.token, "a request with a bearer has a token");
-    return { kind: "data", data: tokenBody(token, identities.of(transaction, token.entityId), id, nowMs) };
+    return { kind: "data", data: tokenBody(services, context, token, id) };
   };
   return defineSystemPath({
     pattern: "lookup-self",
     access: "policy",
+    follows: "token",
     run: "transaction",
     reply: "envelope",
     fields: { token: { type: "string", description: "Ignored." } },
@@ -40,18 +42,20 @@ export function tokenLookupSelfPath({ identities }: CoreServices): SystemPath {
   });
 }
 
-export function tokenLookupPath({ tokens, identities }: CoreServices): SystemPath {
+export function tokenLookupPath(services: CoreServices): SystemPath {
+  const { tokens } = services;
   const lookup = (context: SystemContext, named: string): DataResponse => {
     const { request, token, transaction, nowMs } = context;
     if (named === "") {
       const own = present(request.token, "a request with a bearer has a token");
-      return { kind: "data", data: tokenBody(token, identities.of(transaction, token.entityId), own, nowMs) };
+      return { kind: "data", data: tokenBody(services, context, token, own) };
     }
     const id = utf8(named);
     const { authenticator } = tokens;
     const entry = authenticator.find(transaction, authenticator.present(id), "read", nowMs);
     if (entry === undefined) throw new PermissionDeniedError("bad token");
-    return { kind: "data", data: tokenBody(entry, identities.of(transaction, entry.entityId), id, nowMs) };
+    namespaceOfNamed(services, transaction, entry);
+    return { kind: "data", data: tokenBody(services, context, entry, id) };
   };
   return defineSystemPath({
     pattern: "lookup",
@@ -73,7 +77,8 @@ export function tokenLookupPath({ tokens, identities }: CoreServices): SystemPat
   });
 }
 
-export function tokenLookupAccessorPath({ tokens, identities }: CoreServices): SystemPath {
+export function tokenLookupAccessorPath(services: CoreServices): SystemPath {
+  const { tokens } = services;
   return defineSystemPath({
     pattern: "lookup-accessor",
     access: "policy",
@@ -92,7 +97,7 @@ export function tokenLookupAccessorPath({ tokens, identities }: CoreServices): S
           if (entry === undefined) throw new LogicalError("invalid_request", "invalid accessor", { fromState: true });
           return {
             kind: "data",
-            data: tokenBody(entry, identities.of(transaction, entry.entityId), new Uint8Array(0), nowMs),
+            data: tokenBody(services, context, entry, new Uint8Array(0)),
           };
         },
       },
@@ -104,11 +109,13 @@ export function tokenLookupAccessorPath({ tokens, identities }: CoreServices): S
 
 /** In alphabetical order, as in Vault. */
 function tokenBody(
+  { identities, namespaces }: CoreServices,
+  { transaction, nowMs }: SystemContext,
   entry: TokenEntry,
-  identity: Identity | undefined,
   id: Uint8Array,
-  nowMs: number,
 ): { [key: string]: JsonValue } {
+  const home = present(namespaces.tree(transaction, "read").ownerOf(entry), "a valid token has a namespace");
+  const identity = inNamespace(transaction, home, () => identities.of(transaction, entry.entityId));
   const ends = entry.expireTimeMs !== 0;
   const renewed = entry.issueTimeMs > entry.creationTimeMs;
   return {
@@ -133,6 +140,7 @@ function tokenBody(
         }
       : undefined),
     meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
+    ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),
     num_uses: entry.numUses,
     orphan: entry.orphan,
     path: entry.path,

@@ -12,10 +12,12 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import { enterNamespace, namespaceOf } from "../../common/namespace.ts";
 import { EMPTY_IDENTITY } from "../../identity/identity.ts";
 import { syncGroups } from "../../identity/login-entity.ts";
 import { withIdentity } from "../../identity/token-identity.ts";
 import { findMount } from "../../mounts/mounts.ts";
+import { requireUnlocked } from "../../namespaces/errors.ts";
 import { renewToken } from "../../token/renew-token.ts";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import { isBatchId } from "../../token/token-id.ts";
@@ -23,6 +25,7 @@ import type { TokenRole } from "../../token/token-role.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemOperation, type SystemPath } from "../system-path.ts";
+import { namespaceOfNamed } from "./named-token.ts";
 
 const INCREMENT = {
   increment: {
@@ -56,6 +59,7 @@ export function tokenRenewSelfPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "renew-self",
     access: "policy",
+    follows: "token",
     run: "transaction",
     reply: "envelope",
     fields: schemas,
@@ -89,6 +93,8 @@ export function tokenRenewPath(services: CoreServices): SystemPath {
         const hash = store.hash(clientToken);
         const entry = store.live(transaction, hash, "write", nowMs);
         if (entry === undefined) throw new LogicalError("invalid_request", "token not found", { fromState: true });
+        enterNamespace(transaction, namespaceOfNamed(services, transaction, entry));
+        requireUnlocked(namespaceOf(transaction));
         return { hash, entry, clientToken, incrementSeconds: fields.get("increment") };
       }),
     },

@@ -10,6 +10,7 @@ import type { Closing } from "../../token/token-revoker.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { namespaceOfNamed } from "./named-token.ts";
 
 const TOKEN = { token: { type: "string", description: "The token to revoke." } } as const;
 const DONE = { kind: "empty" } as const;
@@ -18,6 +19,7 @@ export function tokenRevokeSelfPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "revoke-self",
     access: "policy",
+    follows: "token",
     run: "transaction",
     reply: "envelope",
     idempotent: true,
@@ -96,10 +98,11 @@ function byId(services: CoreServices, pattern: string, closing: Closing): System
 }
 
 /** A token that is already being revoked may have unmarked descendants, if the node that marked it has died. */
-function revoke({ tokens }: CoreServices, own: SystemContext, hash: Uint8Array, closing: Closing): LogicalResponse {
-  const { store, revoker } = tokens;
+function revoke(services: CoreServices, own: SystemContext, hash: Uint8Array, closing: Closing): LogicalResponse {
+  const { store, revoker } = services.tokens;
   const entry = store.lookup(own.transaction, hash, "write");
   if (entry === undefined) return DONE;
+  namespaceOfNamed(services, own.transaction, entry);
   const begun = entry.closing ? revoker.closingOf(own.transaction, hash) : closing;
   if (!entry.closing) revoker.mark(own.transaction, hash, entry, closing);
   own.doAfterCommit((commands) =>

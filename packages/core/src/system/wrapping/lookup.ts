@@ -1,5 +1,6 @@
 /** `sys/wrapping/lookup`: the origin of a wrapped response, without unwrapping it. */
 import { type DataResponse, formatTimestamp } from "@strongroom/logical";
+import { namespaceOf } from "../../common/namespace.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
@@ -8,10 +9,12 @@ import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 export function wrappingLookupPath({ wrapper }: CoreServices): SystemPath {
   const lookup = (context: SystemContext, token: string | undefined): DataResponse => {
     const found = wrapper.find(context.transaction, presentedToken(context, token), context.nowMs);
+    // A response from a namespace below must not pass for one from the same path in this namespace.
+    const prefix = found.namespace.path.slice(namespaceOf(context.transaction).path.length);
     return {
       kind: "data",
       data: {
-        creation_path: found.creationPath,
+        creation_path: prefix + found.creationPath,
         creation_time: formatTimestamp(found.creationTimeMs),
         creation_ttl: found.ttlSeconds,
       },

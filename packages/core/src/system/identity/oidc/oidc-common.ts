@@ -1,7 +1,9 @@
 /** What the endpoints of signed tokens and of the OpenID Connect provider share. */
 import { LogicalError } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
 import { randomBase62, randomUuid } from "../../../common/base62.ts";
+import { namespaceOf } from "../../../common/namespace.ts";
 import { createPrivate, type SigningKey } from "../../../identity/oidc/signing-key.ts";
 import type { CoreServices } from "../../services.ts";
 import type { SystemContext } from "../../system-context.ts";
@@ -32,7 +34,13 @@ export function issuerOf(given: string): string {
  * The complete issuer. Without a configured one it is the address of the member with the lowest id, because applications
  * must get the same issuer from every node.
  */
-export async function fullIssuer({ dependencies }: CoreServices, configured: string, path: string): Promise<string> {
+export async function fullIssuer(
+  { dependencies }: CoreServices,
+  tx: Transaction,
+  configured: string,
+  below: string,
+): Promise<string> {
+  const path = namespaceOf(tx).path + below;
   if (configured !== "") return `${configured}/v1/${path}`;
   const { members } = await dependencies.cluster.status();
   const [first] = members.toSorted((a, b) => a.nodeId - b.nodeId);

@@ -1,5 +1,6 @@
 /** `identity/oidc/assignment`, `scope`, `client` and `provider`: who may log in to which application, and with which claims. */
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import { EMPTY_IDENTITY } from "../../../identity/identity.ts";
 import { checkedTemplate } from "../../../identity/oidc/claims-template.ts";
 import type { Assignment, OidcClient, Provider } from "../../../identity/oidc/oidc-store.ts";
@@ -285,9 +286,13 @@ function clientPaths(services: CoreServices): readonly SystemPath[] {
 
 function providerPaths(services: CoreServices): readonly SystemPath[] {
   const { oidc } = services.identities;
-  const bodyOf = async (name: string, { issuer, allowedClientIds, scopes }: Provider): Promise<JsonMembers> => ({
+  const bodyOf = async (
+    tx: Transaction,
+    name: string,
+    { issuer, allowedClientIds, scopes }: Provider,
+  ): Promise<JsonMembers> => ({
     allowed_client_ids: allowedClientIds,
-    issuer: await fullIssuer(services, issuer, `identity/oidc/provider/${name}`),
+    issuer: await fullIssuer(services, tx, issuer, `identity/oidc/provider/${name}`),
     scopes_supported: scopes,
   });
   return [
@@ -307,7 +312,7 @@ function providerPaths(services: CoreServices): readonly SystemPath[] {
             const all = new Map([[DEFAULT_PROVIDER, PLAIN_PROVIDER], ...(await oidc.providers.all(transaction))]);
             const allowed = [...all].filter(([, each]) => client === "" || allows(each, client));
             const bodies = await Promise.all(
-              allowed.map(async ([name, each]) => [name, await bodyOf(name, each)] as const),
+              allowed.map(async ([name, each]) => [name, await bodyOf(transaction, name, each)] as const),
             );
             return withInfo(new Map(bodies), (body) => body);
           },
@@ -334,7 +339,7 @@ function providerPaths(services: CoreServices): readonly SystemPath[] {
             const name = fields.get("name") ?? "";
             const provider = oidc.providers.get(transaction, name) ?? builtIn(name);
             if (provider === undefined) return { kind: "not-found" };
-            return { kind: "data", data: await bodyOf(name, provider) };
+            return { kind: "data", data: await bodyOf(transaction, name, provider) };
           },
         },
         update: {

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { DataResponse, FieldSchemas, Fields } from "@strongroom/logical";
 import { equalBytes, utf8 } from "@strongroom/runtime";
+import { namespaceOf } from "../../../common/namespace.ts";
 import { ExpiringRows } from "../../../identity/expiring-rows.ts";
 import type { Identity } from "../../../identity/identity.ts";
 import { openAccessToken, sealAccessToken } from "../../../identity/oidc/access-tokens.ts";
@@ -128,8 +129,8 @@ export function providerPaths(services: CoreServices): readonly SystemPath[] {
             const name = fields.get("name") ?? "";
             const provider = services.identities.oidc.providers.get(transaction, name) ?? builtIn(name);
             if (provider === undefined) return { kind: "not-found" };
-            const issuer = await fullIssuer(services, provider.issuer, `identity/oidc/provider/${name}`);
-            return { kind: "data", data: discovery(issuer, name, provider) };
+            const issuer = await fullIssuer(services, transaction, provider.issuer, `identity/oidc/provider/${name}`);
+            return { kind: "data", data: discovery(issuer, provider) };
           },
         },
       },
@@ -166,12 +167,11 @@ export function providerPaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function discovery(issuer: string, name: string, { scopes }: Provider): JsonMembers {
-  const origin = issuer.slice(0, issuer.indexOf("/v1/"));
+function discovery(issuer: string, { scopes }: Provider): JsonMembers {
   return {
     issuer,
     jwks_uri: `${issuer}/.well-known/keys`,
-    authorization_endpoint: `${origin}/ui/vault/identity/oidc/provider/${name}/authorize`,
+    authorization_endpoint: `${issuer.replace("/v1/", "/ui/vault/")}/authorize`,
     token_endpoint: `${issuer}/token`,
     userinfo_endpoint: `${issuer}/userinfo`,
     request_parameter_supported: false,
@@ -189,7 +189,7 @@ function discovery(issuer: string, name: string, { scopes }: Provider): JsonMemb
 
 function authorize(
   { identities }: CoreServices,
-  { transaction, bearer, entropy, nowMs }: SystemContext,
+  { transaction, bearer, identity, entropy, nowMs }: SystemContext,
   fields: Fields<typeof AUTHORIZE_FIELDS>,
 ): DataResponse {
   const { oidc, expiring } = identities;
@@ -228,9 +228,9 @@ function authorize(
     return fail("invalid_request", "invalid code_challenge_method");
   }
   if (challenge !== "" && !CHALLENGE.test(challenge)) return fail("invalid_request", "invalid code_challenge");
-  const { entity } = bearer.identity;
+  const { entity } = identity;
   if (entity === undefined) return fail("access_denied", "identity entity must be associated with the request");
-  if (!isAssigned(identities.oidc, transaction, client, bearer.identity)) {
+  if (!isAssigned(identities.oidc, transaction, client, identity)) {
     return fail("access_denied", "identity entity not authorized by client assignment");
   }
   const maxAge = fields.get("max_age");
@@ -331,12 +331,12 @@ async function exchange(
   const issuedAt = Math.floor(nowMs / 1000);
   const idToken = await signToken(key, {
     ...scopeClaims(services, { transaction, nowMs }, grant.scopes, identity),
-    iss: await fullIssuer(services, provider.issuer, `identity/oidc/provider/${name}`),
+    iss: await fullIssuer(services, transaction, provider.issuer, `identity/oidc/provider/${name}`),
     sub: identity.entity.id,
     aud: client.clientId,
     iat: issuedAt,
     exp: issuedAt + client.idTokenTtlSeconds,
-    namespace: "root",
+    namespace: namespaceOf(transaction).id,
     at_hash: halfHash(accessToken, key.algorithm),
     c_hash: halfHash(code, key.algorithm),
     ...(grant.nonce !== "" && { nonce: grant.nonce }),

@@ -1,5 +1,6 @@
 /** `identity/oidc/token`, `introspect` and `.well-known`: signed tokens about the identity of a client. */
 import type { Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../../../common/namespace.ts";
 import { claimsOf } from "../../../identity/oidc/claims-template.ts";
 import {
   ALGORITHMS,
@@ -28,11 +29,11 @@ export function identityTokenPaths(services: CoreServices): readonly SystemPath[
         read: {
           summary: "A signed token about the identity of this request.",
           handler: async (context, fields) => {
-            const { transaction, bearer, nowMs } = context;
+            const { transaction, identity, nowMs } = context;
             const name = fields.get("name") ?? "";
             const role = oidc.roles.get(transaction, name);
             if (role === undefined) throw refused(`role ${JSON.stringify(name)} not found`);
-            const { entity } = bearer.identity;
+            const { entity } = identity;
             if (entity === undefined) throw refused("no entity associated with the request's token");
             const key = oidc.keys.get(transaction, role.key);
             if (key === undefined) throw refused(`key ${JSON.stringify(role.key)} not found`);
@@ -45,13 +46,13 @@ export function identityTokenPaths(services: CoreServices): readonly SystemPath[
             }
             const issuedAt = Math.floor(nowMs / 1000);
             const token = await signToken(key, {
-              ...claimsOf(role.template, bearer.identity, nowMs),
-              iss: await fullIssuer(services, oidc.issuer(transaction), BASE),
+              ...claimsOf(role.template, identity, nowMs),
+              iss: await fullIssuer(services, transaction, oidc.issuer(transaction), BASE),
               sub: entity.id,
               aud: clientId,
               iat: issuedAt,
               exp: issuedAt + ttlSeconds,
-              namespace: "root",
+              namespace: namespaceOf(transaction).id,
             });
             return { kind: "data", data: { client_id: clientId, token, ttl: ttlSeconds } };
           },
@@ -74,7 +75,7 @@ export function identityTokenPaths(services: CoreServices): readonly SystemPath[
           summary: "Check a signed token.",
           handler: async ({ transaction, nowMs }, fields) => {
             const claims = verifiedClaims(fields.get("token"), await allKeys(services, transaction, nowMs));
-            const issuer = await fullIssuer(services, oidc.issuer(transaction), BASE);
+            const issuer = await fullIssuer(services, transaction, oidc.issuer(transaction), BASE);
             const subject = claims?.["sub"];
             const entity = identities.of(transaction, typeof subject === "string" ? subject : "")?.entity;
             const problem =
@@ -106,7 +107,7 @@ export function identityTokenPaths(services: CoreServices): readonly SystemPath[
         read: {
           summary: "The issuer and the location of its keys.",
           handler: async ({ transaction }) => {
-            const issuer = await fullIssuer(services, oidc.issuer(transaction), BASE);
+            const issuer = await fullIssuer(services, transaction, oidc.issuer(transaction), BASE);
             return {
               kind: "data",
               data: {

@@ -1,0 +1,79 @@
+/**
+ * A namespace, and its binding to a transaction. The stores of mounts, policies, identities, token roles and leases
+ * work in the namespace of the transaction that they are given, so an endpoint cannot reach another tenant by
+ * forgetting an argument (ADR 19).
+ */
+import type { Transaction } from "@strongroom/storage";
+
+export interface Namespace {
+  /** `root`, or eight hexadecimal digits that are never used again. */
+  readonly id: string;
+  /** From the root, with a trailing slash: `team/app/`. Empty for the root. */
+  readonly path: string;
+  readonly parent: Namespace | undefined;
+  /** SHA-256 of the unlock key in hexadecimal digits; empty unless the namespace is locked. */
+  readonly lockHash: string;
+  /** True while it is being deleted. */
+  readonly closing: boolean;
+}
+
+export const ROOT_NAMESPACE: Namespace = { id: "root", path: "", parent: undefined, lockHash: "", closing: false };
+
+/** A stored entry that belongs to a namespace. */
+export interface Owned {
+  /** Missing in the root namespace. */
+  readonly namespaceId?: string;
+}
+
+const bound = new WeakMap<Transaction, Namespace>();
+
+/** The root namespace, unless the transaction has entered another one. */
+export function namespaceOf(tx: Transaction): Namespace {
+  return bound.get(tx) ?? ROOT_NAMESPACE;
+}
+
+/** Binds the rest of the transaction to `namespace`, and returns the transaction. */
+export function enterNamespace(tx: Transaction, namespace: Namespace): Transaction {
+  if (namespace !== namespaceOf(tx)) bound.set(tx, namespace);
+  return tx;
+}
+
+/** Runs `body`, which must be synchronous, in another namespace. */
+export function inNamespace<T>(tx: Transaction, namespace: Namespace, body: () => T): T {
+  const before = namespaceOf(tx);
+  enterNamespace(tx, namespace);
+  try {
+    return body();
+  } finally {
+    enterNamespace(tx, before);
+  }
+}
+
+/** The id of the namespace that an entry belongs to. */
+export function ownerId({ namespaceId }: Owned): string {
+  return namespaceId ?? ROOT_NAMESPACE.id;
+}
+
+/** The members that assign an entry to a namespace. */
+export function ownedBy({ id }: Pick<Namespace, "id">): Owned {
+  return id === ROOT_NAMESPACE.id ? {} : { namespaceId: id };
+}
+
+/** The namespace of `entry`, if that is `namespace` itself or one of its ancestors. */
+export function enclosingOwner(namespace: Namespace, entry: Owned): Namespace | undefined {
+  const id = ownerId(entry);
+  let at: Namespace | undefined = namespace;
+  while (at !== undefined && at.id !== id) at = at.parent;
+  return at;
+}
+
+/** True if `namespace` is `outer` or one of its descendants. */
+export function isWithin(namespace: Namespace, outer: Namespace): boolean {
+  return namespace.path.startsWith(outer.path);
+}
+
+/** The outermost locked one among the namespace and its ancestors. */
+export function lockedBy(namespace: Namespace): Namespace | undefined {
+  const above = namespace.parent && lockedBy(namespace.parent);
+  return above ?? (namespace.lockHash === "" ? undefined : namespace);
+}

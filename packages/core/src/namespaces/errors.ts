@@ -1,0 +1,30 @@
+/** Refusals of requests to a namespace. The texts are OpenBao's, which clients match. */
+import { StrongroomError } from "@strongroom/runtime";
+import { lockedBy, type Namespace } from "../common/namespace.ts";
+
+/** The namespace does not exist, or is being deleted. */
+export class NamespaceNotFoundError extends StrongroomError {
+  readonly code = "namespace_not_found";
+  readonly fromState = true;
+
+  constructor() {
+    super("namespace not found");
+  }
+}
+
+class NamespaceLockedError extends StrongroomError {
+  readonly code = "namespace_locked";
+  readonly fromState = true;
+
+  constructor({ path }: Namespace) {
+    super(
+      `API access to this namespace has been locked by an administrator - "${path}" must be unlocked to gain access.`,
+    );
+  }
+}
+
+/** Throws `NamespaceLockedError` if the namespace or one of its ancestors is locked. */
+export function requireUnlocked(namespace: Namespace): void {
+  const locked = lockedBy(namespace);
+  if (locked !== undefined) throw new NamespaceLockedError(locked);
+}

@@ -1,0 +1,98 @@
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { TenantWorld } from "../testing/tenant-world.ts";
+import { bodyOf } from "../testing/test-node.ts";
+
+/** With names that begin alike, and one name at two levels. */
+const PREFIXES = ["", "a/", "ab/", "a/b/", "a/b/a/", "b/"];
+
+/** One object of each store, with the same path in all namespaces. */
+const OBJECTS: readonly { readonly path: string; readonly body: (mark: string) => object }[] = [
+  { path: "secret/x", body: (mark) => ({ mark }) },
+  { path: "sys/policies/acl/p", body: (mark) => ({ policy: `path "${mark}" { capabilities = ["read"] }` }) },
+  {
+    path: "sys/policies/password/p",
+    body: (mark) => ({ policy: `length = 8\nrule "charset" { charset = "${mark}" }` }),
+  },
+  { path: "sys/mounts/secret/tune", body: (mark) => ({ description: mark }) },
+  { path: "sys/auth/token/tune", body: (mark) => ({ description: mark }) },
+  { path: "sys/namespaces/n", body: (mark) => ({ custom_metadata: { mark } }) },
+  { path: "auth/token/roles/r", body: (mark) => ({ allowed_policies: mark }) },
+  { path: "auth/userpass/users/bob", body: (mark) => ({ password: "pw", token_policies: mark }) },
+  { path: "identity/entity/name/e", body: (mark) => ({ metadata: { mark } }) },
+  { path: "identity/group/name/g", body: (mark) => ({ metadata: { mark } }) },
+];
+
+const write = fc.record({
+  actor: fc.constantFrom(...PREFIXES),
+  target: fc.constantFrom(...PREFIXES),
+  object: fc.constantFrom(...OBJECTS),
+  /** How many of the target's segments are sent as the namespace, and not in the path. */
+  inHeader: fc.nat(3),
+  batch: fc.boolean(),
+});
+
+describe("tenants", () => {
+  it("change only their own namespace and those below, however they name it", async () => {
+    const property = fc.asyncProperty(fc.array(write, { minLength: 40, maxLength: 80 }), async (writes) => {
+      const world = await TenantWorld.open();
+      const admins = new Map<string, string>();
+      for (const prefix of PREFIXES) admins.set(prefix, await world.tenant(prefix));
+      const model = new Map<string, string>();
+      for (const [i, { actor, target, object, inHeader, batch }] of writes.entries()) {
+        const admin = admins.get(actor) ?? null;
+        const token = batch
+          ? await world.token(`${actor}auth/token/create`, { type: "batch" }, { token: admin })
+          : admin;
+        const segments = target.split("/").slice(0, -1);
+        const path = [...segments.slice(inHeader), object.path].join("/");
+        const options = { token, namespace: segments.slice(0, inHeader).join("/") };
+        const allowed = target.startsWith(actor);
+        const outcome = allowed ? /^ok/ : /^permission_denied/;
+        expect(await world.code("update", path, { ...options, body: object.body(`mark${i}`) })).toMatch(outcome);
+        expect(await world.code("read", path, options)).toMatch(outcome);
+        if (allowed) model.set(target + object.path, `mark${i}`);
+      }
+      for (const path of PREFIXES.flatMap((prefix) => OBJECTS.map((object) => prefix + object.path))) {
+        const stored = JSON.stringify(await world.call("read", path).catch(String));
+        expect(/mark\d+/.exec(stored)?.[0], path).toBe(model.get(path));
+      }
+    });
+    await fc.assert(property, { seed: 1, numRuns: 8 });
+  }, 60_000);
+
+  it.each(["", "b/"])(
+    "neither see nor end the tokens, leases and entities of '%s', even by their ids",
+    async (prefix) => {
+      const world = await TenantWorld.open();
+      const [victim, token] = [await world.tenant(prefix), await world.tenant("a/")];
+      const leaseId = await world.lease(prefix, { token: victim });
+      const { accessor, entity_id: entityId } = await world.call("read", "auth/token/lookup-self", { token: victim });
+      const body = { token: victim, accessor, lease_id: leaseId, entity_ids: [entityId], paths: "x", sync: false };
+      const paths = [
+        ...["lookup", "renew", "revoke"].flatMap((verb) => [
+          `auth/token/${verb}`,
+          `auth/token/${verb}-accessor`,
+          `sys/leases/${verb}`,
+        ]),
+        "auth/token/revoke-orphan",
+        "sys/capabilities",
+        "sys/capabilities-accessor",
+        `sys/leases/revoke/${leaseId}`,
+        `sys/leases/revoke-prefix/${leaseId}`,
+        "sys/leases/revoke-force/db",
+        "identity/entity/batch-delete",
+      ];
+      for (const path of paths) {
+        const result = await world.node.call("update", `a/${path}`, { token, body }).catch(() => undefined);
+        expect(
+          result?.kind === "data" ? (bodyOf(result) ?? result.auth ?? result.lease) : undefined,
+          path,
+        ).toBeUndefined();
+      }
+      expect((await world.call("list", "a/auth/token/accessors/", { token }))["keys"]).toHaveLength(1);
+      await world.sweep();
+      expect(await world.code("update", "sys/leases/renew", { token: victim, body })).toBe("ok");
+    },
+  );
+});

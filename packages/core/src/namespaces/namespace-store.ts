@@ -1,0 +1,146 @@
+/**
+ * The rows of the namespace tree (docs/formats/namespaces.md). Like the mount table it has parts, and each change bumps
+ * the epoch, so no write commits in a namespace that was locked or deleted meanwhile.
+ */
+import type { Barrier, BarrierView } from "@strongroom/barrier";
+import { present } from "@strongroom/runtime";
+import { type Invalidation, mapKey, type Revision, type Transaction } from "@strongroom/storage";
+import { JsonRow } from "../common/json-row.ts";
+import { type Namespace, namespaceOf } from "../common/namespace.ts";
+import { StateCache } from "../common/state-cache.ts";
+import { bumpEpoch, changesEpoch, SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { type NamespaceEntry, NamespaceTree } from "./namespace-tree.ts";
+
+const TREE_PATH = "core/namespaces";
+const DETAILS_PATH = "core/namespace";
+const PARTS = 64;
+const CACHE_KEY = "tree";
+
+/** Odd, so that multiplication modulo 2^32 gives each serial number an id of its own, and none the root's zero. */
+const ID_FACTOR = 0x9e3779b1;
+
+/** The properties of a namespace that routing does not need. */
+export interface NamespaceDetails {
+  readonly uuid: string;
+  readonly customMetadata: Readonly<Record<string, string>>;
+}
+
+type Part = readonly NamespaceEntry[];
+
+const HEAD_ROW = new JsonRow<{ readonly created: number }>("the namespace tree", 1);
+const PART_ROW = new JsonRow<{ readonly namespaces: Part }>("a part of the namespace tree", 1);
+const DETAILS_ROW = new JsonRow<NamespaceDetails>("a namespace's row", 1);
+
+export class NamespaceStore {
+  readonly #barrier: Barrier;
+  readonly #cache = new StateCache<{ readonly tree: NamespaceTree; readonly epoch: Revision }>(1);
+  /** By the `mapKey` of the part's row. */
+  readonly #parts = new StateCache<Part>(PARTS);
+  #latest: { readonly tree: NamespaceTree; readonly parts: readonly Part[] } = {
+    tree: new NamespaceTree([]),
+    parts: [],
+  };
+
+  constructor(barrier: Barrier) {
+    this.#barrier = barrier;
+  }
+
+  /** The tree that was last loaded. A hint: it may have changed since. */
+  get latest(): NamespaceTree {
+    return this.#latest.tree;
+  }
+
+  /** The tree in the transaction's snapshot. A transaction that may write fails at its commit if the tree changed. */
+  tree(tx: Transaction, mode: "read" | "write"): NamespaceTree {
+    let cached = this.#cache.get(CACHE_KEY, tx.appliedIndex);
+    if (cached === undefined) {
+      cached = { tree: this.#load(tx), epoch: tx.epochRevision() };
+      if (!tx.dirty) this.#cache.fill(CACHE_KEY, tx.appliedIndex, cached);
+    }
+    if (mode === "write") tx.guardEpoch(cached.epoch);
+    return cached.tree;
+  }
+
+  /** Creates a child of the transaction's namespace. The caller has checked that the name is free. */
+  create(tx: Transaction, name: string): Namespace {
+    const view = this.#view(tx);
+    const head = view.get(TREE_PATH);
+    const created = (head === undefined ? 0 : HEAD_ROW.decode(head).created) + 1;
+    view.put(TREE_PATH, HEAD_ROW.encode({ created }));
+    const id = (Math.imul(created, ID_FACTOR) >>> 0).toString(16).padStart(8, "0");
+    const parent = namespaceOf(tx);
+    const namespace = { id, path: `${parent.path}${name}/`, parent, lockHash: "", closing: false };
+    this.put(tx, namespace);
+    return namespace;
+  }
+
+  put(tx: Transaction, { id, path, lockHash, closing }: NamespaceEntry): void {
+    this.#replace(tx, id, [{ id, path, lockHash, closing }]);
+  }
+
+  /** Removes a namespace whose contents are deleted. */
+  remove(tx: Transaction, { id }: Namespace): void {
+    this.#replace(tx, id, []);
+    this.#view(tx).delete(`${DETAILS_PATH}/${id}`);
+  }
+
+  details(tx: Transaction, { id }: Namespace): NamespaceDetails {
+    return DETAILS_ROW.decode(present(this.#view(tx).get(`${DETAILS_PATH}/${id}`), "a namespace has its details"));
+  }
+
+  putDetails(tx: Transaction, { id }: Namespace, details: NamespaceDetails): void {
+    this.#view(tx).put(`${DETAILS_PATH}/${id}`, DETAILS_ROW.encode(details));
+  }
+
+  onInvalidation(event: Invalidation): void {
+    if (!changesEpoch(event)) return;
+    this.#cache.clear(event.index);
+    if (event.type === "all") this.#parts.clear(event.index);
+    else for (const key of event.keys) this.#parts.invalidate(key, event.index);
+  }
+
+  #replace(tx: Transaction, id: string, entries: Part): void {
+    const view = this.#view(tx);
+    const path = partPath(Number.parseInt(id.slice(0, 2), 16) % PARTS);
+    const namespaces = [...readPart(view, path).filter((other) => other.id !== id), ...entries];
+    if (namespaces.length === 0) view.delete(path);
+    else view.put(path, PART_ROW.encode({ namespaces }));
+    tx.guardEpoch();
+    bumpEpoch(tx);
+  }
+
+  /** Most changes of the epoch leave all parts as they are, and the tree is then not built again. */
+  #load(tx: Transaction): NamespaceTree {
+    const view = this.#view(tx);
+    const length = view.exists(TREE_PATH) ? PARTS : 0;
+    const parts = Array.from({ length }, (_, part) => this.#part(tx, view, partPath(part)));
+    const known = this.#latest.parts;
+    if (parts.length !== known.length || parts.some((part, i) => part !== known[i])) {
+      this.#latest = { tree: new NamespaceTree(parts.flat()), parts };
+    }
+    return this.#latest.tree;
+  }
+
+  #part(tx: Transaction, view: BarrierView, path: string): Part {
+    const key = mapKey(view.storageKey(path));
+    let part = this.#parts.get(key, tx.appliedIndex);
+    if (part === undefined) {
+      part = readPart(view, path);
+      if (!tx.dirty) this.#parts.fill(key, tx.appliedIndex, part);
+    }
+    return part;
+  }
+
+  #view(tx: Transaction): BarrierView {
+    return this.#barrier.view(tx, SYSTEM_SCOPE);
+  }
+}
+
+function partPath(part: number): string {
+  return `${TREE_PATH}/${part}`;
+}
+
+function readPart(view: BarrierView, path: string): Part {
+  const bytes = view.get(path);
+  return bytes === undefined ? [] : PART_ROW.decode(bytes).namespaces;
+}

@@ -1,0 +1,58 @@
+/**
+ * Finishes the deletion of namespaces. The request marks the namespace as closing and disables all its mounts, in one
+ * command. The mount sweep then revokes their leases, which include those of all tokens. This task waits for that,
+ * deletes the remaining rows, and removes the namespace last, so the next leader repeats an interrupted sweep.
+ */
+import { fromHex, type Logger, type Metrics } from "@strongroom/runtime";
+import { type Invalidation, KEY_KIND, makeKey, prefixRange, type Transaction } from "@strongroom/storage";
+import type { BackgroundTask } from "../background/background-work.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { enterNamespace } from "../common/namespace.ts";
+import { changesEpoch } from "../common/system-scope.ts";
+import { type NamespaceMetrics, namespaceMetrics } from "./namespace-metrics.ts";
+import type { NamespaceStore } from "./namespace-store.ts";
+
+export interface NamespaceSweeperParts {
+  readonly namespaces: NamespaceStore;
+  /** True if the transaction's namespace has disabled mounts that are not swept yet. */
+  readonly hasMounts: (tx: Transaction) => boolean;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}
+
+export class NamespaceSweeper implements BackgroundTask {
+  readonly name = "namespace-sweep";
+  readonly everyMs = 60_000;
+  readonly #parts: NamespaceSweeperParts;
+  readonly #metrics: NamespaceMetrics;
+
+  constructor(parts: NamespaceSweeperParts) {
+    this.#parts = parts;
+    this.#metrics = namespaceMetrics(parts.metrics);
+  }
+
+  wakesOn(event: Invalidation): boolean {
+    return changesEpoch(event);
+  }
+
+  async run(store: LeaderStore): Promise<void> {
+    const { namespaces, hasMounts, logger } = this.#parts;
+    const emptied = await store.read((tx) => {
+      const { all } = namespaces.tree(tx, "read");
+      const closing = all.filter((namespace) => namespace.closing);
+      this.#metrics.all.set(all.length);
+      this.#metrics.closing.set(closing.length);
+      return closing.filter((namespace) => !hasMounts(enterNamespace(tx, namespace)));
+    });
+    for (const namespace of emptied) {
+      await store.deleteRange(prefixRange(makeKey(KEY_KIND.barrier, fromHex(namespace.id))));
+      await store.write((tx) => namespaces.remove(tx, namespace));
+      logger.info("deleted a namespace", { namespace: namespace.path, id: namespace.id });
+    }
+  }
+
+  standBy(): void {
+    this.#metrics.all.set(0);
+    this.#metrics.closing.set(0);
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Finds the namespace of a request. Some decisions precede the transaction, such as whether it may write, so the route
+ * is first taken from the namespaces that this worker last saw. The transaction then checks it against its own state.
+ */
+import { DEFAULT_JSON_LIMITS, LogicalError } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import type { AuditTrail } from "../audit/audit-trail.ts";
+import { enterNamespace, type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { leaseOwner } from "../lease/lease-paths.ts";
+import { NamespaceNotFoundError, requireUnlocked } from "../namespaces/errors.ts";
+import type { NamespacedPath, NamespaceTree } from "../namespaces/namespace-tree.ts";
+import type { CoreRequest } from "../request/request.ts";
+import type { CoreServices } from "../system/services.ts";
+import type { SystemBackend } from "../system/system-path.ts";
+import { type SystemTarget, systemTarget } from "../system/target.ts";
+import type { Presented } from "../token/authenticator.ts";
+import type { Mode } from "../token/token-store.ts";
+import type { RequestBody } from "./request-body.ts";
+
+export interface Route {
+  /** The request as the client sent it. */
+  readonly sent: CoreRequest;
+  /** The same request, with the namespaces at the start of its path moved to `namespace`. */
+  readonly request: CoreRequest;
+  /** The endpoint, if the path is one of the server's own. */
+  readonly system: SystemTarget | undefined;
+  /** A hint until `enterRoute` has set it. */
+  namespace: Namespace;
+}
+
+/** Ends a run whose route came from outdated namespaces. */
+export class Rerouted extends Error {
+  readonly place: NamespacedPath;
+
+  constructor(place: NamespacedPath) {
+    super("the request runs again in another namespace");
+    this.place = place;
+  }
+}
+
+/** Throws `LogicalError` invalid_path. */
+export function routeTo(
+  systems: readonly SystemBackend[],
+  sent: CoreRequest,
+  place: NamespacedPath | undefined,
+): Route {
+  const { namespace, path } = place ?? { namespace: ROOT_NAMESPACE, path: sent.path };
+  const system = systemTarget(systems, path);
+  if (path === sent.path) return { sent, request: sent, system, namespace };
+  const engine = sent.engine && {
+    ...sent.engine,
+    mountPath: sent.engine.mountPath.slice(sent.path.length - path.length),
+  };
+  const request = { ...sent, namespace: namespace.path.slice(0, -1), path, ...(engine && { engine }) };
+  return { sent, request, system, namespace };
+}
+
+/** What `enterRoute` needs of a request. */
+export interface RoutedRequest extends Route {
+  readonly presented: Presented | undefined;
+  readonly body: RequestBody;
+  readonly trail: AuditTrail;
+}
+
+/** Binds the transaction to the request's namespace. Throws `Rerouted`, and the refusals of a namespace. */
+export function enterRoute(services: CoreServices, tx: Transaction, routed: RoutedRequest, mode: Mode): void {
+  const tree = services.namespaces.tree(tx, mode);
+  const place = tree.locate(routed.sent);
+  if (place === undefined) throw new NamespaceNotFoundError();
+  if (place.path !== routed.request.path) throw new Rerouted(place);
+  const namespace = followed(services, tx, routed, { tree, named: place.namespace }) ?? place.namespace;
+  routed.namespace = namespace;
+  routed.trail.place = { namespace, path: place.path };
+  enterNamespace(tx, namespace);
+  if (namespace.parent === undefined) return;
+  // An operator must be able to find and force the leases that hold up a deletion.
+  if (namespace.closing && !place.path.startsWith("sys/leases")) throw new NamespaceNotFoundError();
+  requireUnlocked(place.path === "sys/namespaces/api-lock/unlock" ? namespace.parent : namespace);
+  const declared = routed.system?.declared;
+  if (declared !== undefined && declared.namespaced !== true) {
+    throw new LogicalError("invalid_request", "operation only available in root namespace", { fromState: true });
+  }
+}
+
+/** The namespace to which the endpoint's `follows` leads, if there is one. */
+function followed(
+  { tokens }: CoreServices,
+  tx: Transaction,
+  { system, presented, body }: RoutedRequest,
+  { tree, named }: { readonly tree: NamespaceTree; readonly named: Namespace },
+): Namespace | undefined {
+  const follows = system?.declared?.follows;
+  if (follows === undefined || presented === undefined || tree.all.length === 0) return undefined;
+  const token = presented.batch ?? tokens.store.lookup(tx, presented.hash, "read");
+  if (token === undefined) return undefined;
+  const captures = system?.match?.captures;
+  switch (follows) {
+    case "token": {
+      const home = tree.ownerOf(token);
+      return home?.closing === true ? undefined : home;
+    }
+    case "path":
+      return tree.resolve(named, captures?.get("path") ?? "").namespace;
+    case "lease": {
+      const leaseId = captures?.get("url_lease_id") || body.object(DEFAULT_JSON_LIMITS)?.get("lease_id")?.asString();
+      const owner = leaseId === undefined ? undefined : tree.ownerOf(leaseOwner(leaseId.trim()));
+      // Any text without a suffix looks like a lease of the root. To a tenant it is an unknown lease.
+      return owner === ROOT_NAMESPACE && token.namespaceId !== undefined ? undefined : owner;
+    }
+  }
+}

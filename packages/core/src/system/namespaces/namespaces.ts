@@ -1,0 +1,62 @@
+/** `sys/namespaces` and `sys/internal/ui/namespaces`: lists of the namespaces below the request's. */
+import { namespaceOf } from "../../common/namespace.ts";
+import { deniedByPolicy } from "../../request/errors.ts";
+import type { CoreServices } from "../services.ts";
+import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { namespaceBody } from "./namespace-body.ts";
+
+export function namespacesPath({ namespaces, policies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "namespaces",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: { scan: { type: "bool", description: "List all descendants; needs the scan capability.", default: false } },
+    operations: {
+      list: {
+        summary: "The children of this namespace.",
+        handler: ({ transaction, token, request }, fields) => {
+          const scan = fields.get("scan");
+          const acl = policies.aclOf(transaction, token, "read");
+          if (scan && acl.check({ path: request.path, operation: "scan" }).outcome === "denied") throw deniedByPolicy();
+          const own = namespaceOf(transaction);
+          const tree = namespaces.tree(transaction, "read");
+          const bodies = new Map(
+            (scan ? tree.descendants(own) : tree.children(own)).map((namespace) => [
+              namespace.path.slice(own.path.length),
+              namespaceBody(namespace, namespaces.details(transaction, namespace)),
+            ]),
+          );
+          if (bodies.size === 0) return { kind: "not-found" };
+          return { kind: "data", data: { key_info: bodies, keys: [...bodies.keys()] } };
+        },
+      },
+    },
+    synopsis: "The children of this namespace.",
+    description: "The method SCAN lists all descendants.",
+  });
+}
+
+export function internalUiNamespacesPath({ namespaces, policies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "internal/ui/namespaces",
+    access: "authenticated",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "The child namespaces that the token may see.",
+        handler: ({ transaction, token }) => {
+          const own = namespaceOf(transaction);
+          const acl = policies.aclOf(transaction, token, "read");
+          const children = namespaces.tree(transaction, "read").children(own);
+          const keys = children.map(({ path }) => path.slice(own.path.length)).filter((name) => acl.reaches(name));
+          return { kind: "data", data: { keys } };
+        },
+      },
+    },
+    synopsis: "The child namespaces that the token may see.",
+    description: "For web consoles: the children in which the token's policies grant anything.",
+  });
+}
