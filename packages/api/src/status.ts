@@ -56,6 +56,7 @@ const LOGICAL_RULES: Readonly<Record<LogicalErrorCode, Omit<Rule, "http">>> = {
   body_too_large: { grpc: resourceExhausted },
   value_too_large: { grpc: resourceExhausted },
   unsupported_media_type: { grpc: invalidArgument },
+  negotiation_required: { grpc: GRPC_STATUS.permissionDenied },
   permission_denied: { grpc: GRPC_STATUS.permissionDenied },
   overloaded: { grpc: resourceExhausted },
   legacy_refusal: { grpc: failedPrecondition },

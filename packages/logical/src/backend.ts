@@ -3,7 +3,7 @@
  * each operation. Engines know this and storage, never the core.
  */
 import { assert } from "@strongroom/runtime";
-import type { EngineTransactions, PeriodicWork } from "./effect.ts";
+import type { EngineTransactions, PeriodicWork, RevokeContext } from "./effect.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { Operation } from "./operation.ts";
@@ -51,6 +51,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> {
    * spelling of a name does not get around a rule.
    */
   readonly caseless?: true;
+  /** Headers of the path's protocol, which it receives whether or not the mount is tuned to pass them on. */
+  readonly requestHeaders?: readonly string[];
   /** Root-protected: requires the sudo capability besides the operation's own. */
   readonly sudo?: true;
   /** Turns an `update` of something absent into a `create` before the policy check. Receives the captures only. */
@@ -93,10 +95,10 @@ export interface Backend {
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**
-   * Undoes the effect of a lease, outside of any transaction: `context` can read but not write. Called again after a
+   * Undoes the effect of a lease, outside of any transaction. Called again after a
    * crash or a failure, so an effect that is already undone is no error.
    */
-  revoke?(context: PrepareContext, lease: HeldLease): Promise<void>;
+  revoke?(context: RevokeContext, lease: HeldLease): Promise<void>;
   /**
    * Deletes the rows that a lease stands for, in the command that ends it. For an engine without `revoke`, whose leases
    * have no effect outside of its storage.

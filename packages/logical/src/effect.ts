@@ -4,6 +4,7 @@
  */
 import { type Entropy, StrongroomError } from "@strongroom/runtime";
 import type { HeldLease } from "./grant.ts";
+import type { PrepareContext } from "./prepare.ts";
 import type { MountInfo } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
 
@@ -27,6 +28,9 @@ export interface EffectContext extends EngineTransactions {
   /** The lease that was committed, with the expiry that the client will see. Undefined without a lease. */
   readonly lease: HeldLease | undefined;
 }
+
+/** `storage` is the state when the revocation began. Transactions work while the mount is being disabled, too. */
+export interface RevokeContext extends PrepareContext, Pick<EngineTransactions, "read" | "write"> {}
 
 /** Work that an engine does without a request, such as rotating passwords. It runs on the leader only. */
 export interface PeriodicWork {

@@ -21,6 +21,8 @@ export type LogicalErrorCode =
   | "body_too_large"
   | "value_too_large"
   | "unsupported_media_type"
+  /** The client must send a valid Kerberos ticket by HTTP Negotiate. */
+  | "negotiation_required"
   | "permission_denied"
   | "overloaded"
   /** An invalid request for which Vault's clients expect the status 500. */
@@ -43,6 +45,7 @@ export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = 
   body_too_large: 413,
   value_too_large: 413,
   unsupported_media_type: 415,
+  negotiation_required: 401,
   permission_denied: 403,
   overloaded: 429,
   legacy_refusal: 500,

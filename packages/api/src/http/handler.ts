@@ -297,6 +297,7 @@ export class HttpHandler {
       this.#logger.error("a request failed", { request: id, code: status.code, error: asError(error) });
     }
     const reply = errorReply(status.http, [status.text], id);
+    if (status.code === "negotiation_required") return { ...reply, headers: NEGOTIATE };
     return status.code === "overloaded" ? { ...reply, headers: RETRY_SOON } : reply;
   }
 
@@ -349,6 +350,8 @@ export class HttpHandler {
 const TOLD_ELSEWHERE: ReadonlySet<string> = new Set(["outcome_unknown", "audit_unavailable", "audit_outcome_unknown"]);
 
 const PREFLIGHT: Reply = { status: 200, body: Buffer.alloc(0) };
+
+const NEGOTIATE: ReadonlyMap<string, string> = new Map([["WWW-Authenticate", "Negotiate"]]);
 
 const RETRY_SOON: ReadonlyMap<string, string> = new Map([["Retry-After", "1"]]);
 

@@ -5,7 +5,7 @@
  * so the next leader continues; hooks may therefore be called twice and must allow for it.
  */
 import { tokenRowKey } from "@strongroom/barrier";
-import type { HeldLease, PrepareContext } from "@strongroom/logical";
+import type { EngineTransactions, HeldLease, PrepareContext } from "@strongroom/logical";
 import { asError, assert, type Clock, type Logger, present, StrongroomError, type Timers } from "@strongroom/runtime";
 import { LeadershipLostError, type Transaction } from "@strongroom/storage";
 import { eachAtMost } from "../background/each-at-most.ts";
@@ -189,7 +189,7 @@ export class LeaseRevoker {
   }
 
   async #undoSecret(store: LeaderStore, { ref, entry, mount, leaseId }: ClaimedLease): Promise<void> {
-    const { clock, timers, context } = this.#parts;
+    const { clock, timers, context, mounts } = this.#parts;
     if (mount === undefined) throw new RevocationError("this server has no engine for the lease's mount");
     const held = heldLease(leaseId, ref, entry);
     const limit = new AbortController();
@@ -197,7 +197,11 @@ export class LeaseRevoker {
     const cancel = timers.after(REVOKE_LIMIT_MS, () => limit.abort());
     try {
       const wait = { deadlineMs: clock.monotonicMs() + REVOKE_LIMIT_MS, signal };
-      const work = store.read((tx) => mount.backend.revoke?.(context(tx, mount, wait), held));
+      const transactions: Pick<EngineTransactions, "read" | "write"> = {
+        read: (body) => store.read((tx) => body(mounts.storage(tx, mount))),
+        write: (body) => store.write((tx) => body(mounts.storage(tx, mount))),
+      };
+      const work = store.read((tx) => mount.backend.revoke?.({ ...context(tx, mount, wait), ...transactions }, held));
       await Promise.race([work, aborted(signal)]);
     } finally {
       cancel();

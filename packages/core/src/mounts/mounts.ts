@@ -93,6 +93,7 @@ export class Mounts {
   readonly #barrier: Barrier;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
+  /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
   readonly #factories = new Map<string, BackendFactory>();
   readonly #aliases = new Map<string, { readonly type: string; readonly options: ReadonlyMap<string, string> }>();
   readonly #cache = new StateCache<{ readonly table: ClusterMounts; readonly epoch: Revision }>(1);
@@ -118,7 +119,7 @@ export class Mounts {
     this.#caches = { decodedRows: this.#decodedRows, listings: barrier.listings };
     this.#systemTtls = systemTtls;
     for (const factory of factories) {
-      this.#factories.set(factory.type, factory);
+      this.#factories.set(`${factory.category}/${factory.type}`, factory);
       for (const [type, options] of factory.aliases ?? []) this.#aliases.set(type, { type: factory.type, options });
     }
   }
@@ -191,7 +192,7 @@ export class Mounts {
   ): { type: string; options: Map<string, string> } {
     const alias = this.#aliases.get(type);
     const resolved = { type: alias?.type ?? type, options: new Map([...options, ...(alias?.options ?? [])]) };
-    const factory = this.#factories.get(resolved.type);
+    const factory = this.#factories.get(`${category}/${resolved.type}`);
     const available = this.#mountable(category);
     if (factory === undefined || !available.includes(factory.type)) {
       const message = `plugin not found in the catalog: ${type}; available: ${available.join(", ")}`;
@@ -199,6 +200,10 @@ export class Mounts {
     }
     factory.create(resolved);
     return resolved;
+  }
+
+  #factoryOf({ path, type }: MountEntry): BackendFactory | undefined {
+    return this.#factories.get(`${path.startsWith("auth/") ? "auth" : "secret"}/${type}`);
   }
 
   #mountable(category: BackendFactory["category"]): readonly string[] {
@@ -211,7 +216,7 @@ export class Mounts {
 
   /** The mount's options after a change to `options`. Throws `LogicalError` if the mount cannot have them. */
   retuned(entry: MountEntry, options: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-    const factory = this.#factories.get(entry.type);
+    const factory = this.#factoryOf(entry);
     const settled = factory?.retune?.(new Map(Object.entries(entry.options)), options) ?? options;
     factory?.create({ type: entry.type, options: settled });
     return settled;
@@ -219,7 +224,7 @@ export class Mounts {
 
   /** The mount as clients see it: without its engine's internal options. */
   shown(entry: MountEntry): MountEntry {
-    const own = this.#factories.get(entry.type)?.ownOptions;
+    const own = this.#factoryOf(entry)?.ownOptions;
     if (own === undefined) return entry;
     return { ...entry, options: Object.fromEntries(Object.entries(entry.options).filter(([name]) => !own.has(name))) };
   }
@@ -310,7 +315,7 @@ export class Mounts {
     if (known?.entry === entry) return known;
     const { info } = this.#view(entry);
     if (known !== undefined && sameBackend(known.entry, entry)) return { ...known, entry, info };
-    const factory = this.#factories.get(entry.type);
+    const factory = this.#factoryOf(entry);
     if (factory === undefined) return undefined;
     try {
       return { entry, info, backend: factory.create(info), scope: scopeOf(entry) };

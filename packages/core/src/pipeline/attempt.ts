@@ -250,7 +250,10 @@ export class Attempt {
   #asked(operation: Operation): LogicalRequest {
     const { id, query, contentType, remoteAddress, path, header } = this.#state.request;
     const target = this.#target;
-    const headers = target?.kind === "engine" ? givenHeaders(target.engine.entry, header) : undefined;
+    const headers =
+      target?.kind === "engine"
+        ? givenHeaders(target.engine.entry, header, target.match?.route.requestHeaders)
+        : undefined;
     const asked = {
       id,
       operation,

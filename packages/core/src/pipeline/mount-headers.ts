@@ -1,6 +1,6 @@
 /**
- * The headers that pass between a client and an engine: only those that the mount's settings allow, and never the
- * request's own token (CVE-2026-4525), since it authorizes more than this engine.
+ * The headers that pass between a client and an engine: only those that the path or the mount's settings allow, and
+ * never the request's own token (CVE-2026-4525), since it authorizes more than this engine.
  */
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { CoreRequest } from "../request/request.ts";
@@ -14,10 +14,11 @@ const TOKEN_HEADER = "x-vault-token";
 export function givenHeaders(
   { passthroughRequestHeaders }: MountEntry,
   header: CoreRequest["header"],
+  declared: readonly string[] = [],
 ): ReadonlyMap<string, readonly string[]> | undefined {
-  if (passthroughRequestHeaders.length === 0 || header === undefined) return undefined;
+  if (passthroughRequestHeaders.length + declared.length === 0 || header === undefined) return undefined;
   const given = new Map<string, readonly string[]>();
-  for (const name of passthroughRequestHeaders.map((tuned) => tuned.toLowerCase())) {
+  for (const name of [...declared, ...passthroughRequestHeaders].map((tuned) => tuned.toLowerCase())) {
     if (name === TOKEN_HEADER) continue;
     const came = header(name);
     const values = name === "authorization" ? came.filter((value) => !BEARER.test(value)) : came;
