@@ -15,8 +15,8 @@ import {
 } from "@strongroom/logical";
 import { Lockout } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
+import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
-import { PASSWORD_FIELD, passwordOf } from "./password-field.ts";
 import { readUser } from "./user-entry.ts";
 
 const FIELDS = {

@@ -10,8 +10,8 @@ import {
   type PathDefinition,
 } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
+import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedPolicies } from "../common/token-settings.ts";
-import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "./password-field.ts";
 import { readUser, type UserEntry, writeUser } from "./user-entry.ts";
 
 const USERNAME = { type: "string", description: "The user's name." } as const;

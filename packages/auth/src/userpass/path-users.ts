@@ -10,8 +10,8 @@ import {
 } from "@strongroom/logical";
 import { unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
+import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
-import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "./password-field.ts";
 import { deleteUser, readUser, writeUser } from "./user-entry.ts";
 
 const FIELDS = {
