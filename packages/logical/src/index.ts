@@ -15,6 +15,7 @@ export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";
 export { LOGICAL_ERROR_STATUS, LogicalError } from "./errors.ts";
 export type { FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue } from "./field.ts";
 export { Fields } from "./field.ts";
+export { matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";

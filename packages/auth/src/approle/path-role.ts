@@ -3,11 +3,11 @@ import {
   definePath,
   LogicalError,
   type LogicalResponse,
-  listResponse,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
+import { listPath } from "../common/list-path.ts";
 import { unlock } from "../common/lockout.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
 import { deleteRole, findRole, type RoleEntry, readRole, writeRole } from "./role-entry.ts";
@@ -57,18 +57,7 @@ export const pathRole: PathDefinition = definePath({
   description: "A machine logs in with the role ID and a secret ID, and gets a token with these settings.",
 });
 
-export const pathRoleList: PathDefinition = definePath({
-  pattern: "role",
-  fields: {},
-  operations: {
-    list: {
-      summary: "List roles.",
-      handler: async (context) => listResponse(await context.storage.list("role/")),
-    },
-  },
-  synopsis: "List roles.",
-  description: "By name.",
-});
+export const pathRoleList: PathDefinition = listPath({ pattern: "role", folder: "role/", what: "roles" });
 
 export const pathRoleId: PathDefinition = definePath({
   pattern: "role/:role_name/role-id",

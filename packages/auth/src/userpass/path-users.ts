@@ -4,10 +4,10 @@ import {
   type FieldSchemas,
   LogicalError,
   type LogicalResponse,
-  listResponse,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
+import { listPath } from "../common/list-path.ts";
 import { unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
@@ -59,18 +59,7 @@ export const pathUsers: PathDefinition = definePath({
   description: "A user logs in with name and password and gets a token with these settings.",
 });
 
-export const pathUsersList: PathDefinition = definePath({
-  pattern: "users",
-  fields: {},
-  operations: {
-    list: {
-      summary: "List users.",
-      handler: async (context) => listResponse(await context.storage.list("user/")),
-    },
-  },
-  synopsis: "List users.",
-  description: "By name.",
-});
+export const pathUsersList: PathDefinition = listPath({ pattern: "users", folder: "user/", what: "users" });
 
 function write(
   context: RequestContext,

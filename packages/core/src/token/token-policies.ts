@@ -3,7 +3,7 @@
  * role allows. `default` is added automatically if the parent has it, with sudo, or with a role, unless the client
  * excludes it.
  */
-import { canonicalPolicyName, LogicalError } from "@strongroom/logical";
+import { canonicalPolicyName, LogicalError, matchesGlob } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
 import type { TokenEntry } from "./token-entry.ts";
@@ -73,21 +73,6 @@ function quoted(names: readonly string[]): string {
 /** Names and patterns, with `*`, are normalised like the names that they are compared with. */
 export function matcher(names: readonly string[], globs: readonly string[]): (name: string) => boolean {
   const exact = new Set(names.map(canonicalPolicyName));
-  const patterns = globs.map((glob) => canonicalPolicyName(glob).split("*"));
-  return (name) => exact.has(name) || patterns.some((parts) => matchesGlob(parts, name));
-}
-
-/** `parts` are the texts between the stars. No backtracking: each part is matched at its first occurrence. */
-function matchesGlob(parts: readonly string[], name: string): boolean {
-  const [first = "", ...rest] = parts;
-  if (rest.length === 0) return name === first;
-  const last = rest.pop() ?? "";
-  if (!name.startsWith(first)) return false;
-  let at = first.length;
-  for (const part of rest) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.length - last.length >= at && name.endsWith(last);
+  const patterns = globs.map(canonicalPolicyName);
+  return (name) => exact.has(name) || patterns.some((pattern) => matchesGlob(pattern, name));
 }
