@@ -42,8 +42,13 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> {
   readonly description: string;
   /** Accepts any parameters, so unknown ones cause no warning. */
   readonly takesArbitraryInput?: boolean;
-  /** An empty string counts as an absent field: the usual clients of the path send all fields. */
-  readonly emptyIsAbsent?: true;
+  /**
+   * An empty string counts as an absent field: the usual clients of the path send all fields. `duration`: only for fields
+   * of that type, where an empty text or list has a meaning.
+   */
+  readonly emptyIsAbsent?: true | "duration";
+  /** The body is not JSON. The handler receives it as `request.rawBody`; policies and the audit see no parameters. */
+  readonly rawBody?: true;
   /** `login`: reachable without a token. All other paths need a token whose policies allow them. */
   readonly access?: "token" | "login";
   /**
@@ -100,10 +105,10 @@ export interface Backend {
    */
   revoke?(context: RevokeContext, lease: HeldLease): Promise<void>;
   /**
-   * Deletes the rows that a lease stands for, in the command that ends it. For an engine without `revoke`, whose leases
+   * Changes the rows that a lease stands for, in the command that ends it. For an engine without `revoke`, whose leases
    * have no effect outside of its storage.
    */
-  forget?(storage: LogicalStorage, lease: HeldLease): void;
+  forget?(storage: LogicalStorage, lease: HeldLease, nowMs: number): void;
   /**
    * Extends what a renewed lease stands for, up to `lease.expireTimeMs`. Runs once, after the renewal is committed and
    * before the client gets its answer; the renewal fails with it.

@@ -113,7 +113,7 @@ function collectFields(
       if (textOf(input) !== captured) replaced.push(name);
     } else if (schema === undefined) unrecognized.push(name);
     else if (typeof input === "object" && "isNull" in input && input.isNull()) nulls.add(name);
-    else if (route.emptyIsAbsent === true && isEmptyText(input)) continue;
+    else if ((route.emptyIsAbsent === true || route.emptyIsAbsent === schema) && isEmptyText(input)) continue;
     else values.set(name, coerceField(schema, name, input));
   }
   const warnings: string[] = [];

@@ -57,6 +57,7 @@ export type {
   ListResponse,
   LogicalResponse,
   NotFoundResponse,
+  RawResponse,
   RefusalResponse,
   StreamResponse,
 } from "./response.ts";

@@ -97,6 +97,8 @@ export interface LogicalRequest {
   /** Decoded parameters, without those that choose the operation (`list`, `help`). */
   readonly query: ReadonlyMap<string, readonly string[]>;
   readonly body: JsonObject | undefined;
+  /** The bytes of the body, for a path that declares `rawBody`. */
+  readonly rawBody?: Uint8Array;
   readonly contentType: string | undefined;
   /** The socket's peer, never the claim of a header. */
   readonly remoteAddress: string;

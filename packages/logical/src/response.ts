@@ -11,6 +11,7 @@ export type LogicalResponse =
   | EmptyResponse
   | ListResponse
   | NotFoundResponse
+  | RawResponse
   | RefusalResponse
   | StreamResponse;
 
@@ -63,7 +64,7 @@ export interface EffectResponse {
 }
 
 /** The lease is the one of the `EffectResponse`. */
-export type EffectResult = Omit<DataResponse, "lease"> | EmptyResponse;
+export type EffectResult = Omit<DataResponse, "lease"> | EmptyResponse | RawResponse;
 
 /** Never empty: an empty list is `not-found`. */
 export interface ListResponse {
@@ -75,6 +76,19 @@ export interface ListResponse {
 /** Status 404 with `{"errors":[]}`, or an envelope without data if there are warnings. */
 export interface NotFoundResponse {
   readonly kind: "not-found";
+  readonly warnings?: readonly string[];
+}
+
+/** A message of another protocol, such as OCSP, without an envelope. The handler's writes are committed at any status. */
+export interface RawResponse {
+  readonly kind: "raw";
+  /** 200 by default. */
+  readonly status?: number;
+  /** application/octet-stream by default. */
+  readonly contentType?: string;
+  readonly body: Uint8Array;
+  /** Headers of that protocol. The client receives them without any tuning of the mount. */
+  readonly headers?: ReadonlyMap<string, string>;
   readonly warnings?: readonly string[];
 }
 

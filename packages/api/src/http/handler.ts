@@ -19,6 +19,7 @@ import { formToJson, isForm } from "./form-body.ts";
 import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from "./headers.ts";
 import { SMALL_BODY_BYTES } from "./limits.ts";
 import { oidcLoginPage } from "./oidc-login-page.ts";
+import { isNoncePath, nonceHeadReply, withUrlSafeOcsp } from "./pki-protocols.ts";
 import { sendRaw } from "./raw-response.ts";
 import { BadTargetError, parseQuery, parseTarget, type Query, queryBoolean } from "./request-target.ts";
 import { errorReply, type Reply, resultReply } from "./response-body.ts";
@@ -186,6 +187,7 @@ export class HttpHandler {
     if (this.#options.openMetrics && path === "sys/metrics" && operation === "read") {
       return resultReply(await this.#core.openMetrics(coreRequest), incoming.id);
     }
+    if (method === "HEAD" && isNoncePath(path)) return nonceHeadReply(await this.#forward(coreRequest, incoming));
     if (operation !== "update" && operation !== "patch") return this.#forward(coreRequest, incoming);
     incoming.operation = operation;
     if (coreRequest.token !== undefined) incoming.token = coreRequest.token;
@@ -209,7 +211,7 @@ export class HttpHandler {
     if (this.#options.loopbackHostsOnly && !LOOPBACK_HOST.test(headers.host ?? "")) {
       throw new ListenerRefusalError(403, ["this server accepts only requests to a loopback host name"]);
     }
-    const target = parseTarget(request.url ?? "");
+    const target = parseTarget(method === "GET" ? withUrlSafeOcsp(request.url ?? "") : (request.url ?? ""));
     if (!target.path.startsWith(API_PREFIX) || target.path.length === API_PREFIX.length) {
       throw new ListenerRefusalError(404, []);
     }
@@ -346,8 +348,13 @@ export class HttpHandler {
   }
 }
 
-/** Failures that are logged where they occur, once for all affected requests. */
-const TOLD_ELSEWHERE: ReadonlySet<string> = new Set(["outcome_unknown", "audit_unavailable", "audit_outcome_unknown"]);
+/** Failures that are logged where they occur, once for all affected requests, or that concern only the client. */
+const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
+  "outcome_unknown",
+  "audit_unavailable",
+  "audit_outcome_unknown",
+  "unknown_reference",
+]);
 
 const PREFLIGHT: Reply = { status: 200, body: Buffer.alloc(0) };
 
@@ -417,7 +424,7 @@ function operationOf(method: string, path: string, query: Query): Operation | "h
     case "GET":
       return readOperation(path, query);
     case "HEAD":
-      return path === "sys/health" ? "read" : undefined;
+      return path === "sys/health" || isNoncePath(path) ? "read" : undefined;
     case "LIST":
       return "list";
     case "POST":

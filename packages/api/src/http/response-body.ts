@@ -41,7 +41,12 @@ export function resultReply(result: CoreResult, requestId: string): Reply {
         ...(result.headers && { headers: result.headers }),
       };
     case "raw":
-      return { status: result.status, contentType: result.contentType, body: asBuffer(result.body) };
+      return {
+        status: result.status,
+        contentType: result.contentType,
+        body: asBuffer(result.body),
+        ...(result.headers && { headers: result.headers }),
+      };
     case "stream":
       return { status: 200, contentType: result.contentType, stream: result.body };
   }

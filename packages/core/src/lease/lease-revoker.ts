@@ -110,7 +110,7 @@ export class LeaseRevoker {
         const mount = table.byUuid.get(ref.mountUuid);
         if (!hasEffect(tx, entry, mount)) {
           if (entry.kind === "secret" && mount?.backend.forget !== undefined) {
-            mount.backend.forget(mounts.storage(tx, mount), heldLease(leaseIdOf(table, ref), ref, entry));
+            mount.backend.forget(mounts.storage(tx, mount), heldLease(leaseIdOf(table, ref), ref, entry), nowMs);
           }
           rows.remove(tx, ref, entry);
           done++;

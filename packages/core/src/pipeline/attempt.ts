@@ -264,13 +264,14 @@ export class Attempt {
       remoteAddress,
       clientCertificates: this.#state.request.clientCertificates,
       ...(headers && { headers }),
+      ...(target?.match?.route.rawBody && { rawBody: this.#state.request.body ?? new Uint8Array(0) }),
     };
     return this.#bearer === undefined ? asked : { ...asked, caller: callerOf(this.#bearer) };
   }
 
   /** Throws `LogicalError` if the body is not a JSON object. */
   #body(operation: Operation): LogicalRequest["body"] {
-    if (!takesBody(operation)) return undefined;
+    if (!takesBody(operation) || this.#target?.match?.route.rawBody === true) return undefined;
     return this.#state.body.object(this.#bearer === undefined ? UNAUTHENTICATED_JSON_LIMITS : DEFAULT_JSON_LIMITS);
   }
 

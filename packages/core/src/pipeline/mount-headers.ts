@@ -4,9 +4,8 @@
  */
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { CoreRequest } from "../request/request.ts";
+import { FIELD_VALUE } from "../request/result.ts";
 
-/** The characters of a header value: RFC 9110 §5.5 without bytes above ASCII, which programs interpret differently. */
-const FIELD_VALUE = /^[\t\x20-\x7e]*$/;
 const BEARER = /^bearer /i;
 const TOKEN_HEADER = "x-vault-token";
 

@@ -139,6 +139,12 @@ export type CoreResult =
       readonly headers?: ReadonlyMap<string, string>;
     }
   /** Bytes that are not JSON, such as `sys/metrics`. */
-  | { readonly kind: "raw"; readonly status: number; readonly contentType: string; readonly body: Uint8Array }
+  | {
+      readonly kind: "raw";
+      readonly status: number;
+      readonly contentType: string;
+      readonly body: Uint8Array;
+      readonly headers?: ReadonlyMap<string, string>;
+    }
   /** A byte stream of any length, such as a snapshot; can be read once, and `return` ends it early. */
   | { readonly kind: "stream"; readonly contentType: string; readonly body: AsyncIterable<Uint8Array> };

@@ -10,6 +10,9 @@ import type { CoreResult } from "./request.ts";
  */
 export type ReplyForm = "envelope" | "top-level" | "plain" | "text" | "verbatim";
 
+/** The characters of a header value: RFC 9110 §5.5 without bytes above ASCII, which programs interpret differently. */
+export const FIELD_VALUE: RegExp = /^[\t\x20-\x7e]*$/;
+
 export function engineResult(response: LogicalResponse, mountType: string): CoreResult {
   const { warnings } = response;
   const warned = warnings === undefined || warnings.length === 0 ? undefined : warnings;
@@ -31,6 +34,11 @@ export function engineResult(response: LogicalResponse, mountType: string): Core
         : { kind: "data", status: response.status ?? 200, data: null, ...rest };
     case "not-found":
       return warned === undefined ? { kind: "not-found" } : { kind: "data", status: 404, data: null, ...rest };
+    case "raw": {
+      const { status = 200, contentType = "application/octet-stream", body, headers = [] } = response;
+      const valid = new Map([...headers].filter(([, value]) => FIELD_VALUE.test(value)));
+      return { kind: "raw", status, contentType, body, ...(valid.size > 0 && { headers: valid }) };
+    }
     case "stream":
       return { kind: "stream", contentType: response.contentType, body: response.body };
     case "auth":

@@ -12,6 +12,7 @@ export interface TestRequest {
   readonly path: string;
   /** JSON text of an object. */
   readonly body?: string;
+  readonly rawBody?: Uint8Array;
   readonly query?: Readonly<Record<string, string>>;
   readonly contentType?: string;
   readonly remoteAddress?: string;
@@ -29,6 +30,7 @@ export function testRequest(request: TestRequest): LogicalRequest {
     body: body === undefined ? undefined : parseJson(utf8(body)).object(),
     contentType: contentType ?? (operation === "patch" ? "application/merge-patch+json" : undefined),
     remoteAddress,
+    ...(request.rawBody && { rawBody: request.rawBody }),
     ...(caller === undefined ? undefined : { caller }),
   };
 }

@@ -1,7 +1,7 @@
 /** The types and lengths of keys that a role accepts: `allowed_user_key_lengths`. */
 import { type JsonNode, LogicalError } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import type { KeyFamily, SshPublicKey } from "./public-key.ts";
-import { refused } from "./refused.ts";
 import type { CaRole } from "./role-row.ts";
 
 /** The names of a family besides OpenSSH's. */

@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import type { LogicalStorage } from "@strongroom/logical";
 import { assert, concatBytes } from "@strongroom/runtime";
-import { refused } from "./refused.ts";
+import { refused } from "../common/refused.ts";
 
 const FORMAT = 1;
 const PATH = "config/ca";

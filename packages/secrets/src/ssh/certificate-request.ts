@@ -2,13 +2,13 @@
 
 import { createHash } from "node:crypto";
 import type { Fields, JsonNode, LogicalRequest, RequestContext } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { checkKey } from "./allowed-keys.ts";
 import { requireCa } from "./ca-row.ts";
 import { type Certificate, type RsaAlgorithm, signCertificate } from "./certificate.ts";
 import { listOf } from "./lists.ts";
 import { principalsOf, rendered } from "./principals.ts";
 import type { SshPublicKey } from "./public-key.ts";
-import { refused } from "./refused.ts";
 import type { CaRole } from "./role-row.ts";
 
 interface FieldOf<Type> {

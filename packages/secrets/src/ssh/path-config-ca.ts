@@ -1,11 +1,11 @@
 /** `config/ca`: the key that signs the certificates of this mount. */
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { definePath, type FieldSchemas, type Fields, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { deleteCa, readCa, requireCa, writeCa } from "./ca-row.ts";
 import { generateKey, keySpecOf } from "./new-key.ts";
 import { parsePrivateKey } from "./private-key.ts";
 import { isSameKey, parsePublicKey, publicKeyOf, publicKeyText } from "./public-key.ts";
-import { refused } from "./refused.ts";
 
 const FIELDS = {
   private_key: { type: "string", description: "The private key to import, without a passphrase." },

@@ -1,10 +1,10 @@
 /** `creds/:role`: a one-time password for a host. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { ROLE } from "./certificate-request.ts";
 import { checkAddress, servesAddress } from "./host-address.ts";
 import { listOf } from "./lists.ts";
 import { hashOf, type LeasedOtp, newPassword, writeOtp } from "./otp-row.ts";
-import { refused } from "./refused.ts";
 import { type OtpRole, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({

@@ -13,14 +13,10 @@ export const pathPublicKey: PathDefinition = definePath({
       summary: "Download the CA's public key.",
       handler({ storage }) {
         const bytes = utf8(publicKeyText(publicKeyOf(requireCa(storage))));
-        return { kind: "stream", contentType: "text/plain", body: once(bytes) };
+        return { kind: "raw", contentType: "text/plain", body: bytes };
       },
     },
   },
   synopsis: "Downloads the CA's public key.",
   description: "Plain text, without an envelope. No token is needed.",
 });
-
-async function* once(bytes: Uint8Array): AsyncIterable<Uint8Array> {
-  yield bytes;
-}

@@ -1,7 +1,7 @@
 /** `verify`: a host redeems a one-time password. The password itself is the proof, so no token is needed. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { deleteOtp, hashOf, readOtp } from "./otp-row.ts";
-import { refused } from "./refused.ts";
 
 /** With these a host's helper tests its configuration. */
 const ECHO = { request: "verify-echo-request", response: "verify-echo-response" } as const;

@@ -1,6 +1,6 @@
 /** `config/zeroaddress`: the roles that issue one-time passwords for hosts with any address. */
 import { definePath, LogicalError, type PathDefinition } from "@strongroom/logical";
-import { refused } from "./refused.ts";
+import { refused } from "../common/refused.ts";
 import { readRole } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
 

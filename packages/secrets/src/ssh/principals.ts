@@ -1,7 +1,7 @@
 /** The users or hosts for which a certificate is valid. */
 import type { RequestContext } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { listOf } from "./lists.ts";
-import { refused } from "./refused.ts";
 import type { CaRole } from "./role-row.ts";
 
 /** Throws `LogicalError` if the role does not allow them. */

@@ -1,7 +1,7 @@
 /** A stored role, `roles/NAME`: JSON with the version of its format, and the members that clients see. */
 import type { LogicalStorage } from "@strongroom/logical";
 import { decodeRow, encodeRow } from "../common/json-row.ts";
-import { refused } from "./refused.ts";
+import { refused } from "../common/refused.ts";
 
 /** Signs certificates. */
 export interface CaRole {

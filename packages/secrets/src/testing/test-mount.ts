@@ -9,6 +9,7 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  type MountConfig,
   PreparedStaleError,
   type RequestContext,
   resolveOperation,
@@ -36,6 +37,7 @@ export class TestMount {
   readonly storage: MemoryLogicalStorage = new MemoryLogicalStorage();
   readonly entropy: Entropy = new SeededRandom(1);
   nowMs: number = START_MS;
+  config: MountConfig = testContext().mount.config;
   /** Stands for the stored password policies. */
   generatePassword: (policy: string) => string = (policy) => `by-policy-${policy}`;
   /** Stands for the identity of the request's token; none by default. */
@@ -50,16 +52,20 @@ export class TestMount {
 
   /** `request` is for example "POST data/foo". `body` is JSON text, or a value to encode. */
   async ask(request: string, body?: unknown, query?: TestRequest["query"]): Promise<Answer> {
-    const [verb = "", path = ""] = request.split(/ (.*)/s);
-    const text = body === undefined || typeof body === "string" ? body : JSON.stringify(body);
     try {
-      return toAnswer(
-        await this.#run(verb, { path, ...(text === undefined ? {} : { body: text }), ...(query && { query }) }),
-      );
+      return toAnswer(await this.respond(request, body, query));
     } catch (thrown) {
       if (!(thrown instanceof LogicalError)) throw thrown;
       return { status: thrown.status, text: "", warnings: [], error: thrown.message };
     }
+  }
+
+  /** As `ask`, but returns the handler's own response and throws its errors. Bytes are sent as a raw body. */
+  respond(request: string, body?: unknown, query?: TestRequest["query"]): Promise<LogicalResponse> {
+    const [verb = "", path = ""] = request.split(/ (.*)/s);
+    if (body instanceof Uint8Array) return this.#run(verb, { path, rawBody: body });
+    const text = body === undefined || typeof body === "string" ? body : JSON.stringify(body);
+    return this.#run(verb, { path, ...(text === undefined ? {} : { body: text }), ...(query && { query }) });
   }
 
   /** The reply's data, parsed. */
@@ -70,7 +76,7 @@ export class TestMount {
 
   async #run(verb: string, parts: Omit<TestRequest, "operation">): Promise<LogicalResponse> {
     const plain = testContext();
-    const mount = { ...plain.mount, options: this.options };
+    const mount = { ...plain.mount, options: this.options, config: this.config };
     const context = {
       ...plain,
       mount,
@@ -147,6 +153,8 @@ function toAnswer(response: LogicalResponse): Answer {
       return { status: warnings.length > 0 ? 200 : 204, text: "", warnings };
     case "not-found":
       return { status: 404, text: "", warnings };
+    case "raw":
+      return { status: response.status ?? 200, text: Buffer.from(response.body).toString(), warnings };
     case "auth":
     case "effect":
     case "refusal":
