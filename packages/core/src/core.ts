@@ -217,8 +217,9 @@ export class Core {
 
   /** Removes what the services have cached of changed rows. */
   #invalidate(event: Invalidation): void {
-    const { tokens, mounts, identities, quotas, policies, auditTable } = this.#services;
-    this.#services.namespaces.onInvalidation(event);
+    const { namespaces, tokens, mounts, identities, quotas, leaseQuotas, policies, auditTable } = this.#services;
+    namespaces.onInvalidation(event);
+    leaseQuotas.onInvalidation(event);
     tokens.store.onInvalidation(event);
     identities.onInvalidation(event);
     quotas.onInvalidation(event);

@@ -21,6 +21,7 @@ import { KeyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
 import { PolicyStore } from "./policies/policy-store.ts";
+import { LeaseQuotas } from "./quotas/lease-quotas.ts";
 import { QuotaStore } from "./quotas/quota-store.ts";
 import { RateLimiter } from "./quotas/rate-limiter.ts";
 import type { CoreDependencies } from "./system/dependencies.ts";
@@ -38,9 +39,12 @@ export function createServices(dependencies: CoreDependencies, background: Backg
   const identities = new Identities(new IdentityRows(barrier));
   const passwordPolicies = new PasswordPolicyStore(barrier);
   const auditTable = new AuditTable(barrier);
+  const leaseQuotas = new LeaseQuotas(dependencies);
   const leases: Leases = createLeases({
     ...dependencies,
     mounts,
+    namespaces,
+    leaseQuotas,
     // Leases end tokens, and tokens have leases, so one of them gets its reference to the other later.
     tokens: {
       expire: (leader, hashes) => tokenSweeper.expire(leader, hashes),
@@ -89,6 +93,7 @@ export function createServices(dependencies: CoreDependencies, background: Backg
     mounts,
     identities,
     quotas: new QuotaStore({ store, barrier }),
+    leaseQuotas,
     limiter: new RateLimiter(),
     tokens,
     roles: new TokenRoles(barrier),

@@ -32,6 +32,10 @@ export interface LeaseEntry {
   readonly force: boolean;
   /** Index of the log entry that created it, which gives the order of creation; 0: being created. */
   readonly madeAtIndex: number;
+  /** The lease-count quota that counts it, if there is one. */
+  readonly quotaId?: string | undefined;
+  /** The role of the login, if a quota for a role may apply. */
+  readonly loginRole?: string | undefined;
 }
 
 type Stored = Omit<LeaseEntry, "tokenHash"> & { readonly token: string };

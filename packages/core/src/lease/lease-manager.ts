@@ -9,6 +9,7 @@ import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import type { Mounts, MountTable } from "../mounts/mounts.ts";
+import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import { tokenRange } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
@@ -30,6 +31,7 @@ export interface FoundLease {
 export interface LeaseManagerParts {
   readonly rows: LeaseRows;
   readonly mounts: Mounts;
+  readonly leaseQuotas: LeaseQuotas;
   readonly entropy: Entropy;
   readonly metrics: LeaseMetrics;
   /** The log time. */
@@ -44,15 +46,18 @@ export class LeaseManager implements LeaseStore {
   }
 
   register(tx: Transaction, lease: NewLease, options?: { readonly claimedUntilMs: number }): string {
-    const { rows, mounts, entropy, metrics } = this.#parts;
+    const { rows, mounts, leaseQuotas, entropy, metrics, nowMs } = this.#parts;
     const mountPath = mountPathOf(mounts.table(tx, "write"), lease.mountUuid);
-    const { kind, tokenHash } = lease;
+    const { kind, tokenHash, loginRole } = lease;
+    const path = lease.path.replace(/\/$/, "");
+    // A lease that has ended already is registered only to be revoked, which no quota may prevent.
+    const quotaId = lease.expireTimeMs > nowMs() ? leaseQuotas.admit(tx, path, loginRole) : undefined;
     (kind === "token" ? metrics.registeredAuth : metrics.registered).add();
     const own =
       kind === "token"
         ? `h${toHex(present(tokenHash, "a token's lease is the token's"))}`
         : fromUtf8(randomBase62(entropy, ID_LENGTH));
-    const leaseId = `${lease.path.replace(/\/$/, "")}/${own}${leaseSuffix(namespaceOf(tx))}`;
+    const leaseId = `${path}/${own}${leaseSuffix(namespaceOf(tx))}`;
     assert(leaseId.startsWith(mountPath), "a lease's path begins with its mount's, so that it can be found");
     const expireTimeMs = Math.ceil(lease.expireTimeMs);
     rows.add(
@@ -76,6 +81,8 @@ export class LeaseManager implements LeaseStore {
         error: "",
         force: false,
         madeAtIndex: 0,
+        quotaId,
+        loginRole,
       },
     );
     return leaseId;

@@ -9,6 +9,7 @@ import type { Barrier, BarrierView, Scope } from "@strongroom/barrier";
 import { assert, equalBytes, fromHex, fromUtf8, utf8 } from "@strongroom/runtime";
 import type { KeyedRow, Transaction } from "@strongroom/storage";
 import { ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
+import { adjustLeaseCount } from "../quotas/lease-counts.ts";
 import { decodeLeaseEntry, encodeLeaseEntry, type LeaseEntry } from "./lease-entry.ts";
 import { dueKey, irrevocableKey, type LeaseKeyParts, mountUuidOf, tokenKey } from "./lease-keys.ts";
 
@@ -67,6 +68,7 @@ export class LeaseRows {
     const parts = this.#parts(tx, ref);
     this.view(tx, ref.mountUuid).delete(ref.path);
     tx.delete(placeOf(entry, parts));
+    adjustLeaseCount(tx, entry.quotaId, -1);
     if (entry.kind === "secret" && entry.tokenHash !== undefined) tx.delete(tokenKey(entry.tokenHash, parts));
   }
 

@@ -21,6 +21,8 @@ export interface NewLease {
   /** As the backend granted it, for renewals; 0 or missing: the mount's. */
   readonly ttlSeconds?: number;
   readonly maxTtlSeconds?: number;
+  /** The role of the login, if a quota for a role may apply. */
+  readonly loginRole?: string | undefined;
 }
 
 export interface Lease extends NewLease, Omit<HeldLease, "path" | "incrementSeconds"> {}
@@ -28,6 +30,7 @@ export interface Lease extends NewLease, Omit<HeldLease, "path" | "incrementSeco
 export interface LeaseStore {
   /**
    * Returns the lease's id, which begins with its path: random, or derived from the token's hash for `kind: "token"`.
+   * Throws `QuotaError`.
    */
   register(tx: Transaction, lease: NewLease, options?: { readonly claimedUntilMs: number }): string;
   /**

@@ -9,10 +9,16 @@ import { type Invalidation, type KeyedRow, keyAfter, type Transaction } from "@s
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { JsonRow } from "../common/json-row.ts";
+import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
+import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import { adjustLeaseCount } from "../quotas/lease-counts.ts";
+import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import { dueRange, isTaskKey, taskKey, taskRange } from "./lease-keys.ts";
-import type { LeaseManager } from "./lease-manager.ts";
+import type { FoundLease, LeaseManager } from "./lease-manager.ts";
+import { prefixesOf } from "./lease-paths.ts";
 import type { LeaseRows } from "./lease-rows.ts";
 
 /**
@@ -31,7 +37,13 @@ interface TidyTask {
   readonly type: "tidy";
 }
 
-export type LeaseTask = PrefixTask | TidyTask;
+/** Assigns existing leases to their quotas, after the quota at `path` was created, changed or deleted. */
+interface RecountTask {
+  readonly type: "recount";
+  readonly path: string;
+}
+
+export type LeaseTask = PrefixTask | TidyTask | RecountTask;
 
 const PURPOSE = "lease-task";
 const ROW = new JsonRow<LeaseTask>("a lease task", 1);
@@ -42,6 +54,9 @@ export interface LeaseTasksParts {
   readonly barrier: Barrier;
   readonly rows: LeaseRows;
   readonly manager: LeaseManager;
+  readonly mounts: Mounts;
+  readonly namespaces: NamespaceStore;
+  readonly leaseQuotas: LeaseQuotas;
   readonly logger: Logger;
 }
 
@@ -91,6 +106,7 @@ export class LeaseTasks implements BackgroundTask {
   }
 
   async #do(store: LeaderStore, task: LeaseTask, askedAtIndex: number): Promise<void> {
+    if (task.type === "recount") return this.#recount(store, task);
     if (task.type === "revoke-prefix") {
       const marked = await this.#queueBelow(store, task, ({ madeAtIndex }) => madeAtIndex <= askedAtIndex);
       this.#parts.logger.info("leases under a prefix are being revoked", { mount: task.mountUuid, leases: marked });
@@ -107,12 +123,49 @@ export class LeaseTasks implements BackgroundTask {
   }
 
   /** Marks the task's leases for revocation, and returns their number. */
-  async #queueBelow(
+  #queueBelow(
     store: LeaderStore,
     task: Omit<PrefixTask, "type">,
     wanted: (entry: LeaseEntry) => boolean,
   ): Promise<number> {
-    const { rows, manager } = this.#parts;
+    return this.#eachLease(
+      store,
+      task,
+      (tx, lease) => wanted(lease.entry) && this.#parts.manager.queue(tx, lease, task),
+    );
+  }
+
+  async #recount(store: LeaderStore, task: RecountTask): Promise<void> {
+    const { rows, mounts, namespaces, leaseQuotas } = this.#parts;
+    const { tree, tables } = await store.read((tx) => ({
+      tree: namespaces.tree(tx, "read"),
+      tables: mounts.all(tx, "read"),
+    }));
+    const place = tree.resolve(ROOT_NAMESPACE, task.path);
+    const prefix = place.path.slice(0, place.path.lastIndexOf("/") + 1);
+    for (const namespace of [place.namespace, ...(prefix === "" ? tree.descendants(place.namespace) : [])]) {
+      for (const covered of prefixesOf(tables.of(namespace.id), prefix)) {
+        const leases = { mountUuid: covered.mount.uuid, prefix: covered.prefix };
+        await this.#eachLease(store.in(namespace), leases, (tx, { ref, entry }) => {
+          const leaseId = covered.mount.path + ref.path;
+          const quotaId = leaseQuotas.find(tx, leaseId.slice(0, leaseId.lastIndexOf("/")), entry.loginRole)?.id;
+          if (quotaId === entry.quotaId) return false;
+          adjustLeaseCount(tx, entry.quotaId, -1);
+          adjustLeaseCount(tx, quotaId, 1);
+          rows.replace(tx, ref, { before: entry, after: { ...entry, quotaId } });
+          return true;
+        });
+      }
+    }
+  }
+
+  /** Runs `change` for each lease under a prefix, a page per command. Returns how often it was true. */
+  async #eachLease(
+    store: LeaderStore,
+    task: Pick<PrefixTask, "mountUuid" | "prefix">,
+    change: (tx: Transaction, lease: Pick<FoundLease, "ref" | "entry">) => boolean,
+  ): Promise<number> {
+    const { rows } = this.#parts;
     let marked = 0;
     let after: Uint8Array | undefined;
     for (;;) {
@@ -126,8 +179,7 @@ export class LeaseTasks implements BackgroundTask {
         for (const { path } of page) {
           const ref = { mountUuid: task.mountUuid, path };
           const entry = rows.get(tx, ref);
-          if (entry === undefined || !wanted(entry)) continue;
-          if (manager.queue(tx, { ref, entry }, { force: task.force })) changed++;
+          if (entry !== undefined && change(tx, { ref, entry })) changed++;
         }
         return changed;
       });

@@ -4,6 +4,8 @@ import type { Clock, Entropy, Logger, Metrics, Timers } from "@strongroom/runtim
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import { ExpiryWorker } from "./expiry-worker.ts";
 import { LeaseCounter } from "./lease-counter.ts";
 import { LeaseManager } from "./lease-manager.ts";
@@ -16,6 +18,8 @@ export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context
   readonly store: Pick<ReplicatedStore, "logTimeMs">;
   readonly barrier: Barrier;
   readonly mounts: Mounts;
+  readonly namespaces: NamespaceStore;
+  readonly leaseQuotas: LeaseQuotas;
   readonly entropy: Entropy;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -35,19 +39,13 @@ export interface Leases {
 }
 
 export function createLeases(parts: LeasesParts): Leases {
-  const { barrier, mounts, entropy, logger } = parts;
+  const { barrier } = parts;
   const metrics = leaseMetrics(parts.metrics);
   const rows = new LeaseRows(barrier);
   const nowMs = (): number => parts.store.logTimeMs();
   const revoker = new LeaseRevoker({ ...parts, rows, metrics });
-  const manager = new LeaseManager({
-    rows,
-    mounts,
-    entropy,
-    metrics,
-    nowMs,
-  });
-  const tasks = new LeaseTasks({ barrier, rows, manager, logger });
+  const manager = new LeaseManager({ ...parts, rows, metrics, nowMs });
+  const tasks = new LeaseTasks({ ...parts, rows, manager });
   const worker = new ExpiryWorker({ rows, revoker, metrics, timers: parts.timers, nowMs, onWorked: parts.onWorked });
   return { manager, rows, tasks, metrics, background: [worker, tasks, new LeaseCounter(metrics)] };
 }

@@ -107,6 +107,9 @@ export const TOKEN_MOUNT: MountEntry = {
   description: "token based credentials",
 };
 
+/** The beginning of the lease ids of wrapping tokens. */
+export const WRAPPING_LEASE_PATH = "auth/token/response-wrapping";
+
 /** A namespace's `auth/token/`. Its id replaces zeros of the root's UUID and accessor, so it has leases of its own. */
 export function tokenMountOf({ namespaceId }: Owned): MountEntry {
   if (namespaceId === undefined) return TOKEN_MOUNT;

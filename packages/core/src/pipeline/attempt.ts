@@ -174,7 +174,13 @@ export class Attempt {
     const { tokens } = this.#services;
     if (response.kind === "auth") {
       const mfaHeaders = this.#state.request.header?.("x-vault-mfa") ?? [];
-      const login = loginResult(this.#tx, { ...this.#grantee(target), mfaHeaders }, response, this.#services);
+      const loginRole = this.#loginRole(target);
+      const login = loginResult(
+        this.#tx,
+        { ...this.#grantee(target), mfaHeaders, loginRole },
+        response,
+        this.#services,
+      );
       if (login instanceof LogicalError) throw new KeptWrites({ kind: "refusal", error: login });
       return login;
     }
@@ -193,6 +199,15 @@ export class Attempt {
     const granted = grantLease(this.#tx, this.#grantee(target), lease, tokens);
     const warnings = [...(result.warnings ?? []), ...granted.warnings];
     return { ...withHeaders, lease: granted.info, ...(warnings.length === 0 ? undefined : { warnings }) };
+  }
+
+  /** Undefined unless the auth method has a lease-count quota for a role. */
+  #loginRole({ backend, engine }: EngineTarget): string | undefined {
+    const { leaseQuotas, mounts } = this.#services;
+    const { namespace, request } = this.#state;
+    if (!leaseQuotas.rules(this.#tx).needsRole({ namespace, path: request.path })) return undefined;
+    const body = this.#body("update");
+    return body && backend.roleOfLogin?.(mounts.storage(this.#tx, engine), body);
   }
 
   #grantee({ mount }: Target): Grantee {

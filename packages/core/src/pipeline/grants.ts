@@ -7,7 +7,7 @@ import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
 import type { Bearer } from "../token/authenticator.ts";
-import { logIn } from "../token/mfa-login.ts";
+import { type LoginRequest, logIn } from "../token/mfa-login.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
 /** The request that gets the token or the lease. */
@@ -31,7 +31,7 @@ export interface GrantedLease {
 /** An error if the codes of a second factor were wrong. Throws `LogicalError` for a grant that no token can have. */
 export function loginResult(
   tx: Transaction,
-  grantee: Grantee & { readonly mfaHeaders: readonly string[] },
+  grantee: Grantee & Pick<LoginRequest, "mfaHeaders" | "loginRole">,
   { grant, warnings = [] }: AuthResponse,
   services: Pick<CoreServices, "identities" | "tokens" | "dependencies">,
 ): CoreResult | LogicalError {

@@ -11,6 +11,8 @@ import { enterNamespace } from "../common/namespace.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
 import { IDENTITY_MOUNT, type MountEntry } from "../mounts/mount-entry.ts";
 import { findMount } from "../mounts/mounts.ts";
+import { QuotaError } from "../quotas/quota-error.ts";
+import { quotaViolations } from "../quotas/quota-metrics.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
 import type { SystemBackend } from "../system/system-path.ts";
@@ -22,7 +24,7 @@ import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { Attempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
 import { runEngineEffect } from "./engine-effect.ts";
-import { checkRate, RateLimitError } from "./rate-limit.ts";
+import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import { requestCommands } from "./request-commands.ts";
 import { changesState, type Outcome, type RequestState, RunAgain } from "./request-state.ts";
@@ -54,7 +56,10 @@ export class Pipeline {
       checkRate(this.#services, state);
       result = await this.#serve(state);
     } catch (error) {
-      if (error instanceof RateLimitError && !error.isAudited) throw error;
+      if (error instanceof QuotaError) {
+        quotaViolations(this.#services.dependencies.metrics, error.violation).add();
+        if (!error.violation.isAudited) throw error;
+      }
       throw await state.trail.refusal(error, state.tookEffect);
     }
     const wrap = result.kind === "data" ? result.wrap : undefined;

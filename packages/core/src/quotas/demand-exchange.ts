@@ -5,7 +5,7 @@
 import type { Barrier } from "@strongroom/barrier";
 import { type Cancel, type Entropy, fromUtf8, utf8 } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange, type ReplicatedStore, runTransaction } from "@strongroom/storage";
-import { type Demand, EXCHANGE_MS, type RateLimiter } from "./rate-limiter.ts";
+import { type Demand, EXCHANGE_MS, type RateLimiter, type Usage } from "./rate-limiter.ts";
 
 const INDEX = Uint8Array.of(0x94);
 const PURPOSE = "request-demand";
@@ -17,7 +17,7 @@ const ROWS_AT_ONCE = 256;
 
 interface Report {
   readonly atMs: number;
-  readonly demand: Readonly<Record<string, number>>;
+  readonly demand: Readonly<Record<string, Usage>>;
 }
 
 export class DemandExchange {
@@ -77,7 +77,7 @@ export class DemandExchange {
   }
 
   async #others(): Promise<Demand> {
-    const sums = new Map<string, number>();
+    const sums = new Map<string, Usage>();
     const abandoned: Uint8Array[] = [];
     const nowMs = this.#store.logTimeMs();
     const own = Buffer.from(this.#key);
@@ -91,7 +91,8 @@ export class DemandExchange {
           if (nowMs - report.atMs > ABANDONED_MS) abandoned.push(key);
           if (nowMs - report.atMs > STALE_MS) continue;
           for (const [client, demand] of Object.entries(report.demand)) {
-            sums.set(client, (sums.get(client) ?? 0) + demand);
+            const { perSecond = 0, allowed = 0 } = sums.get(client) ?? {};
+            sums.set(client, { perSecond: perSecond + demand.perSecond, allowed: allowed + demand.allowed });
           }
         }
       } finally {

@@ -6,7 +6,8 @@ import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { assert, equalBytes, fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, type ReplicatedStore, Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
-import { compileRules, type RateLimit, type Rules } from "./rate-limit-rules.ts";
+import { QuotaRules } from "./quota-rules.ts";
+import type { RateLimit } from "./rate-limiter.ts";
 
 const PATH = "core/quotas";
 const VERSION = 1;
@@ -29,7 +30,7 @@ const NO_LIMITS: QuotaSettings = {
 
 interface Current {
   readonly settings: QuotaSettings;
-  readonly rules: Rules;
+  readonly rules: QuotaRules<RateLimit>;
   readonly storageKey: Uint8Array;
 }
 
@@ -64,7 +65,7 @@ export class QuotaStore {
       const tx = new Transaction(snapshot, { readOnly: true });
       const settings = this.settings(tx);
       const storageKey = this.#view(tx).storageKey(PATH);
-      const current = { settings, rules: compileRules(settings.rateLimits), storageKey };
+      const current = { settings, rules: new QuotaRules(settings.rateLimits), storageKey };
       if (snapshot.appliedIndex >= this.#changedAt) this.#current = current;
       return current;
     } finally {

@@ -86,6 +86,31 @@ describe("a rate limit", () => {
     expect(mean).toBeLessThan(23);
   });
 
+  it("with a long interval counts the requests that other workers have allowed", async () => {
+    const world = await IdentityWorld.open();
+    await limit(world, "secret", { path: "secret/", rate: 10, interval: "1h" });
+    await served(world, { count: 6 });
+    await served(world, { count: 1, node: 1 });
+    for (let second = 0; second < 30; second++) {
+      world.time.advance(1_000);
+      await new Promise(setImmediate);
+    }
+    expect(await served(world, { count: 9, node: 1 })).toBe(3);
+  });
+
+  it("of a namespace covers its descendants only if it is inheritable", async () => {
+    const world = await IdentityWorld.open();
+    for (const path of ["sys/namespaces/a", "a/sys/namespaces/b"]) await world.call("update", path);
+    await limit(world, "a", { path: "a", rate: 2 });
+    expect(await served(world, { count: 5, path: "a/sys/mounts" })).toBe(2);
+    expect(await wireCode(world.call("read", "sys/mounts", undefined, { namespace: "a" }))).toMatch(/^overloaded/);
+    expect(await served(world, { count: 5, path: "a/b/sys/mounts" })).toBe(5);
+    await limit(world, "a", { inheritable: true });
+    expect(await served(world, { count: 5, path: "a/b/sys/mounts" })).toBe(0);
+    expect(await served(world, { count: 5, path: "a/b/sys/mounts", node: 1 })).toBe(2);
+    expect(await served(world, { count: 5 })).toBe(5);
+  });
+
   it("can be configured only for mounts that exist, and once for each path", async () => {
     const world = await IdentityWorld.open();
     const write = (name: string, body: Readonly<Record<string, unknown>>): Promise<string> =>

@@ -7,6 +7,7 @@ import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
+import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { QuotaStore } from "../quotas/quota-store.ts";
 import type { RateLimiter } from "../quotas/rate-limiter.ts";
 import type { TokenRoles } from "../token/token-role.ts";
@@ -20,6 +21,7 @@ export interface CoreServices {
   readonly mounts: Mounts;
   readonly identities: Identities;
   readonly quotas: QuotaStore;
+  readonly leaseQuotas: LeaseQuotas;
   readonly limiter: RateLimiter;
   readonly tokens: TokenServices;
   readonly roles: TokenRoles;

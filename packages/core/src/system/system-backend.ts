@@ -49,6 +49,7 @@ import { policiesExplainPath } from "./policies/policies-explain.ts";
 import { policiesPasswordPath } from "./policies/policies-password.ts";
 import { policiesPasswordGeneratePath } from "./policies/policies-password-generate.ts";
 import { policiesPasswordNamePath } from "./policies/policies-password-name.ts";
+import { leaseQuotaPath, leaseQuotasPath } from "./quotas/lease-count.ts";
 import { quotasConfigPath, rateLimitPath, rateLimitsPath } from "./quotas/quotas.ts";
 import { raftAutopilotConfigurationPath, raftAutopilotStatePath } from "./raft/raft-autopilot.ts";
 import { raftBootstrapPaths } from "./raft/raft-bootstrap.ts";
@@ -120,6 +121,8 @@ const SYSTEM_PATHS = [
   leaderPath,
   leasesTidyPath,
   metricsPath,
+  leaseQuotaPath,
+  leaseQuotasPath,
   quotasConfigPath,
   rateLimitPath,
   rateLimitsPath,

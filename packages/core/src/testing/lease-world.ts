@@ -12,6 +12,8 @@ import type { NewLease, TokenExpiry } from "../lease/lease-store.ts";
 import { createLeases, type Leases } from "../lease/leases.ts";
 import { type MountEntry, PLAIN_MOUNT } from "../mounts/mount-entry.ts";
 import { Mounts } from "../mounts/mounts.ts";
+import { NamespaceStore } from "../namespaces/namespace-store.ts";
+import { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 import { TestNode } from "./test-node.ts";
 
@@ -54,6 +56,8 @@ export class LeaseWorld {
       store,
       barrier: node.barrier,
       mounts,
+      namespaces: new NamespaceStore(node.barrier),
+      leaseQuotas: new LeaseQuotas(node.dependencies),
       entropy: node.dependencies.entropy,
       clock: time,
       timers: time,

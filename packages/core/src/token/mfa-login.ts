@@ -34,6 +34,8 @@ export interface LoginRequest {
   readonly entropy: Entropy;
   /** The values of the header `X-Vault-MFA`. */
   readonly mfaHeaders: readonly string[];
+  /** The role of the login, if a quota for a role may apply. */
+  readonly loginRole?: string | undefined;
 }
 
 export interface LoggedIn {
@@ -41,7 +43,7 @@ export interface LoggedIn {
   readonly warnings: readonly string[];
 }
 
-interface PendingLogin {
+interface PendingLogin extends Pick<LoginRequest, "loginRole"> {
   readonly grant: Omit<TokenGrant, "metadata" | "aliasMetadata"> & {
     readonly metadata: Readonly<Record<string, string>>;
   };
@@ -81,6 +83,7 @@ export function logIn(
     entityId,
     mountUuid: mount.uuid,
     path: request.path,
+    loginRole: request.loginRole,
     tries: 0,
   };
   const id = ExpiringRows.newId(entropy, nowMs + PENDING_MS);
@@ -113,7 +116,7 @@ export function completeLogin(
   if (pending === undefined || mount === undefined) {
     throw new LogicalError("invalid_request", "invalid request ID", { fromState: true });
   }
-  const { entityId, path, tries } = pending;
+  const { entityId, path, loginRole, tries } = pending;
   const identity = requireEnabled(identities, tx, entityId);
   const requirements = identities.mfa.requirements(tx, mount, identity);
   const name = identities.mfa.unsatisfied(tx, requirements, { entityId, passcodes, nowMs });
@@ -124,7 +127,7 @@ export function completeLogin(
   }
   identities.expiring.delete(tx, id);
   const grant: TokenGrant = { ...pending.grant, metadata: new Map(Object.entries(pending.grant.metadata)) };
-  return issue(tx, services, { grant, identity, request: { ...request, mount, path, mfaHeaders: [] } });
+  return issue(tx, services, { grant, identity, request: { ...request, mount, path, loginRole, mfaHeaders: [] } });
 }
 
 /** A wrong or missing code. */

@@ -31,6 +31,8 @@ export interface NewToken
   readonly leasePath?: string;
   /** For the auth method's `renewLogin`. */
   readonly internal: Internal;
+  /** The role of the login, if a quota for a role may apply. */
+  readonly loginRole?: string | undefined;
   /** A service token's id if the client has chosen it; the caller has checked that it is unused. */
   readonly id?: Uint8Array;
 }
@@ -50,7 +52,11 @@ export class TokenIssuer {
   }
 
   /** `nowMs` is the log time. Throws `LogicalError` for a batch token that would be too large. */
-  issue(tx: Transaction, { mountUuid, leasePath, internal, id, ...token }: NewToken, nowMs: number): AuthInfo {
+  issue(
+    tx: Transaction,
+    { mountUuid, leasePath, internal, loginRole, id, ...token }: NewToken,
+    nowMs: number,
+  ): AuthInfo {
     const { tokens, batch, leases, entropy } = this.#parts;
     const creationTimeMs = Math.floor(nowMs);
     const entry: TokenEntry = {
@@ -85,6 +91,7 @@ export class TokenIssuer {
             expireTimeMs: entry.expireTimeMs,
             renewable: entry.renewable,
             internal,
+            loginRole,
           });
     tokens.create(tx, hash, { ...entry, leaseHandle });
     return authInfo(entry, clientToken);

@@ -8,7 +8,7 @@ import { encodeJson, formatTimestamp, LogicalError, parseJson, STORED_JSON_LIMIT
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, isWithin, type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
-import { TOKEN_MOUNT, tokenMountOf } from "../mounts/mount-entry.ts";
+import { tokenMountOf, WRAPPING_LEASE_PATH } from "../mounts/mount-entry.ts";
 import { requireUnlocked } from "../namespaces/errors.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { envelopeJson } from "../request/envelope.ts";
@@ -21,7 +21,6 @@ import type { TokenServices } from "../token/token-services.ts";
 /** Keys in the token's cubbyhole, as in Vault. */
 const RESPONSE = "response";
 const WRAP_INFO = "wrapinfo";
-const LEASE_PATH = `${TOKEN_MOUNT.path}${WRAPPING_POLICY}`;
 
 /** The properties of a wrapped response that are known without unwrapping it. */
 export interface Wrapping {
@@ -139,7 +138,7 @@ export class ResponseWrapper {
         explicitMaxTtlSeconds: ttlSeconds,
         noDefaultPolicy: true,
         mountUuid: tokenMountOf(ownedBy(namespaceOf(tx))).uuid,
-        leasePath: LEASE_PATH,
+        leasePath: WRAPPING_LEASE_PATH,
         internal: {},
       },
       creationTimeMs,

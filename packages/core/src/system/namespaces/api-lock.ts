@@ -7,9 +7,10 @@ import { randomBase62 } from "../../common/base62.ts";
 import { lockedBy, type Namespace, namespaceOf, ownerId, ROOT_NAMESPACE } from "../../common/namespace.ts";
 import { textJson } from "../../common/secret-json.ts";
 import type { NamespaceStore } from "../../namespaces/namespace-store.ts";
+import { refused } from "../refused.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
-import { NO_SUCH_NAMESPACE, refused } from "./namespace-body.ts";
+import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 
 const KEY_LENGTH = 24;
 

@@ -1,5 +1,4 @@
-/** Shared by the namespace endpoints: the format of a namespace, and their refusals. */
-import { LogicalError } from "@strongroom/logical";
+/** Shared by the namespace endpoints: the format of a namespace, and the text for a missing one. */
 import type { Namespace } from "../../common/namespace.ts";
 import type { NamespaceDetails } from "../../namespaces/namespace-store.ts";
 import type { JsonMembers } from "../../request/request.ts";
@@ -15,8 +14,4 @@ export function namespaceBody({ id, path, lockHash, closing }: Namespace, detail
     tainted: closing,
     uuid: details.uuid,
   };
-}
-
-export function refused(message: string): LogicalError {
-  return new LogicalError("invalid_request", message, { fromState: true });
 }

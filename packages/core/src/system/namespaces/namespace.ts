@@ -6,9 +6,10 @@ import { inNamespace, type Namespace, namespaceOf, ownedBy } from "../../common/
 import { tokenMountOf } from "../../mounts/mount-entry.ts";
 import type { NamespaceDetails } from "../../namespaces/namespace-store.ts";
 import { NAMESPACES } from "../../node/cluster-view.ts";
+import { refused } from "../refused.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
-import { NO_SUCH_NAMESPACE, namespaceBody, refused } from "./namespace-body.ts";
+import { NO_SUCH_NAMESPACE, namespaceBody } from "./namespace-body.ts";
 
 /** ASCII without wildcards, so that a name is unambiguous in policies, headers and logs. */
 const NAME = /^[\w-][\w.-]*$/;

@@ -1,10 +1,10 @@
 /** `sys/quotas/config` and `sys/quotas/rate-limit`: limits for the requests of each client address. */
-import { type JsonNode, LogicalError, type LogicalResponse, listResponse } from "@strongroom/logical";
-import { findMount, type MountTable } from "../../mounts/mounts.ts";
-import { QUOTAS } from "../../node/cluster-view.ts";
-import type { RateLimit } from "../../quotas/rate-limit-rules.ts";
+import { type JsonNode, type LogicalResponse, listResponse } from "@strongroom/logical";
+import type { RateLimit } from "../../quotas/rate-limiter.ts";
+import { refused } from "../refused.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
 export function quotasConfigPath({ quotas }: CoreServices): SystemPath {
   return defineSystemPath({
@@ -72,28 +72,25 @@ export function rateLimitsPath({ quotas }: CoreServices): SystemPath {
   });
 }
 
-export function rateLimitPath({ quotas, mounts, dependencies }: CoreServices): SystemPath {
+export function rateLimitPath(services: CoreServices): SystemPath {
+  const { quotas } = services;
   return defineSystemPath({
     pattern: "quotas/rate-limit/:name",
     access: "policy",
     run: "transaction",
     reply: "envelope",
     fields: {
-      name: { type: "string", description: "The limit's name.", default: "" },
-      path: { type: "string", description: "A mount, or a path with an optional * at its end (default: all)." },
-      role: { type: "string", description: "Only logins with this role of the auth method at path." },
+      ...SCOPE_FIELDS,
       rate: { type: "json", description: "Requests of a client address in an interval." },
       interval: { type: "duration", description: "The interval (default: 1s)." },
       block_interval: { type: "duration", description: "Refuse a client for this time after it exceeded the rate." },
-      inheritable: { type: "bool", description: "Stored, but has no effect without namespaces." },
-      type: { type: "string", description: "Ignored." },
     },
     operations: {
       read: {
         summary: "A rate limit.",
         handler: ({ transaction }, fields) => {
           const name = fields.get("name");
-          const limit = own(quotas.settings(transaction).rateLimits, name);
+          const limit = quotaNamed(quotas.settings(transaction).rateLimits, name);
           if (limit === undefined) return { kind: "not-found" };
           return {
             kind: "data",
@@ -113,30 +110,16 @@ export function rateLimitPath({ quotas, mounts, dependencies }: CoreServices): S
       update: {
         summary: "Create or change a rate limit.",
         handler: async ({ transaction }, fields): Promise<LogicalResponse> => {
-          const { clusterVersion = 1 } = await dependencies.cluster.status();
-          if (clusterVersion < QUOTAS) {
-            throw refused(
-              "a member of the cluster runs an older version without rate limits: upgrade all members first",
-            );
-          }
           const name = fields.get("name");
           const settings = quotas.settings(transaction);
-          const before = own(settings.rateLimits, name);
-          const role = fields.get("role") ?? before?.role ?? "";
+          const before = quotaNamed(settings.rateLimits, name);
           const limit: RateLimit = {
-            ...placeOf(mounts.table(transaction, "write"), fields.get("path") ?? before?.path ?? "", role),
-            role,
+            ...(await scopeIn(services, transaction, fields, settings.rateLimits)),
             rate: rateOf(fields.get("rate")) ?? before?.rate ?? 0,
             intervalSeconds: fields.get("interval") || (before?.intervalSeconds ?? 1),
             blockSeconds: fields.get("block_interval") ?? before?.blockSeconds ?? 0,
-            inheritable: fields.get("inheritable") ?? before?.inheritable ?? false,
           };
           if (!(limit.rate > 0)) throw refused("'rate' is invalid");
-          const others = Object.entries(settings.rateLimits).filter(([other]) => other !== name);
-          const same = others.find(([, each]) => each.path === limit.path && each.role === limit.role);
-          if (same !== undefined) {
-            throw refused(`quota rule with similar properties exists under the name ${JSON.stringify(same[0])}`);
-          }
           quotas.save(transaction, { ...settings, rateLimits: { ...settings.rateLimits, [name]: limit } });
           return { kind: "empty" };
         },
@@ -153,27 +136,9 @@ export function rateLimitPath({ quotas, mounts, dependencies }: CoreServices): S
     },
     synopsis: "Limit the requests of each client address.",
     description:
-      "Of several limits the most specific one applies: for a role, a path, a mount, all requests. Refused requests get the " +
+      "Of several limits the most specific one applies: for a role, a path, a mount, a namespace. Refused requests get the " +
       "status 429 and the header Retry-After.",
   });
-}
-
-/** Throws `LogicalError` if no mount has the path, or if the mount's logins have no roles. */
-function placeOf(table: MountTable, given: string, role: string): Pick<RateLimit, "path" | "kind"> {
-  const path = given.replace(/^\/+/, "");
-  if (path === "") {
-    if (role !== "") throw refused("a limit for a role needs the path of its auth method");
-    return { path, kind: "global" };
-  }
-  const builtIn = ["sys/", "auth/token/", "identity/"].find((each) => `${path}/`.startsWith(each));
-  const mount = builtIn === undefined ? findMount(table, path) : undefined;
-  const at = builtIn ?? mount?.entry.path;
-  if (at === undefined) throw refused(`invalid mount path ${JSON.stringify(path)}`);
-  const isMount = path.replace(/\/?$/, "/") === at;
-  if (role !== "" && (!isMount || mount?.backend.roleOfLogin === undefined)) {
-    throw refused(`Mount path ${JSON.stringify(at)} does not support use with role-based quotas`);
-  }
-  return isMount ? { path: at, kind: "mount" } : { path, kind: "path" };
 }
 
 function rateOf(given: JsonNode | undefined): number | undefined {
@@ -181,12 +146,4 @@ function rateOf(given: JsonNode | undefined): number | undefined {
   const rate = Number(given.asNumberText() ?? given.asString()?.trim() ?? "");
   if (rate > 0 && Number.isFinite(rate)) return rate;
   throw refused("'rate' is invalid");
-}
-
-function own<T>(record: Readonly<Record<string, T>>, name: string): T | undefined {
-  return Object.hasOwn(record, name) ? record[name] : undefined;
-}
-
-function refused(message: string): LogicalError {
-  return new LogicalError("invalid_request", message, { fromState: true });
 }

@@ -1,0 +1,80 @@
+/**
+ * The lease-count quotas: one encrypted system row. Each change bumps the epoch, so no lease is committed under outdated
+ * quotas.
+ */
+import type { Barrier } from "@strongroom/barrier";
+import type { Entropy } from "@strongroom/runtime";
+import type { Invalidation, Transaction } from "@strongroom/storage";
+import { JsonRow } from "../common/json-row.ts";
+import { namespaceOf } from "../common/namespace.ts";
+import { StateCache } from "../common/state-cache.ts";
+import { bumpEpoch, changesEpoch, SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { WRAPPING_LEASE_PATH } from "../mounts/mount-entry.ts";
+import { countLease } from "./lease-counts.ts";
+import { QuotaError } from "./quota-error.ts";
+import { type Named, QuotaRules, type QuotaScope } from "./quota-rules.ts";
+
+const PATH = "core/lease-quotas";
+
+export interface LeaseQuota extends QuotaScope {
+  /** Identifies the rows of its count: 16 random hexadecimal digits. */
+  readonly id: string;
+  readonly maxLeases: number;
+}
+
+/** By name. */
+type Quotas = Readonly<Record<string, LeaseQuota>>;
+
+const ROW = new JsonRow<{ readonly quotas: Quotas }>("the lease-count quotas", 1);
+
+export class LeaseQuotas {
+  readonly #barrier: Barrier;
+  readonly #entropy: Entropy;
+  readonly #cache = new StateCache<QuotaRules<LeaseQuota>>(1);
+
+  constructor(parts: { readonly barrier: Barrier; readonly entropy: Entropy }) {
+    this.#barrier = parts.barrier;
+    this.#entropy = parts.entropy;
+  }
+
+  all(tx: Transaction): Quotas {
+    const bytes = this.#barrier.view(tx, SYSTEM_SCOPE).get(PATH);
+    return bytes === undefined ? {} : ROW.decode(bytes).quotas;
+  }
+
+  save(tx: Transaction, quotas: Quotas): void {
+    // Caches the snapshot's rules, so that `rules` never caches uncommitted ones.
+    this.rules(tx);
+    this.#barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode({ quotas }));
+    bumpEpoch(tx);
+  }
+
+  /** The quotas of the transaction's snapshot. The transaction fails at its commit if they have changed. */
+  rules(tx: Transaction): QuotaRules<LeaseQuota> {
+    tx.guardEpoch();
+    let rules = this.#cache.get(PATH, tx.appliedIndex);
+    if (rules === undefined) {
+      rules = new QuotaRules(this.all(tx));
+      this.#cache.fill(PATH, tx.appliedIndex, rules);
+    }
+    return rules;
+  }
+
+  /** The quota for a lease from `path` in the transaction's namespace. */
+  find(tx: Transaction, path: string, role: string | undefined): Named<LeaseQuota> | undefined {
+    // A response may be wrapped after its request has taken effect, which is too late for a refusal.
+    if (path === WRAPPING_LEASE_PATH) return undefined;
+    return this.rules(tx).find({ namespace: namespaceOf(tx), path }, role);
+  }
+
+  /** Counts a new lease, and returns the id of its quota if it has one. Throws `QuotaError`. */
+  admit(tx: Transaction, path: string, role: string | undefined): string | undefined {
+    const quota = this.find(tx, path, role);
+    if (quota === undefined || countLease(tx, quota, this.#entropy)) return quota?.id;
+    throw new QuotaError({ type: "lease count", name: quota.name, path: namespaceOf(tx).path + path, isAudited: true });
+  }
+
+  onInvalidation(event: Invalidation): void {
+    if (changesEpoch(event)) this.#cache.clear(event.index);
+  }
+}
