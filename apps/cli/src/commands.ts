@@ -200,6 +200,38 @@ export const COMMANDS: Commands = {
     summary: "Revoke a lease",
     load: async () => (await import("./commands/lease-revoke.ts")).leaseRevoke,
   },
+  "namespace create": {
+    summary: "Create a namespace",
+    load: async () => (await import("./commands/namespace-create.ts")).namespaceCreate,
+  },
+  "namespace delete": {
+    summary: "Delete a namespace with its data",
+    load: async () => (await import("./commands/namespace-delete.ts")).namespaceDelete,
+  },
+  "namespace list": {
+    summary: "List child namespaces",
+    load: async () => (await import("./commands/namespace-list.ts")).namespaceList,
+  },
+  "namespace lock": {
+    summary: "Refuse all requests to a namespace",
+    load: async () => (await import("./commands/namespace-lock.ts")).namespaceLock,
+  },
+  "namespace lookup": {
+    summary: "Show a namespace",
+    load: async () => (await import("./commands/namespace-lookup.ts")).namespaceLookup,
+  },
+  "namespace patch": {
+    summary: "Change a namespace's metadata",
+    load: async () => (await import("./commands/namespace-patch.ts")).namespacePatch,
+  },
+  "namespace scan": {
+    summary: "List namespaces recursively",
+    load: async () => (await import("./commands/namespace-list.ts")).namespaceScan,
+  },
+  "namespace unlock": {
+    summary: "Unlock a namespace",
+    load: async () => (await import("./commands/namespace-unlock.ts")).namespaceUnlock,
+  },
   "operator diagnose": {
     summary: "Examine a node and name remedies",
     load: async () => (await import("./commands/operator-diagnose.ts")).operatorDiagnose,

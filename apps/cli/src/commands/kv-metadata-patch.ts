@@ -5,6 +5,7 @@ import { endpoint, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
+import { CUSTOM_METADATA_FLAG, REMOVE_METADATA_FLAG } from "./custom-metadata.ts";
 import { KV_SETTINGS, settingsBody } from "./kv-settings.ts";
 
 export const kvMetadataPatch: Command = defineCommand({
@@ -18,20 +19,13 @@ export const kvMetadataPatch: Command = defineCommand({
     ...MOUNT_FLAG,
     ...FORMAT_FLAG,
     ...KV_SETTINGS,
-    "remove-custom-metadata": {
-      kind: "list",
-      value: "NAME",
-      help: "Custom metadata to remove. May be given more than once.",
-    },
+    ...CUSTOM_METADATA_FLAG,
+    ...REMOVE_METADATA_FLAG,
   },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
-    const { custom_metadata: notes, ...settings } = settingsBody(flags);
-    const removed = flags["remove-custom-metadata"].map((name) => [name, null] as const);
-    // RFC 7396: null removes a member.
-    const changed = { ...(notes as object | undefined), ...Object.fromEntries(removed) };
-    const body = { ...settings, ...(Object.keys(changed).length === 0 ? {} : { custom_metadata: changed }) };
+    const body = settingsBody(flags);
     if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "metadata");

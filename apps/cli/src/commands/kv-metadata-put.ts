@@ -4,6 +4,7 @@ import { endpoint, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
+import { CUSTOM_METADATA_FLAG } from "./custom-metadata.ts";
 import { KV_SETTINGS, settingsBody } from "./kv-settings.ts";
 
 export const kvMetadataPut: Command = defineCommand({
@@ -12,7 +13,7 @@ export const kvMetadataPut: Command = defineCommand({
 
   strongroom kv metadata put -max-versions=20 secret/app
   strongroom kv metadata put -custom-metadata=owner=payments secret/app`,
-  flags: { ...CONNECTION_FLAGS, ...MOUNT_FLAG, ...FORMAT_FLAG, ...KV_SETTINGS },
+  flags: { ...CONNECTION_FLAGS, ...MOUNT_FLAG, ...FORMAT_FLAG, ...KV_SETTINGS, ...CUSTOM_METADATA_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);

@@ -116,7 +116,9 @@ export class ServerApi {
    */
   async call(request: ApiRequest, accepted: readonly number[] = []): Promise<ApiResponse> {
     const response = await this.send(request);
-    if (response.status < 300 || accepted.includes(response.status)) return response;
+    // A mistyped namespace must not look like a missing secret.
+    const expected = accepted.includes(response.status) && response.json?.errors?.[0] !== "namespace not found";
+    if (response.status < 300 || expected) return response;
     throw this.failure(request, response);
   }
 
