@@ -11,7 +11,8 @@ export const namespacePatch: Command = defineCommand({
   usage: "[options] PATH",
   description: `Changes the given custom metadata of a namespace and keeps the rest.
 
-  strongroom namespace patch -custom-metadata=owner=payments -remove-custom-metadata=ticket team`,
+  strongroom namespace patch -custom-metadata=owner=payments team
+  strongroom namespace patch -remove-custom-metadata=ticket team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...CUSTOM_METADATA_FLAG, ...REMOVE_METADATA_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {

@@ -33,7 +33,7 @@ export const IGNORED_KEYS: KeyNotes = {
   enable_response_header_raft_node_id: "responses do not name the node",
   experiments: "there are none",
   ha_storage: 'storage "raft" is highly available',
-  imprecise_lease_role_tracking: "there are no quotas that count leases",
+  imprecise_lease_role_tracking: "leases record their role only if a quota needs it",
   introspection_endpoint: "there is none",
   license_path: "no licence is needed",
   log_file: STDERR,
@@ -56,7 +56,7 @@ export const IGNORED_KEYS: KeyNotes = {
 };
 
 export const REFUSED_KEYS: KeyNotes = {
-  administrative_namespace_path: "there are no namespaces",
+  administrative_namespace_path: "only the root namespace manages the cluster",
   entropy: "keys come only from the operating system's random number generator",
   kms_library: 'name the library of an HSM in seal "pkcs11"',
   plugin: NO_PLUGINS,
@@ -106,7 +106,7 @@ export const IGNORED_LISTENER_KEYS: KeyNotes = {
 };
 
 export const REFUSED_LISTENER_KEYS: KeyNotes = {
-  chroot_namespace: "there are no namespaces",
+  chroot_namespace: "every listener serves all namespaces",
   tls_acme_ca_directory: ACME,
   tls_acme_ca_root: ACME,
   tls_acme_cache_path: ACME,

@@ -269,7 +269,7 @@ describe("configurations of Vault and OpenBao", () => {
   });
 
   it.each([
-    ['chroot_namespace = "a"', "chroot_namespace is not supported: there are no namespaces"],
+    ['chroot_namespace = "a"', "chroot_namespace is not supported: every listener serves all namespaces"],
     ['tls_acme_domains = ["a"]', "tls_acme_domains is not supported"],
     ["telemetry { metrics_only = true }", "metrics_only is not supported"],
     ["tls_disable = true tls_require_and_verify_client_cert = true", "disables TLS and requires client certificates"],

@@ -61,9 +61,8 @@ describe("tenants", () => {
     await fc.assert(property, { seed: 1, numRuns: 8 });
   }, 60_000);
 
-  it.each(["", "b/"])(
-    "neither see nor end the tokens, leases and entities of '%s', even by their ids",
-    async (prefix) => {
+  it("neither see nor end the tokens, leases and entities of others, even by their ids", async () => {
+    for (const prefix of ["", "b/"]) {
       const world = await TenantWorld.open();
       const [victim, token] = [await world.tenant(prefix), await world.tenant("a/")];
       const leaseId = await world.lease(prefix, { token: victim });
@@ -93,6 +92,6 @@ describe("tenants", () => {
       expect((await world.call("list", "a/auth/token/accessors/", { token }))["keys"]).toHaveLength(1);
       await world.sweep();
       expect(await world.code("update", "sys/leases/renew", { token: victim, body })).toBe("ok");
-    },
-  );
+    }
+  });
 });

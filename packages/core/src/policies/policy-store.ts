@@ -23,7 +23,14 @@ import {
 import { fromHex, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
 import type { Invalidation, Revision, Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
-import { enclosingOwner, inNamespace, type Namespace, namespaceOf, type Owned } from "../common/namespace.ts";
+import {
+  enclosingOwner,
+  inNamespace,
+  type Namespace,
+  namespaceOf,
+  type Owned,
+  ROOT_NAMESPACE,
+} from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { bumpEpoch, changesEpoch, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
@@ -122,7 +129,7 @@ export class PolicyStore {
   async list(tx: Transaction): Promise<readonly string[]> {
     const stored = await this.#view(tx).list(`${DIRECTORY}/`);
     const names = new Set([DEFAULT_POLICY, ...stored.map(nameOfSegment)]);
-    return [...[...names].sort(), "root"];
+    return [...[...names].sort(), ...(namespaceOf(tx) === ROOT_NAMESPACE ? ["root"] : [])];
   }
 
   /**
