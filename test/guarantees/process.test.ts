@@ -91,7 +91,12 @@ describe("a server", () => {
       expect(server.output).toMatch(/address already in use/);
       const args = [STRONGROOM, "server", "-dev", `-dev-listen-address=${hostname}:${port}`];
       const env = { ...process.env, TMPDIR: server.directory };
-      const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8", timeout: 30_000 });
+      const { status, stderr } = spawnSync(process.execPath, args, {
+        env,
+        encoding: "utf8",
+        timeout: 30_000,
+        killSignal: "SIGKILL",
+      });
       expect([status, stderr]).toEqual([1, expect.stringContaining("address already in use")]);
       expect(readdirSync(server.directory).filter((name) => name.startsWith("strongroom-dev-"))).toEqual([]);
     } finally {

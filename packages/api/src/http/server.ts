@@ -104,12 +104,6 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   server.closeIdleConnections = () => {
     for (const shim of open) shim.closeBetweenRequests();
   };
-  if (keepAliveTimeoutMs > 0) {
-    const stop = parts.timers.every(keepAliveTimeoutMs / IDLE_LOOKS, () => {
-      for (const shim of open) shim.closeIfIdle(IDLE_LOOKS);
-    });
-    server.once("close", stop);
-  }
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
     socket.on("error", () => socket.destroy());
     shimOf(socket).detach(head);
@@ -124,6 +118,13 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
     else shim.refuseFurther(() => refuseUnparsed(handler, socket, error));
   });
   const listener = await Listener.open(server, options, parts.timers);
+  // A server that failed to listen never closes, so an earlier timer would keep the process alive.
+  if (keepAliveTimeoutMs > 0) {
+    const stop = parts.timers.every(keepAliveTimeoutMs / IDLE_LOOKS, () => {
+      for (const shim of open) shim.closeIfIdle(IDLE_LOOKS);
+    });
+    server.once("close", stop);
+  }
   const stopListening = (): Promise<void> => {
     handler.closeConnections();
     return listener.stop();
