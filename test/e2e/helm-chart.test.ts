@@ -7,6 +7,7 @@ import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.c
 import * as apps from "kubernetes-models/apps/v1";
 import * as networking from "kubernetes-models/networking.k8s.io/v1";
 import * as policy from "kubernetes-models/policy/v1";
+import * as rbac from "kubernetes-models/rbac.authorization.k8s.io/v1";
 import * as core from "kubernetes-models/v1";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
@@ -28,6 +29,7 @@ const EVERYTHING = `${SEAL}
   ha: { replicas: 5 }
   tls: { secretName: strongroom-tls }
   auditStorage: { enabled: true, storageClass: fast }
+  authDelegator: { enabled: true }
   networkPolicy: { enabled: true }
   tolerations: [{ key: dedicated, operator: Exists }]
   nodeSelector: { kubernetes.io/arch: arm64 }
@@ -75,6 +77,7 @@ const MODELS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   "monitoring.coreos.com/v1": monitoring,
   "networking.k8s.io/v1": networking,
   "policy/v1": policy,
+  "rbac.authorization.k8s.io/v1": rbac,
 };
 
 function modelOf({ apiVersion, kind }: Manifest): Model {

@@ -84,6 +84,9 @@ server:
     create: true
     name: ""           # default: the release's name
     annotations: {}
+  # Let the service account review tokens, for the kubernetes auth method.
+  authDelegator:
+    enabled: false
   # Admit other pods only to the ports for clients.
   networkPolicy:
     enabled: false

@@ -1,0 +1,15 @@
+{{- if .Values.server.authDelegator.enabled }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ .Release.Namespace }}-{{ include "strongroom.fullname" . }}-auth-delegator
+  labels: {{ include "strongroom.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: system:auth-delegator
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "strongroom.serviceAccount" . }}
+    namespace: {{ .Release.Namespace }}
+{{- end }}
