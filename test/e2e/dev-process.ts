@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { freePort, STRONGROOM } from "../guarantees/server-process.ts";
+import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -19,7 +20,7 @@ export class DevServer {
     const [command = "", ...args] = program;
     const listen = `127.0.0.1:${await freePort()}`;
     const options = ["server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=${listen}`];
-    const env = { PATH: process.env["PATH"], HOME: home };
+    const env = { PATH: process.env["PATH"], HOME: home, ...WITHOUT_METADATA_SERVERS };
     const child = spawn(command, [...args, ...options], { stdio: ["ignore", "pipe", "ignore"], env });
     await listening(child);
     return new DevServer(child, `http://${listen}`);

@@ -1,9 +1,11 @@
 /** The secrets engines and auth methods that can be mounted. Register new ones here. */
-import { approleFactory, userpassFactory } from "@strongroom/auth";
+import { approleFactory, awsAuthFactory, kubernetesAuthFactory, userpassFactory } from "@strongroom/auth";
 import type { BackendFactory } from "@strongroom/logical";
 import {
+  awsFactory,
   cubbyholeFactory,
   databaseFactory,
+  kubernetesFactory,
   kvFactory,
   rabbitmqFactory,
   sshFactory,
@@ -17,8 +19,12 @@ export const BACKENDS: readonly BackendFactory[] = [
   transitFactory,
   databaseFactory,
   rabbitmqFactory,
+  awsFactory,
+  kubernetesFactory,
   totpFactory,
   sshFactory,
   userpassFactory,
+  awsAuthFactory,
+  kubernetesAuthFactory,
   approleFactory,
 ];

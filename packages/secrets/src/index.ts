@@ -1,7 +1,9 @@
 /** The secrets engines, one folder each. */
 
+export { awsFactory } from "./aws/backend.ts";
 export { cubbyholeFactory } from "./cubbyhole/backend.ts";
 export { databaseFactory } from "./database/backend.ts";
+export { kubernetesFactory } from "./kubernetes/backend.ts";
 export { kvFactory } from "./kv/backend.ts";
 export { rabbitmqFactory } from "./rabbitmq/backend.ts";
 export { sshFactory } from "./ssh/backend.ts";

@@ -12,6 +12,14 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
     usage: "role_id=ID [secret_id=-]",
     load: async () => (await import("./approle.ts")).approleLogin,
   },
+  aws: {
+    usage: "[role=NAME] [region=REGION] [header_value=SERVER-ID]",
+    load: async () => (await import("./aws.ts")).awsLogin,
+  },
+  kubernetes: {
+    usage: "role=NAME [token_path=FILE | jwt=-]",
+    load: async () => (await import("./kubernetes.ts")).kubernetesLogin,
+  },
   userpass: {
     usage: "username=NAME [password=-]",
     load: async () => (await import("./password.ts")).passwordLogin,

@@ -91,6 +91,11 @@ export class JsonNode {
     return undefined;
   }
 
+  /** The value below a chain of keys, for a document of unknown shape: undefined where a step is not an object. */
+  at(...keys: readonly string[]): JsonNode | undefined {
+    return keys.reduce<JsonNode | undefined>((node, key) => (node?.isObject() ? node.get(key) : undefined), this);
+  }
+
   /** An array's elements. */
   elements(): JsonNode[] {
     assert(this.#tape.kind(this.#entry) === KIND_ARRAY, "only an array has elements");

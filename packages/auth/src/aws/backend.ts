@@ -1,0 +1,29 @@
+/** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
+import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/aws";
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { CONNECTION_ROWS } from "./client-entry.ts";
+import { pathConfigClient } from "./path-config-client.ts";
+import { pathConfigIdentity } from "./path-config-identity.ts";
+import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
+import { pathLogin, renewLogin } from "./path-login.ts";
+import { pathRole, pathRoleLists } from "./path-role.ts";
+
+const aws: Backend = defineBackend({
+  type: "aws",
+  help: 'The "aws" method lets IAM users and roles log in with their credentials of AWS.',
+  paths: [
+    pathConfigClient,
+    pathRotateRoot(CONNECTION_ROWS),
+    pathConfigIdentity,
+    pathConfigStsList,
+    pathConfigSts,
+    ...pathRoleLists,
+    pathRole,
+    pathLogin,
+  ],
+  renewLogin,
+  roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
+  periodic: rotationRecovery(CONNECTION_ROWS),
+});
+
+export const awsAuthFactory: BackendFactory = { type: "aws", category: "auth", create: () => aws };

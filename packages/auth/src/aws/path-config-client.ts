@@ -1,0 +1,64 @@
+/** `config/client`: the addresses of AWS, the credentials for look-ups in IAM, and the rules for signed requests. */
+import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/aws";
+import { definePath, type FieldSchemas, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import { DEFAULT_CLIENT, readClient, writeClient } from "./client-entry.ts";
+
+const FIELDS = {
+  ...CONNECTION_FIELDS,
+  iam_server_id_header_value: {
+    type: "string",
+    description: "The value of X-Vault-AWS-IAM-Server-ID that clients must sign.",
+  },
+  allowed_sts_header_values: { type: "comma-string-slice", description: "Further headers that clients may sign." },
+  use_sts_region_from_client: {
+    type: "bool",
+    description: "Without sts_endpoint, ask STS in the region that the client has signed for.",
+  },
+} as const satisfies FieldSchemas;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Configure the connection to AWS; omitted settings are kept.",
+  handler: ({ storage }, _request, fields) => {
+    const before = readClient(storage) ?? DEFAULT_CLIENT;
+    writeClient(storage, {
+      connection: changedConnection(before.connection, fields),
+      serverId: fields.get("iam_server_id_header_value") ?? before.serverId,
+      allowedHeaders: fields.get("allowed_sts_header_values") ?? before.allowedHeaders,
+      regionFromClient: fields.get("use_sts_region_from_client") ?? before.regionFromClient,
+    });
+    return { kind: "empty" };
+  },
+};
+
+export const pathConfigClient: PathDefinition = definePath({
+  pattern: "config/client",
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show the configuration, without the secret key.",
+      handler: ({ storage }) => {
+        const client = readClient(storage);
+        if (client === undefined) return { kind: "not-found" };
+        const data = {
+          ...connectionBody(client.connection),
+          allowed_sts_header_values: client.allowedHeaders,
+          iam_server_id_header_value: client.serverId,
+          use_sts_region_from_client: client.regionFromClient,
+        };
+        return { kind: "data", data };
+      },
+    },
+    delete: {
+      summary: "Return to the defaults.",
+      handler: ({ storage }) => {
+        storage.delete("config/client");
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }) => readClient(storage) !== undefined,
+  synopsis: "Configures the connection to AWS.",
+  description: "Credentials are needed only to look up the unique IDs and paths of principals.",
+});

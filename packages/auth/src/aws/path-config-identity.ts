@@ -1,0 +1,64 @@
+/** `config/identity`: the names of aliases, and the metadata of aliases and tokens. */
+import { definePath, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { DEFAULT_METADATA, IAM_ALIASES, readIdentity, writeIdentity } from "./identity-entry.ts";
+
+const IAM_METADATA = [
+  "canonical_arn",
+  "client_arn",
+  "client_user_id",
+  "inferred_aws_region",
+  "inferred_entity_id",
+  "inferred_entity_type",
+];
+const EC2_METADATA = ["ami_id", "instance_id", "region"];
+const EC2_ALIASES = ["role_id", "instance_id", "image_id"];
+
+export const pathConfigIdentity: PathDefinition = definePath({
+  pattern: "config/identity",
+  fields: {
+    iam_alias: { type: "string", description: "role_id (default), unique_id, canonical_arn or full_arn." },
+    iam_metadata: { type: "comma-string-slice", description: "The facts about a caller to record, or default." },
+    ec2_alias: { type: "string", description: "Stored for tools that always send it; has no effect." },
+    ec2_metadata: { type: "comma-string-slice", description: "Stored for tools that always send it; has no effect." },
+  },
+  operations: {
+    update: {
+      summary: "Choose alias names and metadata; omitted settings are kept.",
+      handler: ({ storage }, _request, fields) => {
+        const before = readIdentity(storage);
+        writeIdentity(storage, {
+          iam_alias: aliasAmong(IAM_ALIASES, fields.get("iam_alias") ?? before.iam_alias),
+          iam_metadata: metadataOf({
+            given: fields.get("iam_metadata") ?? before.iam_metadata,
+            optional: IAM_METADATA,
+          }),
+          ec2_alias: aliasAmong(EC2_ALIASES, fields.get("ec2_alias") ?? before.ec2_alias),
+          ec2_metadata: metadataOf({
+            given: fields.get("ec2_metadata") ?? before.ec2_metadata,
+            optional: EC2_METADATA,
+          }),
+        });
+        return { kind: "empty" };
+      },
+    },
+    read: { summary: "Show the choice.", handler: ({ storage }) => ({ kind: "data", data: readIdentity(storage) }) },
+  },
+  synopsis: "Configures the identities of logins.",
+  description: "By default, all callers of a role share one entity.",
+});
+
+function aliasAmong<T extends string>(known: readonly T[], given: string): T {
+  const alias = known.find((name) => name === given);
+  if (alias === undefined) throw new LogicalError("invalid_field", `the alias must be one of ${known.join(", ")}`);
+  return alias;
+}
+
+function metadataOf({ given, optional }: Record<"given" | "optional", readonly string[]>): readonly string[] {
+  if (given.length === 1 && given[0] === "default") return DEFAULT_METADATA;
+  const known = [...DEFAULT_METADATA, ...optional];
+  if (given.every((name) => known.includes(name))) return given;
+  throw new LogicalError(
+    "invalid_field",
+    `the metadata contains an unavailable field, please select from ${known.join(", ")}`,
+  );
+}

@@ -1,0 +1,122 @@
+/** `login`: exchanges a signed GetCallerIdentity request for a token. */
+import { isDeepStrictEqual } from "node:util";
+import {
+  boundedWait,
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  type HeldLogin,
+  LogicalError,
+  type LogicalStorage,
+  type PathDefinition,
+  type PrepareContext,
+  PreparedStaleError,
+  type RequestContext,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { nameOf } from "../common/names.ts";
+import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
+import { dependsOnPath, isBound } from "./binding.ts";
+import { type Caller, identifyCaller } from "./caller-identity.ts";
+import { type ClientEntry, DEFAULT_CLIENT, readClient } from "./client-entry.ts";
+import { readIdentity } from "./identity-entry.ts";
+import { lookUpPrincipal } from "./principal.ts";
+import { type RoleEntry, readRole } from "./role-entry.ts";
+import { rebuildRequest, SIGNED_REQUEST_FIELDS } from "./signed-request.ts";
+
+const FIELDS = {
+  role: { type: "string", description: "The name of the role (default: the name of the IAM user or role)." },
+  ...SIGNED_REQUEST_FIELDS,
+} as const satisfies FieldSchemas;
+
+/** Stored with the token. */
+type Login = { readonly roleName: string; readonly caller: Caller; readonly fullArn: string };
+
+interface Identified {
+  readonly login: Login;
+  /** The configuration that the request was checked against. */
+  readonly client: ClientEntry | undefined;
+}
+
+export const pathLogin: PathDefinition = definePath({
+  pattern: "login",
+  access: "login",
+  fields: FIELDS,
+  operations: {
+    update: {
+      summary: "Log in.",
+      prepare: (context, _request, fields) => identify(context, fields),
+      handler: ({ storage, prepared }, { remoteAddress }) => {
+        const { login, client } = prepared as Identified;
+        if (!isDeepStrictEqual(client, readClient(storage))) throw new PreparedStaleError();
+        const role = admittingRole(storage, login);
+        const grant = grantFor(storage, role, login);
+        return {
+          kind: "auth",
+          grant: { ...grant, boundCidrs: boundCidrs(role.token, remoteAddress, grant.boundCidrs) },
+        };
+      },
+    },
+  },
+  synopsis: "Log in with credentials of AWS.",
+  description: "The client signs a request for its own identity, and STS verifies it.",
+});
+
+export function renewLogin({ storage }: RequestContext, { internal, policies }: HeldLogin): TokenGrant {
+  const login = internal as Login;
+  const role = admittingRole(storage, login);
+  if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
+  return grantFor(storage, role, login);
+}
+
+async function identify(context: PrepareContext, fields: Fields<typeof FIELDS>): Promise<Identified> {
+  const { storage } = context;
+  const { signal } = boundedWait(context.signal);
+  const client = readClient(storage);
+  const caller = await identifyCaller(rebuildRequest(client ?? DEFAULT_CLIENT, fields), signal);
+  const roleName = nameOf(fields.get("role") || caller.name, "role name");
+  const role = requireRole(storage, roleName);
+  let fullArn = caller.type === "user" ? caller.arn : "";
+  if (fullArn === "" && !isBound(role, caller, fullArn) && dependsOnPath(role, caller)) {
+    fullArn = (await lookUpPrincipal(storage, caller, signal)).fullArn;
+  }
+  return { login: { roleName, caller, fullArn }, client };
+}
+
+function requireRole(storage: PrepareContext["storage"], name: string): RoleEntry {
+  const role = readRole(storage, name);
+  if (role === undefined) throw refused(`entry for role ${name} not found`);
+  return role;
+}
+
+function admittingRole(storage: LogicalStorage, { roleName, caller, fullArn }: Login): RoleEntry {
+  const role = requireRole(storage, roleName);
+  if (!isBound(role, caller, fullArn))
+    throw refused(`IAM Principal "${caller.arn}" does not belong to the role "${roleName}"`);
+  return role;
+}
+
+function grantFor(storage: LogicalStorage, { roleId, token }: RoleEntry, login: Login): TokenGrant {
+  const { accountId, arn, canonicalArn, name, type, uniqueId } = login.caller;
+  const { iam_alias: alias, iam_metadata: recorded } = readIdentity(storage);
+  const aliases = { role_id: roleId, unique_id: uniqueId, canonical_arn: canonicalArn, full_arn: arn };
+  const facts = {
+    account_id: accountId,
+    auth_type: "iam",
+    canonical_arn: canonicalArn,
+    client_arn: arn,
+    client_user_id: uniqueId,
+  };
+  const aliasMetadata = new Map(Object.entries(facts).filter(([fact]) => recorded.includes(fact)));
+  return grantOf(token, {
+    displayName: type === "user" ? name : arn.slice(arn.indexOf("/") + 1),
+    aliasName: aliases[alias],
+    aliasMetadata,
+    metadata: new Map([...aliasMetadata, ["role_id", roleId]]),
+    internal: login,
+  });
+}
+
+function refused(message: string): LogicalError {
+  return new LogicalError("invalid_request", message, { fromState: true });
+}

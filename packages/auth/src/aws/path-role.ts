@@ -1,0 +1,163 @@
+/** `role`, `roles` and `role/:role`: binds IAM principals to policies. */
+import { isDeepStrictEqual } from "node:util";
+import {
+  boundedWait,
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type LogicalRequest,
+  type OperationDefinition,
+  type PathDefinition,
+  type PrepareContext,
+  PreparedStaleError,
+} from "@strongroom/logical";
+import { fromUtf8, toUuid } from "@strongroom/runtime";
+import { listPath } from "../common/list-path.ts";
+import { nameOf } from "../common/names.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { lookUpPrincipal, type Principal, parsePrincipal } from "./principal.ts";
+import { type RoleEntry, readRole, writeRole } from "./role-entry.ts";
+
+const FIELDS = {
+  role: { type: "string", description: "The role's name; case-insensitive." },
+  auth_type: { type: "string", description: "Only iam is supported." },
+  bound_iam_principal_arn: { type: "comma-string-slice", description: "ARNs of IAM users and roles; may end in *." },
+  resolve_aws_unique_ids: { type: "bool", description: "Bind to unique IDs instead of names (default true)." },
+  ...TOKEN_FIELDS,
+} as const satisfies FieldSchemas;
+
+/** Vault's restrictions on EC2 instances. Ignoring one would admit more callers than the operator intends. */
+const EC2_FIELDS = [
+  "bound_account_id",
+  "bound_ami_id",
+  "bound_ec2_instance_id",
+  "bound_iam_instance_profile_arn",
+  "bound_iam_role_arn",
+  "bound_region",
+  "bound_subnet_id",
+  "bound_vpc_id",
+  "disallow_reauthentication",
+  "inferred_entity_type",
+  "role_tag",
+];
+
+type RoleFields = Fields<typeof FIELDS>;
+
+interface Change {
+  readonly before: RoleEntry | undefined;
+  readonly after: RoleEntry;
+}
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Create or change a role; omitted settings are kept.",
+  prepare: (context, request, fields) => {
+    refuseEc2(request, fields);
+    return changeOf(context, fields);
+  },
+  handler: ({ storage, prepared }, _request, fields) => {
+    const { before, after } = prepared as Change;
+    if (!isDeepStrictEqual(before, readRole(storage, roleName(fields)))) throw new PreparedStaleError();
+    writeRole(storage, roleName(fields), after);
+    return { kind: "empty" };
+  },
+};
+
+export const pathRole: PathDefinition = definePath({
+  pattern: "role/:role",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show a role.",
+      handler: ({ storage }, _request, fields) => {
+        const role = readRole(storage, roleName(fields));
+        if (role === undefined) return { kind: "not-found" };
+        const data = {
+          auth_type: "iam",
+          bound_iam_principal_arn: role.arns,
+          bound_iam_principal_id: role.uniqueIds,
+          resolve_aws_unique_ids: role.resolvesIds,
+          role_id: role.roleId,
+          ...settingsBody(role.token),
+        };
+        return { kind: "data", data };
+      },
+    },
+    delete: {
+      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(`role/${roleName(fields)}`);
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
+  synopsis: "Roles.",
+  description: "A principal that is bound to a role gets a token with the role's settings.",
+});
+
+export const pathRoleLists: readonly PathDefinition[] = ["role", "roles"].map((pattern) =>
+  listPath({ pattern, folder: "role/", what: "roles" }),
+);
+
+function roleName(fields: RoleFields): string {
+  return nameOf(fields.get("role"), "role name");
+}
+
+function refuseEc2({ body }: LogicalRequest, fields: RoleFields): void {
+  if ((fields.get("auth_type") || "iam") !== "iam")
+    throw invalid("auth_type must be iam: an EC2 instance logs in with the role of its profile");
+  for (const { key, value } of body?.members() ?? []) {
+    if (EC2_FIELDS.includes(key) && !/^(?:null|false|""|\[\s*\])$/.test(fromUtf8(value.bytes()))) {
+      throw invalid(`${key} is not supported: use bound_iam_principal_arn`);
+    }
+  }
+}
+
+async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Change> {
+  const before = readRole(context.storage, roleName(fields));
+  const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+  const arns = fields.get("bound_iam_principal_arn") ?? before?.arns ?? [];
+  if (arns.length === 0)
+    throw invalid("at least one bound parameter should be specified on the role: bound_iam_principal_arn");
+  const principals = arns.filter((arn) => !arn.endsWith("*")).map(boundPrincipal);
+  const resolvesIds = fields.get("resolve_aws_unique_ids") ?? before?.resolvesIds ?? true;
+  if (before?.resolvesIds === true && !resolvesIds)
+    throw invalid("resolve_aws_unique_ids cannot be turned off: delete the role and create it again");
+  // A change of other settings must not admit a principal that has taken over a bound name.
+  const keepsIds = before?.resolvesIds === true && !fields.has("bound_iam_principal_arn");
+  const uniqueIds = keepsIds ? before.uniqueIds : await uniqueIdsOf(context, resolvesIds ? principals : []);
+  return {
+    before,
+    after: { roleId: before?.roleId ?? toUuid(context.entropy.bytes(16)), arns, resolvesIds, uniqueIds, token },
+  };
+}
+
+/** The ARN of a session is refused: it would admit all sessions of its role. */
+function boundPrincipal(arn: string): Principal {
+  const principal = arn.split(":")[2] === "iam" ? parsePrincipal(arn) : undefined;
+  if (principal === undefined)
+    throw invalid("bound_iam_principal_arn must be ARNs of IAM users or roles, or patterns that end in *");
+  return principal;
+}
+
+async function uniqueIdsOf(context: PrepareContext, principals: readonly Principal[]): Promise<readonly string[]> {
+  const { signal } = boundedWait(context.signal);
+  const ids: string[] = [];
+  for (const principal of principals) {
+    try {
+      ids.push((await lookUpPrincipal(context.storage, principal, signal)).uniqueId);
+    } catch (error) {
+      if (!(error instanceof LogicalError)) throw error;
+      throw invalid(`unable to resolve ARN "${principal.canonicalArn}" to its unique ID: ${error.message}`);
+    }
+  }
+  return ids;
+}
+
+function invalid(message: string): LogicalError {
+  return new LogicalError("invalid_field", message, { fromState: true });
+}

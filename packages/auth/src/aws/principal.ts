@@ -1,0 +1,53 @@
+/** IAM users and roles: their ARNs, and what only IAM knows about them. */
+import { type AwsConnection, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
+import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { type AccountEntry, CONNECTION_ROWS, readAccount } from "./client-entry.ts";
+
+export type Principal = {
+  readonly accountId: string;
+  readonly type: "user" | "role";
+  readonly name: string;
+  /** Without a path and a session: `arn:aws:iam::123456789012:role/web`. */
+  readonly canonicalArn: string;
+};
+
+const IAM_ARN = /^arn:([a-z-]+):iam::(\d+):(user|role)\/(?:[!-~]*\/)?([\w+=,.@-]+)$/;
+const SESSION_ARN = /^arn:([a-z-]+):sts::(\d+):assumed-(role)\/([\w+=,.@-]+)\/[^/]+$/;
+
+/** Of the ARN of a user, a role or a role's session. Undefined for others, such as an account's root. */
+export function parsePrincipal(arn: string): Principal | undefined {
+  const [, partition, accountId = "", type, name = ""] = IAM_ARN.exec(arn) ?? SESSION_ARN.exec(arn) ?? [];
+  if (type !== "user" && type !== "role") return undefined;
+  return { accountId, type, name, canonicalArn: `arn:${partition}:iam::${accountId}:${type}/${name}` };
+}
+
+/** The unique ID, and the ARN with its path. Throws `LogicalError`. */
+export async function lookUpPrincipal(
+  storage: Pick<LogicalStorage, "get">,
+  { accountId, type, name }: Principal,
+  signal: AbortSignal,
+): Promise<{ readonly uniqueId: string; readonly fullArn: string }> {
+  const [own, account] = [CONNECTION_ROWS.read(storage), readAccount(storage, accountId)];
+  const connection = account === undefined ? own : await assumeRole(own, account, signal);
+  const [uniqueId, fullArn = ""] = await withIam(connection, signal, async (iam) =>
+    type === "user"
+      ? iam.getUser({ UserName: name }).then(({ User }) => [User?.UserId, User?.Arn])
+      : iam.getRole({ RoleName: name }).then(({ Role }) => [Role?.RoleId, Role?.Arn]),
+  );
+  // IAM looks the name up in the account of the credentials, where it may belong to another principal.
+  if (uniqueId && parsePrincipal(fullArn)?.accountId === accountId) return { uniqueId, fullArn };
+  throw new LogicalError(
+    "invalid_request",
+    `the method has no access to the account ${accountId}: write config/sts/${accountId}`,
+  );
+}
+
+async function assumeRole(
+  own: AwsConnection,
+  { roleArn, externalId }: AccountEntry,
+  signal: AbortSignal,
+): Promise<AwsConnection> {
+  const session = { RoleArn: roleArn, RoleSessionName: "strongroom-auth", ExternalId: externalId || undefined };
+  const { Credentials } = await withSts(own, signal, (sts) => sts.assumeRole(session));
+  return { ...own, ...keysOf(Credentials) };
+}

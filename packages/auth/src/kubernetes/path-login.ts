@@ -1,0 +1,145 @@
+/** `login`: exchanges the token of a service account for a token of the cluster. */
+import { isDeepStrictEqual } from "node:util";
+import { apiServerOf, selectsNamespace } from "@strongroom/cloud/kubernetes";
+import {
+  boundedWait,
+  definePath,
+  type HeldLogin,
+  LogicalError,
+  matchesGlob,
+  type PathDefinition,
+  type PrepareContext,
+  PreparedStaleError,
+  type RequestContext,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { nameOf } from "../common/names.ts";
+import { parsePublicKey, verifiedClaims } from "../common/signed-jwt.ts";
+import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
+import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
+import { type ConfigEntry, readConfig } from "./config-entry.ts";
+import { type RoleEntry, readRole } from "./role-entry.ts";
+import { reviewToken } from "./token-review.ts";
+
+/** Stored with the token. */
+type Login = { readonly roleName: string; readonly account: ServiceAccount };
+
+/** The rows that a login is checked against. */
+interface Rules {
+  readonly config: ConfigEntry;
+  readonly role: RoleEntry;
+}
+
+interface Reviewed {
+  readonly login: Login;
+  readonly rules: Rules;
+}
+
+const ISSUER_OF_SECRETS = "kubernetes/serviceaccount";
+const CLOCK_LEEWAY_MS = 60_000;
+
+export const pathLogin: PathDefinition = definePath({
+  pattern: "login",
+  access: "login",
+  fields: {
+    role: { type: "string", description: "The name of the role.", default: "" },
+    jwt: { type: "string", description: "The token of the service account.", default: "" },
+  },
+  operations: {
+    update: {
+      summary: "Log in.",
+      prepare: (context, _request, fields) => {
+        const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
+        if (missing !== undefined) throw new LogicalError("invalid_request", `missing ${missing}`);
+        return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt: fields.get("jwt").trim() });
+      },
+      handler: ({ storage, prepared }, { remoteAddress }) => {
+        const { login, rules } = prepared as Reviewed;
+        if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) throw new PreparedStaleError();
+        const grant = grantFor(rules.role, login);
+        return {
+          kind: "auth",
+          grant: { ...grant, boundCidrs: boundCidrs(rules.role.token, remoteAddress, grant.boundCidrs) },
+        };
+      },
+    },
+  },
+  synopsis: "Log in with the token of a service account.",
+  description: "The API server reviews the token at each login.",
+});
+
+/** The account's token is not stored, so only the role is checked again. */
+export function renewLogin({ storage }: RequestContext, { internal, policies }: HeldLogin): TokenGrant {
+  const login = internal as Login;
+  const { role } = readRules(storage, login.roleName);
+  checkBinding(role, login.account);
+  if (!hasPolicies(policies, role.token))
+    throw new LogicalError("invalid_request", "policies have changed, not renewing", { fromState: true });
+  return grantFor(role, login);
+}
+
+function readRules(storage: PrepareContext["storage"], roleName: string): Rules {
+  const [config, role] = [readConfig(storage), readRole(storage, roleName)];
+  if (config !== undefined && role !== undefined) return { config, role };
+  const message = role === undefined ? `invalid role name "${roleName}"` : "no API server is configured: write config";
+  throw new LogicalError("invalid_request", message, { fromState: true });
+}
+
+async function review(
+  context: PrepareContext,
+  { roleName, jwt }: { readonly roleName: string; readonly jwt: string },
+): Promise<Reviewed> {
+  const rules = readRules(context.storage, roleName);
+  const { config, role } = rules;
+  const token = parseAccountToken(jwt);
+  await checkLocally(rules, token, context.nowMs);
+  const { signal } = boundedWait(context.signal);
+  const configured = await apiServerOf(config.connection);
+  const server = { ...configured, token: configured.token || jwt };
+  await reviewToken(server, role.audience === "" ? token : { ...token, audiences: [role.audience] }, signal);
+  const { namespace } = token.account;
+  const isBound =
+    isListed(role.namespaces, namespace) ||
+    (await selectsNamespace(server, { selector: role.selector, namespace }, signal));
+  if (!isBound) throw denied("namespace not authorized");
+  return { login: { roleName, account: token.account }, rules };
+}
+
+/** Refuses a token without a call to the API server where that is possible. */
+async function checkLocally({ config, role }: Rules, token: AccountToken, nowMs: number): Promise<void> {
+  const keys = config.pemKeys.flatMap((pem) => parsePublicKey(pem) ?? []);
+  if (config.pemKeys.length > 0 && (await verifiedClaims(token.jwt, keys)) === undefined)
+    throw denied("none of pem_keys has signed the jwt");
+  if (token.expiryMs + CLOCK_LEEWAY_MS < nowMs) throw denied("the jwt has expired");
+  if (config.checksIssuer && token.issuer !== (config.issuer || ISSUER_OF_SECRETS))
+    throw denied("invalid issuer (iss) claim");
+  if (role.audience !== "" && !token.audiences.includes(role.audience)) throw denied("invalid audience (aud) claim");
+  checkBinding(role, token.account);
+}
+
+/** Does not evaluate the selector, which needs the API server. */
+function checkBinding(role: RoleEntry, { namespace, name }: ServiceAccount): void {
+  if (!isListed(role.namespaces, namespace) && role.selector.text === "") throw denied("namespace not authorized");
+  if (!isListed(role.names, name)) throw denied("service account name not authorized");
+}
+
+function isListed(patterns: readonly string[], name: string): boolean {
+  return patterns.some((pattern) => matchesGlob(pattern, name));
+}
+
+function grantFor(role: RoleEntry, login: Login): TokenGrant {
+  const { namespace, name, uid, secretName } = login.account;
+  const aliasMetadata = new Map([
+    ["service_account_name", name],
+    ["service_account_namespace", namespace],
+    ["service_account_secret_name", secretName],
+    ["service_account_uid", uid],
+  ]);
+  return grantOf(role.token, {
+    displayName: `${namespace}-${name}`,
+    aliasName: role.aliasSource === "serviceaccount_uid" ? uid : `${namespace}/${name}`,
+    aliasMetadata,
+    metadata: new Map([["role", login.roleName], ...aliasMetadata]),
+    internal: login,
+  });
+}

@@ -1,0 +1,113 @@
+/** `role` and `role/:name`: binds service accounts to policies. */
+import { type LabelSelector, NO_SELECTOR, parseSelector } from "@strongroom/cloud/kubernetes";
+import {
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type OperationDefinition,
+  type PathDefinition,
+} from "@strongroom/logical";
+import { listPath } from "../common/list-path.ts";
+import { nameOf } from "../common/names.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { type RoleEntry, readRole, writeRole } from "./role-entry.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The role's name; case-insensitive." },
+  bound_service_account_names: { type: "comma-string-slice", description: "Names of accounts; * stands for any text." },
+  bound_service_account_namespaces: { type: "comma-string-slice", description: "Their namespaces, also with *." },
+  bound_service_account_namespace_selector: {
+    type: "string",
+    description: "A label selector for further namespaces, in YAML or JSON.",
+  },
+  audience: { type: "string", description: "An audience that the token must have." },
+  alias_name_source: { type: "string", description: "serviceaccount_uid (default) or serviceaccount_name." },
+  ...TOKEN_FIELDS,
+} as const satisfies FieldSchemas;
+
+type RoleFields = Fields<typeof FIELDS>;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Create or change a role; omitted settings are kept.",
+  prepare: async (_context, _request, fields) => {
+    const field = "bound_service_account_namespace_selector";
+    const text = fields.get(field);
+    return text === undefined ? undefined : parseSelector(text, { field });
+  },
+  handler: ({ storage, prepared }, _request, fields) => {
+    const name = roleName(fields);
+    writeRole(storage, name, changedRole(readRole(storage, name), fields, prepared as LabelSelector | undefined));
+    return { kind: "empty" };
+  },
+};
+
+export const pathRole: PathDefinition = definePath({
+  pattern: "role/:name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show a role.",
+      handler: ({ storage }, _request, fields) => {
+        const role = readRole(storage, roleName(fields));
+        if (role === undefined) return { kind: "not-found" };
+        const data = {
+          alias_name_source: role.aliasSource,
+          ...(role.audience !== "" && { audience: role.audience }),
+          bound_service_account_names: role.names,
+          bound_service_account_namespace_selector: role.selector.text,
+          bound_service_account_namespaces: role.namespaces,
+          ...settingsBody(role.token),
+        };
+        return { kind: "data", data };
+      },
+    },
+    delete: {
+      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(`role/${roleName(fields)}`);
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
+  synopsis: "Roles.",
+  description: "A service account that is bound to a role gets a token with the role's settings.",
+});
+
+export const pathRoleList: PathDefinition = listPath({ pattern: "role", folder: "role/", what: "roles" });
+
+function roleName(fields: RoleFields): string {
+  return nameOf(fields.get("name"), "role name");
+}
+
+function changedRole(
+  before: RoleEntry | undefined,
+  fields: RoleFields,
+  selector: LabelSelector | undefined,
+): RoleEntry {
+  const invalid = (message: string) => new LogicalError("invalid_field", message, { fromState: true });
+  const aliasSource = fields.get("alias_name_source") || before?.aliasSource || "serviceaccount_uid";
+  if (aliasSource !== "serviceaccount_uid" && aliasSource !== "serviceaccount_name") {
+    throw invalid("alias_name_source must be serviceaccount_uid or serviceaccount_name");
+  }
+  const role: RoleEntry = {
+    names: fields.get("bound_service_account_names") ?? before?.names ?? [],
+    namespaces: fields.get("bound_service_account_namespaces") ?? before?.namespaces ?? [],
+    selector: selector ?? before?.selector ?? NO_SELECTOR,
+    audience: fields.get("audience") ?? before?.audience ?? "",
+    aliasSource,
+    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+  };
+  if (role.names.length === 0) throw invalid('"bound_service_account_names" can not be empty');
+  if (role.namespaces.length === 0 && role.selector.text === "") {
+    throw invalid('"bound_service_account_namespaces" can not be empty without a namespace selector');
+  }
+  if ([role.names, role.namespaces].some((patterns) => patterns.length > 1 && patterns.includes("*"))) {
+    throw invalid('can not mix "*" with values');
+  }
+  return role;
+}

@@ -1,0 +1,30 @@
+/** Asks the API server whether a token is valid. The answer is not cached: a deleted pod or account must not log in. */
+import { type ApiServer, callApi, KubernetesError } from "@strongroom/cloud/kubernetes";
+import { type AccountToken, denied } from "./account-token.ts";
+
+/** Resolves if the token is that of the account in its claims, for one of its audiences. Throws `LogicalError`. */
+export async function reviewToken(
+  server: ApiServer,
+  { jwt, account, audiences }: AccountToken,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = ["apis", "authentication.k8s.io", "v1", "tokenreviews"];
+  const body = { apiVersion: "authentication.k8s.io/v1", kind: "TokenReview", spec: { token: jwt, audiences } };
+  const review = await callApi(server, { method: "POST", path, body }, signal).catch((error: unknown) => {
+    if (!(error instanceof KubernetesError)) throw error;
+    // The client is anonymous, so it does not get the words of the API server.
+    const { responseStatus } = error;
+    const reviewer = server.token === jwt ? "the jwt" : "the reviewer's token";
+    if (responseStatus === 401) throw denied(`the API server does not accept ${reviewer}`);
+    if (responseStatus === 403)
+      throw denied(`${reviewer} may not review tokens: bind its account to system:auth-delegator`);
+    throw new KubernetesError(responseStatus, "the token was not reviewed");
+  });
+  const status = review.at("status");
+  const user = status?.at("user");
+  const isValid =
+    status?.at("authenticated")?.asBoolean() === true &&
+    user?.at("username")?.asString() === `system:serviceaccount:${account.namespace}:${account.name}` &&
+    user.at("uid")?.asString() === account.uid;
+  if (!isValid) throw denied("the API server does not accept the jwt");
+}

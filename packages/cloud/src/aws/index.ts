@@ -1,0 +1,15 @@
+/** IAM and STS of AWS. */
+export type { Iam, Sts } from "./clients.ts";
+export { AwsError, ignoreMissing, keysOf, withIam, withSts } from "./clients.ts";
+export type { AwsConnection, ConnectionRows } from "./connection.ts";
+export {
+  CONNECTION_FIELDS,
+  changedConnection,
+  connectionBody,
+  DEFAULT_CONNECTION,
+  endpointUrl,
+  isRegion,
+  stsUrl,
+} from "./connection.ts";
+export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
+export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";

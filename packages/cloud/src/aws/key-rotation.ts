@@ -1,0 +1,136 @@
+/**
+ * `config/rotate-root`: replaces the access key of a connection. AWS generates the key, so it cannot be stored in advance.
+ * The rotation records the user's other keys instead. Wherever the node dies, the stored key works, and a key that is
+ * neither stored nor recorded is the one to delete: the new one before the switch, the old one after it.
+ */
+import {
+  boundedWait,
+  definePath,
+  type EngineTransactions,
+  LogicalError,
+  type PathDefinition,
+  type PeriodicWork,
+  PreparedStaleError,
+  WAIT_LIMIT_MS,
+} from "@strongroom/logical";
+import { AwsError, ignoreMissing, keysOf, withIam } from "./clients.ts";
+import type { AwsConnection, ConnectionRows, KeyRotation } from "./connection.ts";
+
+const CLAIM_MS = 2 * WAIT_LIMIT_MS;
+const RECOVERY_EVERY_MS = 10_000;
+/** A key that was created later after the start is an operator's. Allows for a difference between the clocks. */
+const CREATION_WINDOW_MS = 5 * 60_000;
+
+type Rotating = AwsConnection & { readonly rotation: KeyRotation };
+type KeyOwner = Pick<KeyRotation, "userName" | "otherKeys"> & Pick<AwsConnection, "accessKey">;
+
+export function pathRotateRoot(rows: ConnectionRows): PathDefinition {
+  return definePath({
+    pattern: "config/rotate-root",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Replace the configured access key by a new one, whose secret is never shown.",
+        prepare: ({ storage, signal }) => findOwner(rotatable(rows.read(storage)), boundedWait(signal).signal),
+        handler: ({ storage, nowMs, prepared }) => {
+          const before = rotatable(rows.read(storage));
+          const { accessKey, ...owner } = prepared as KeyOwner;
+          if (accessKey !== before.accessKey) throw new PreparedStaleError();
+          const begun = { ...before, rotation: { ...owner, startedMs: nowMs, busyUntilMs: nowMs + CLAIM_MS } };
+          rows.write(storage, begun);
+          return {
+            kind: "effect",
+            run: async (effect) => ({ kind: "data", data: { access_key: await rotate(effect, rows, begun) } }),
+          };
+        },
+      },
+    },
+    synopsis: "Rotates the access key of the mount.",
+    description: "The old key is deleted. Its IAM user needs room for a second key.",
+  });
+}
+
+/** Ends a rotation whose request has ended without doing so. */
+export function rotationRecovery(rows: ConnectionRows): PeriodicWork {
+  return {
+    everyMs: RECOVERY_EVERY_MS,
+    run: async (context) => {
+      const connection = await context.read((storage) => rows.read(storage));
+      const { rotation: abandoned } = connection;
+      if (abandoned === undefined || abandoned.busyUntilMs > context.nowMs()) return;
+      // The new claim keeps a slow node from storing the key that is about to be deleted.
+      const rotation = { ...abandoned, busyUntilMs: context.nowMs() + CLAIM_MS };
+      if (!(await advance(context, rows, { ...connection, rotation: abandoned }, { rotation }))) return;
+      await deleteSurplusKey({ ...connection, rotation }, boundedWait(context.signal).signal);
+      await advance(context, rows, { ...connection, rotation }, { rotation: undefined });
+    },
+  };
+}
+
+function rotatable(connection: AwsConnection): AwsConnection {
+  if (connection.accessKey === "") {
+    throw new LogicalError("invalid_request", "there is no access key to rotate: configure access_key and secret_key", {
+      fromState: true,
+    });
+  }
+  if (connection.rotation === undefined) return connection;
+  throw new LogicalError("overloaded", "the access key is being rotated: try again in a minute", { fromState: true });
+}
+
+function findOwner(connection: AwsConnection, signal: AbortSignal): Promise<KeyOwner> {
+  const { accessKey } = connection;
+  return withIam(connection, signal, async (iam) => {
+    const userName = (await iam.getUser()).User?.UserName ?? "";
+    const { AccessKeyMetadata: keys = [] } = await iam.listAccessKeys({ UserName: userName });
+    const otherKeys = keys.flatMap(({ AccessKeyId }) => AccessKeyId ?? []).filter((id) => id !== accessKey);
+    return { accessKey, userName, otherKeys };
+  });
+}
+
+/** Returns the ID of the new key. All calls use the old one, because AWS accepts a new key only after some seconds. */
+async function rotate(context: EngineTransactions, rows: ConnectionRows, begun: Rotating): Promise<string> {
+  const { signal } = boundedWait(context.signal);
+  const user = { UserName: begun.rotation.userName };
+  // A repetition could create a second key.
+  const { AccessKey: created } = await withIam({ ...begun, maxRetries: 0 }, signal, (iam) =>
+    iam.createAccessKey(user),
+  ).catch(async (error: unknown) => {
+    if (error instanceof AwsError && error.unchanged) await advance(context, rows, begun, { rotation: undefined });
+    throw error;
+  });
+  const { accessKey, secretKey } = keysOf(created);
+  const switched = await advance(context, rows, begun, { accessKey, secretKey });
+  const surplus = { ...user, AccessKeyId: switched ? begun.accessKey : accessKey };
+  await withIam(begun, signal, (iam) => ignoreMissing(iam.deleteAccessKey(surplus)));
+  if (!switched) throw new LogicalError("invalid_request", "the configuration was changed during the rotation");
+  await advance(context, rows, { ...begun, accessKey }, { rotation: undefined });
+  return accessKey;
+}
+
+function deleteSurplusKey(connection: Rotating, signal: AbortSignal): Promise<void> {
+  const { userName: UserName, otherKeys, startedMs } = connection.rotation;
+  return withIam(connection, signal, async (iam) => {
+    const { AccessKeyMetadata: keys = [] } = await iam.listAccessKeys({ UserName });
+    for (const { AccessKeyId = "", CreateDate } of keys) {
+      const isKept = AccessKeyId === connection.accessKey || otherKeys.includes(AccessKeyId);
+      if (isKept || Number(CreateDate) > startedMs + CREATION_WINDOW_MS) continue;
+      await ignoreMissing(iam.deleteAccessKey({ UserName, AccessKeyId }));
+    }
+  });
+}
+
+/** Stores a change, unless the key or the claim is no longer that of `expected`. */
+function advance(
+  context: EngineTransactions,
+  rows: ConnectionRows,
+  expected: Rotating,
+  change: Partial<AwsConnection>,
+): Promise<boolean> {
+  return context.write((storage) => {
+    const stored = rows.read(storage);
+    const holds =
+      stored.accessKey === expected.accessKey && stored.rotation?.busyUntilMs === expected.rotation.busyUntilMs;
+    if (holds) rows.write(storage, { ...stored, ...change });
+    return holds;
+  });
+}

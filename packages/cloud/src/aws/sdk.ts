@@ -1,0 +1,3 @@
+/** The clients of the AWS SDK. They are large, so this file is imported at the first call. */
+export { IAM } from "@aws-sdk/client-iam";
+export { STS } from "@aws-sdk/client-sts";

@@ -1,0 +1,70 @@
+/** Requests to the API server of Kubernetes. */
+import { type JsonNode, LogicalError, parseJson } from "@strongroom/logical";
+import { sendHttp } from "@strongroom/logical/http";
+import { serverUrl } from "../server-url.ts";
+
+export interface ApiServer {
+  readonly host: string;
+  /** Certificates in PEM; "" for the system's. */
+  readonly caCert: string;
+  /** The bearer token; "" for none. */
+  readonly token: string;
+}
+
+interface ApiCall {
+  readonly method: "GET" | "POST" | "DELETE";
+  /** Segments, not escaped. */
+  readonly path: readonly string[];
+  readonly body?: object;
+}
+
+/** An answer other than success. The message never contains the bearer token. */
+export class KubernetesError extends LogicalError {
+  readonly responseStatus: number;
+
+  constructor(responseStatus: number, reason: string) {
+    super("external_error", `the Kubernetes API server answered ${responseStatus}: ${reason}`);
+    this.responseStatus = responseStatus;
+  }
+}
+
+const MAX_REASON_LENGTH = 500;
+
+/** Throws `LogicalError` for an invalid address. */
+export function hostUrl(host: string): URL {
+  return serverUrl(host, { field: "kubernetes_host" });
+}
+
+/** Returns the object of a successful answer. Throws `KubernetesError`, and the errors of `sendHttp`. */
+export async function callApi(
+  { host, caCert, token }: ApiServer,
+  { method, path, body }: ApiCall,
+  signal: AbortSignal,
+): Promise<JsonNode> {
+  const response = await sendHttp({
+    method,
+    url: [hostUrl(host).href.replace(/\/$/, ""), ...path.map(encodeURIComponent)].join("/"),
+    headers: {
+      accept: "application/json",
+      "content-type": "application/json",
+      ...(token !== "" && { authorization: `Bearer ${token}` }),
+    },
+    body: body && JSON.stringify(body),
+    tls: { ca: caCert },
+    signal,
+  });
+  const answer = objectOf(response.body);
+  if (answer === undefined) throw new KubernetesError(response.status, "the answer is not a JSON object");
+  if (response.status >= 200 && response.status < 300) return answer;
+  const message = answer.get("message")?.asString() ?? "no reason given";
+  const reason = token === "" ? message : message.replaceAll(token, "<token>");
+  throw new KubernetesError(response.status, reason.slice(0, MAX_REASON_LENGTH));
+}
+
+function objectOf(body: Uint8Array): JsonNode | undefined {
+  try {
+    return parseJson(body).object();
+  } catch {
+    return undefined;
+  }
+}

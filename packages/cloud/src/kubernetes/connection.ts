@@ -1,0 +1,33 @@
+/** A configured API server, completed by the service account of the pod that this node runs in. */
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type ApiServer, hostUrl } from "./api-server.ts";
+
+/** The kubelet puts `token` and `ca.crt` here. */
+export const POD_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+export interface KubernetesConnection extends ApiServer {
+  /** An empty `caCert` or `token` is not replaced by the pod's. */
+  readonly ignoresPod: boolean;
+}
+
+/**
+ * Reads the pod's files at each call, because the kubelet replaces the token. The pod's token goes only to a server that
+ * the pod's authority has certified. The administrator of a mount could otherwise have it sent anywhere.
+ */
+export async function apiServerOf(
+  connection: KubernetesConnection,
+  podFolder: string = POD_FOLDER,
+): Promise<ApiServer> {
+  const { ignoresPod, ...server } = connection;
+  if (ignoresPod || (server.caCert !== "" && server.token !== "")) return server;
+  const read = (name: string): Promise<string> => readFile(join(podFolder, name), "utf8").catch(() => "");
+  const podCaCert = await read("ca.crt");
+  const compact = (pem: string): string => pem.replaceAll(/\s/g, "");
+  const isOwnCluster =
+    podCaCert !== "" &&
+    hostUrl(server.host).protocol === "https:" &&
+    compact(podCaCert).includes(compact(server.caCert));
+  if (!isOwnCluster) return server;
+  return { host: server.host, caCert: podCaCert, token: server.token || (await read("token")).trim() };
+}

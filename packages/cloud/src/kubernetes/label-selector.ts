@@ -1,0 +1,66 @@
+/** Label selectors, with which roles choose namespaces. */
+import { LogicalError } from "@strongroom/logical";
+import { type ApiServer, callApi } from "./api-server.ts";
+import { isRecord, isTextList, parseManifest } from "./manifest.ts";
+
+export interface LabelSelector {
+  /** As the operator wrote it. */
+  readonly text: string;
+  /** All must hold. Without any, nothing is selected. */
+  readonly requirements: readonly Requirement[];
+}
+
+interface Requirement {
+  readonly key: string;
+  readonly operator: "In" | "NotIn" | "Exists" | "DoesNotExist";
+  readonly values: readonly string[];
+}
+
+export const NO_SELECTOR: LabelSelector = { text: "", requirements: [] };
+
+/** Throws `LogicalError`, also for an unknown member or an empty selector: a typing error must not select more. */
+export async function parseSelector(text: string, { field }: { readonly field: string }): Promise<LabelSelector> {
+  if (text === "") return NO_SELECTOR;
+  const { matchLabels = {}, matchExpressions = [], ...unknown } = await parseManifest(text, { field });
+  if (isRecord(matchLabels) && Array.isArray(matchExpressions) && Object.keys(unknown).length === 0) {
+    const labels = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: "In", values: [value] }));
+    const requirements = [...labels, ...matchExpressions].map(requirementOf);
+    if (requirements.length > 0 && requirements.every((parsed) => parsed !== undefined)) return { text, requirements };
+  }
+  throw new LogicalError(
+    "invalid_field",
+    `invalid ${field}: give matchLabels or matchExpressions, such as {"matchLabels": {"team": "shop"}}`,
+  );
+}
+
+/** Reads the labels of the namespace. Throws as `callApi`. */
+export async function selectsNamespace(
+  server: ApiServer,
+  { selector, namespace }: { readonly selector: LabelSelector; readonly namespace: string },
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (selector.requirements.length === 0) return false;
+  const found = await callApi(server, { method: "GET", path: ["api", "v1", "namespaces", namespace] }, signal);
+  const labels = found.at("metadata", "labels");
+  return selector.requirements.every((requirement) => holds(requirement, labels?.at(requirement.key)?.asString()));
+}
+
+function requirementOf(given: unknown): Requirement | undefined {
+  const { key, operator, values = [] } = isRecord(given) ? given : {};
+  if (typeof key !== "string" || !isTextList(values)) return undefined;
+  if (values.length > 0) return operator === "In" || operator === "NotIn" ? { key, operator, values } : undefined;
+  return operator === "Exists" || operator === "DoesNotExist" ? { key, operator, values } : undefined;
+}
+
+function holds({ operator, values }: Requirement, label: string | undefined): boolean {
+  switch (operator) {
+    case "In":
+      return label !== undefined && values.includes(label);
+    case "NotIn":
+      return label === undefined || !values.includes(label);
+    case "Exists":
+      return label !== undefined;
+    case "DoesNotExist":
+      return label === undefined;
+  }
+}

@@ -1,0 +1,204 @@
+import { present } from "@strongroom/runtime";
+import { beforeAll, describe, expect, it } from "vitest";
+import { EffectMount } from "../testing/effect-mount.ts";
+import { MortalNode } from "../testing/mortal-node.ts";
+import { awsFactory } from "./backend.ts";
+import { CONNECTION_ROWS } from "./config-rows.ts";
+import { readRole } from "./role-row.ts";
+import { sessionPolicies } from "./session-policies.ts";
+import { ACCOUNT, type Keys, Moto, policyAllowing } from "./testing/moto.ts";
+
+const moto = new Moto();
+const node = new MortalNode(moto, /^POST /);
+const mount = new EffectMount(awsFactory);
+mount.beforeCommit = node.step;
+mount.nowMs = Date.now();
+
+const PERMISSIONS = {
+  policy_document: policyAllowing("iam:ListUsers"),
+  policy_arns: `${ACCOUNT}:policy/roles`,
+  iam_groups: "staff",
+};
+const ASSUMED = { credential_type: "assumed_role", role_arns: `${ACCOUNT}:role/deploy` };
+
+const write = async (path: string, body: object) =>
+  expect(await mount.ask(`POST ${path}`, body)).toMatchObject({ status: 204 });
+const users = async () =>
+  (await moto.iam((iam) => iam.listUsers())).Users?.map(({ UserName }) => UserName).filter((name) => name !== "engine");
+
+async function creds(request: string, body?: object): Promise<Keys> {
+  const { error, text } = await mount.ask(request, body);
+  expect(error).toBe(undefined);
+  const { access_key, secret_key, security_token } = JSON.parse(text);
+  return { accessKey: access_key, secretKey: secret_key, sessionToken: security_token ?? "" };
+}
+
+/** Runs `operation` with a node that dies after 0, 1, 2, … steps, and returns the steps that it needs. */
+async function dieAtEachStep(operation: () => Promise<unknown>, recover: () => Promise<void>): Promise<number> {
+  for (let steps = 0; ; steps++) {
+    node.live(steps);
+    await operation().catch(() => undefined);
+    const survived = !node.isDead;
+    node.live();
+    await recover();
+    if (survived) return steps;
+  }
+}
+
+beforeAll(async () => {
+  await moto.iam(async (iam) => {
+    await iam.createPolicy({ PolicyName: "roles", PolicyDocument: policyAllowing("iam:ListRoles") });
+    for (const GroupName of ["staff", "empty"]) await iam.createGroup({ GroupName });
+    await iam.putGroupPolicy({
+      GroupName: "staff",
+      PolicyName: "groups",
+      PolicyDocument: policyAllowing("iam:ListGroups"),
+    });
+  });
+  await write("config/root", moto.fields(await moto.createUser("engine"), await node.listen()));
+  await write("roles/app", { credential_type: "iam_user", ...PERMISSIONS, user_path: "/apps/", iam_tags: "team=shop" });
+});
+
+describe("IAM users", () => {
+  it("have the permissions of their role until their lease ends", async () => {
+    await write("config/lease", { lease: "2h", lease_max: "3h" });
+    const keys = await creds("GET creds/app");
+    const { lease } = mount;
+    expect(lease.expireTimeMs).toBe(mount.nowMs + 7_200_000);
+    const { User } = await moto.iam((iam) => iam.getUser({ UserName: lease.internal["username"] as string }));
+    expect(User).toMatchObject({
+      Path: "/apps/",
+      UserName: expect.stringMatching(/^vault-.*app-\d+-\w+$/),
+      Tags: [{ Key: "team", Value: "shop" }],
+    });
+    await moto.strictly(async () => {
+      await moto.iam((iam) => Promise.all([iam.listUsers(), iam.listRoles(), iam.listGroups()]), keys);
+      await expect(moto.iam((iam) => iam.listPolicies(), keys)).rejects.toThrow("AccessDenied");
+      await mount.revoke(lease);
+      await expect(moto.iam((iam) => iam.listUsers(), keys)).rejects.toThrow("InvalidClientTokenId");
+    });
+    await mount.revoke(lease);
+    expect(await users()).toEqual([]);
+  });
+
+  it("are removed if AWS refuses one of their permissions", async () => {
+    await write("roles/broken", { credential_type: "iam_user", iam_groups: "none" });
+    expect(await mount.ask("GET creds/broken")).toMatchObject({
+      status: 400,
+      error: expect.stringContaining("NoSuchEntity"),
+    });
+    await mount.revoke();
+    expect(await users()).toEqual([]);
+  });
+
+  it("do not replace a user that has their name", async () => {
+    await write("config/root", { username_template: "engine" });
+    expect((await mount.ask("GET creds/app")).error).toContain("EntityAlreadyExists");
+    expect(mount.leases.size).toBe(0);
+    await write("config/root", { username_template: "" });
+  });
+
+  it("end with their leases, wherever a node fails while it creates or revokes one", async () => {
+    const life = async (): Promise<void> => {
+      await creds("GET creds/app");
+      await mount.revoke(mount.lease);
+    };
+    const steps = await dieAtEachStep(life, async () => {
+      await mount.revoke();
+      expect(await users()).toEqual([]);
+    });
+    expect(steps).toBe(29);
+  }, 300_000);
+});
+
+describe("credentials of STS", () => {
+  it("are those of the assumed role, for at most the role's lifetime", async () => {
+    await write("roles/deploy", { ...ASSUMED, max_sts_ttl: "30m" });
+    const keys = await creds("POST sts/deploy", { ttl: "2h", role_session_name: "job 7" });
+    expect((await moto.sts((sts) => sts.getCallerIdentity(), keys)).Arn).toContain(":assumed-role/deploy/job_7");
+    expect(mount.lease.expireTimeMs).toBe(mount.nowMs + 1_800_000);
+    await mount.revoke(mount.lease);
+  });
+
+  it.each([{ credential_type: "federation_token", ...PERMISSIONS }, { credential_type: "session_token" }])(
+    "are issued as a $credential_type",
+    async (role) => {
+      await write(`roles/${role.credential_type}`, role);
+      expect((await creds(`GET sts/${role.credential_type}`)).sessionToken).not.toBe("");
+    },
+  );
+
+  it("are limited by the policies of the role and of its groups", async () => {
+    const role = present(readRole(mount.storage, "app"), "the role exists");
+    expect(await sessionPolicies(CONNECTION_ROWS.read(mount.storage), role, AbortSignal.timeout(50_000))).toEqual({
+      Policy: expect.stringMatching(/iam:ListUsers.*iam:ListGroups/),
+      PolicyArns: [{ arn: PERMISSIONS.policy_arns }],
+    });
+  });
+
+  it.each([
+    [ASSUMED, { role_arn: `${ACCOUNT}:role/admin` }, "role_arn must be"],
+    [ASSUMED, { ttl: "1m" }, "at least 15m"],
+    [{ ...ASSUMED, iam_groups: "empty" }, {}, "that have policies"],
+    [{ credential_type: "federation_token" }, {}, "needs policy_arns"],
+  ])("are refused for %j and %j", async (role, request, reason) => {
+    await mount.ask("DELETE roles/other");
+    await write("roles/other", role);
+    expect(await mount.ask("POST sts/other", request)).toMatchObject({
+      status: 400,
+      error: expect.stringContaining(reason),
+    });
+  });
+});
+
+describe("the engine's access key", () => {
+  const stored = () => CONNECTION_ROWS.read(mount.storage);
+  const keyIds = async () =>
+    (await moto.iam((iam) => iam.listAccessKeys({ UserName: "engine" }))).AccessKeyMetadata?.map(
+      ({ AccessKeyId }) => AccessKeyId,
+    );
+
+  it("is the user's only key after a rotation, wherever the node fails", async () => {
+    const first = stored().accessKey;
+    const steps = await dieAtEachStep(
+      () => mount.ask("POST config/rotate-root"),
+      async () => {
+        mount.nowMs += 60_000;
+        await moto.strictly(() => mount.tick());
+        expect([await keyIds(), stored().rotation]).toEqual([[stored().accessKey], undefined]);
+      },
+    );
+    expect(steps).toBe(11);
+    expect(stored().accessKey).not.toBe(first);
+    expect((await mount.ask("GET config/root")).text).not.toContain(stored().secretKey);
+  }, 300_000);
+
+  it("is rotated by one request at a time", async () => {
+    mount.beforeEffect = async () => expect(await mount.ask("POST config/rotate-root")).toMatchObject({ status: 429 });
+    expect(await mount.data("POST config/rotate-root")).toEqual({ access_key: stored().accessKey });
+    mount.beforeEffect = () => Promise.resolve();
+  });
+
+  it("stays if the user has no room for another", async () => {
+    await moto.iam((iam) => iam.createAccessKey({ UserName: "engine" }));
+    const before = await keyIds();
+    expect((await mount.ask("POST config/rotate-root")).error).toContain("LimitExceeded");
+    expect([await keyIds(), stored().rotation]).toEqual([before, undefined]);
+  });
+});
+
+describe("settings", () => {
+  it.each([
+    ["roles/bad", {}],
+    ["roles/bad", { credential_type: "session_token", policy_arns: "a" }],
+    ["roles/bad", { credential_type: "iam_user", policy_document: "{" }],
+    ["roles/bad", { credential_type: "iam_user", user_path: "apps" }],
+    ["roles/bad", { ...ASSUMED, default_sts_ttl: "2h", max_sts_ttl: "1h" }],
+    ["config/root", { access_key: "other" }],
+    ["config/root", { region: "a/b" }],
+    ["config/root", { iam_endpoint: "file:///iam" }],
+    ["config/root", { username_template: "{{ random 65 }}" }],
+  ])("of %s are refused with %j", async (path, fields) => {
+    expect(await mount.ask(`POST ${path}`, fields)).toMatchObject({ status: 400 });
+  });
+});

@@ -1,0 +1,42 @@
+/** The stored connection to AWS, and the lifetimes of IAM users. */
+import { type AwsConnection, type ConnectionRows, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
+import type { LogicalStorage } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+
+/** `config/root`. */
+export interface RootRow {
+  readonly connection: AwsConnection;
+  /** "" for the default. */
+  readonly usernameTemplate: string;
+}
+
+/** `config/lease`. 0: the mount's. */
+export interface LeaseRow {
+  readonly ttlSeconds: number;
+  readonly maxTtlSeconds: number;
+}
+
+/** A mount without a configuration uses the credentials of the node. */
+export const DEFAULT_ROOT: RootRow = { connection: DEFAULT_CONNECTION, usernameTemplate: "" };
+
+export const CONNECTION_ROWS: ConnectionRows = {
+  read: (storage) => (readRoot(storage) ?? DEFAULT_ROOT).connection,
+  write: (storage, connection) => writeRoot(storage, { ...(readRoot(storage) ?? DEFAULT_ROOT), connection }),
+};
+
+export function readRoot(storage: Pick<LogicalStorage, "get">): RootRow | undefined {
+  const bytes = storage.get("config/root");
+  return bytes && decodeRow<RootRow>(bytes);
+}
+
+export function writeRoot(storage: LogicalStorage, row: RootRow): void {
+  storage.put("config/root", encodeRow(row));
+}
+
+export function readLease(storage: LogicalStorage): LeaseRow | undefined {
+  return storage.decoded("config/lease", decodeRow<LeaseRow>);
+}
+
+export function writeLease(storage: LogicalStorage, row: LeaseRow): void {
+  storage.put("config/lease", encodeRow(row));
+}

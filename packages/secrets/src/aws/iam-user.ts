@@ -1,0 +1,94 @@
+/** IAM users with one access key, which live as long as their leases. */
+import { type AwsConnection, AwsError, type Iam, ignoreMissing, keysOf, withIam } from "@strongroom/cloud/aws";
+import {
+  boundedWait,
+  type EffectResponse,
+  type HeldLease,
+  type Internal,
+  type LeaseGrant,
+  type LogicalStorage,
+  NoEffectError,
+  type PrepareContext,
+  type RequestContext,
+} from "@strongroom/logical";
+import { CONNECTION_ROWS, readLease } from "./config-rows.ts";
+import { type RoleRow, tagList } from "./role-row.ts";
+
+interface NewUser {
+  readonly connection: AwsConnection;
+  readonly role: RoleRow;
+  readonly roleName: string;
+  readonly username: string;
+}
+
+/** If a step after the first fails, the leader revokes the lease, which deletes the incomplete user. */
+export function userEffect(storage: LogicalStorage, user: NewUser): EffectResponse {
+  const { connection, role, username } = user;
+  return {
+    kind: "effect",
+    lease: grantFor(storage, { username }),
+    run: async (context) => {
+      const { signal } = boundedWait(context.signal);
+      const settings = {
+        UserName: username,
+        Path: role.user_path || "/",
+        PermissionsBoundary: role.permissions_boundary_arn || undefined,
+        Tags: tagList(role.iam_tags),
+      };
+      await withIam(connection, signal, (iam) => iam.createUser(settings)).catch((error: unknown) => {
+        throw error instanceof AwsError && error.unchanged ? new NoEffectError(error) : error;
+      });
+      const { AccessKey: key } = await withIam(connection, signal, async (iam) => {
+        await grantPermissions(iam, user);
+        return iam.createAccessKey({ UserName: username });
+      });
+      const { accessKey, secretKey } = keysOf(key);
+      return {
+        kind: "data",
+        data: { access_key: accessKey, secret_key: secretKey, security_token: null, session_token: null },
+      };
+    },
+  };
+}
+
+export function renewUser({ storage }: RequestContext, { internal }: HeldLease): LeaseGrant {
+  return grantFor(storage, internal);
+}
+
+/** The lease of a session names no user, and AWS cannot revoke a session. */
+export async function revokeUser(
+  { storage, signal }: PrepareContext,
+  { internal: { username } }: HeldLease,
+): Promise<void> {
+  if (typeof username !== "string") return;
+  await withIam(CONNECTION_ROWS.read(storage), boundedWait(signal).signal, (iam) => deleteUser(iam, username));
+}
+
+function grantFor(storage: LogicalStorage, internal: Internal): LeaseGrant {
+  return { ttlSeconds: 0, maxTtlSeconds: 0, ...readLease(storage), renewable: true, internal };
+}
+
+async function grantPermissions(iam: Iam, { role, roleName, username: UserName }: NewUser): Promise<void> {
+  for (const PolicyArn of role.policy_arns) await iam.attachUserPolicy({ UserName, PolicyArn });
+  if (role.policy_document !== "")
+    await iam.putUserPolicy({ UserName, PolicyName: roleName, PolicyDocument: role.policy_document });
+  for (const GroupName of role.iam_groups) await iam.addUserToGroup({ UserName, GroupName });
+}
+
+/**
+ * IAM deletes only a user without keys, policies and groups. The keys go first, which ends the access. If a list has a
+ * second page, the last call fails and the next attempt continues.
+ */
+async function deleteUser(iam: Iam, UserName: string): Promise<void> {
+  const keys = await ignoreMissing(iam.listAccessKeys({ UserName }));
+  if (keys === undefined) return;
+  for (const { AccessKeyId } of keys.AccessKeyMetadata ?? [])
+    await ignoreMissing(iam.deleteAccessKey({ UserName, AccessKeyId }));
+  const { AttachedPolicies = [] } = await iam.listAttachedUserPolicies({ UserName });
+  for (const { PolicyArn } of AttachedPolicies) await ignoreMissing(iam.detachUserPolicy({ UserName, PolicyArn }));
+  const { PolicyNames = [] } = await iam.listUserPolicies({ UserName });
+  for (const PolicyName of PolicyNames) await ignoreMissing(iam.deleteUserPolicy({ UserName, PolicyName }));
+  const { Groups = [] } = await iam.listGroupsForUser({ UserName });
+  for (const { GroupName } of Groups) await ignoreMissing(iam.removeUserFromGroup({ UserName, GroupName }));
+  await ignoreMissing(iam.deleteUser({ UserName }));
+}

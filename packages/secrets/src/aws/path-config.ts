@@ -1,0 +1,72 @@
+/** `config/root` and `config/lease`. */
+import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/aws";
+import { definePath, formatDuration, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { DEFAULT_ROOT, readLease, readRoot, writeLease, writeRoot } from "./config-rows.ts";
+import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
+
+export const pathRoot: PathDefinition = definePath({
+  pattern: "config/root",
+  fields: {
+    ...CONNECTION_FIELDS,
+    username_template: { type: "string", description: "The template for the names of users and sessions." },
+  },
+  operations: {
+    update: {
+      summary: "Configure the credentials with which the engine calls AWS.",
+      handler: ({ storage, nowMs, entropy }, _request, fields) => {
+        const before = readRoot(storage) ?? DEFAULT_ROOT;
+        const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
+        makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
+        writeRoot(storage, { connection: changedConnection(before.connection, fields), usernameTemplate });
+        return { kind: "empty" };
+      },
+    },
+    read: {
+      summary: "Show the configuration, without the secret key.",
+      handler: ({ storage }) => {
+        const row = readRoot(storage);
+        if (row === undefined) return { kind: "not-found" };
+        return {
+          kind: "data",
+          data: { ...connectionBody(row.connection), username_template: row.usernameTemplate || DEFAULT_TEMPLATE },
+        };
+      },
+    },
+  },
+  synopsis: "Configures the connection to AWS.",
+  description: "Omitted settings are kept.",
+});
+
+export const pathLease: PathDefinition = definePath({
+  pattern: "config/lease",
+  fields: {
+    lease: { type: "duration", description: "The lifetime of an IAM user; 0 for the mount's." },
+    lease_max: { type: "duration", description: "The lifetime with all renewals; 0 for the mount's." },
+  },
+  operations: {
+    update: {
+      summary: "Set how long IAM users live.",
+      handler: ({ storage }, _request, fields) => {
+        const [ttlSeconds, maxTtlSeconds] = [fields.get("lease"), fields.get("lease_max")];
+        if (ttlSeconds === undefined || maxTtlSeconds === undefined) {
+          throw new LogicalError("invalid_field", "both lease and lease_max are required");
+        }
+        writeLease(storage, { ttlSeconds, maxTtlSeconds });
+        return { kind: "empty" };
+      },
+    },
+    read: {
+      summary: "Show how long IAM users live.",
+      handler: ({ storage }) => {
+        const row = readLease(storage);
+        if (row === undefined) return { kind: "not-found" };
+        return {
+          kind: "data",
+          data: { lease: formatDuration(row.ttlSeconds), lease_max: formatDuration(row.maxTtlSeconds) },
+        };
+      },
+    },
+  },
+  synopsis: "Sets the lifetime of IAM users.",
+  description: "Credentials of STS have the lifetimes of their roles.",
+});

@@ -1,0 +1,148 @@
+/** `roles` and `roles/:name`: the kind of credentials, and their permissions. */
+import {
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  type JsonNode,
+  LogicalError,
+  listResponse,
+  type PathDefinition,
+} from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
+import { addressNameOf } from "../common/name-field.ts";
+import { CREDENTIAL_TYPES, type CredentialType, type RoleRow, readRole, writeRole } from "./role-row.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The name of the role." },
+  credential_type: { type: "string", description: "iam_user, assumed_role, federation_token or session_token." },
+  role_arns: { type: "comma-string-slice", description: "The IAM roles that clients may assume." },
+  policy_arns: { type: "comma-string-slice", description: "Managed policies of users, or limits of sessions." },
+  policy_document: { type: "json", description: "An inline policy of users, or a limit of sessions." },
+  iam_groups: { type: "comma-string-slice", description: "Groups that users join, or whose policies limit sessions." },
+  iam_tags: { type: "kv-pairs", description: "The tags of users." },
+  session_tags: { type: "kv-pairs", description: "The tags of the sessions of an assumed role." },
+  external_id: { type: "string", description: "The external ID that the assumed role requires." },
+  default_sts_ttl: { type: "duration", description: "The lifetime of credentials of STS (default 1h)." },
+  max_sts_ttl: { type: "duration", description: "The longest lifetime that a client may request." },
+  user_path: { type: "string", description: "The path of users in IAM (default /)." },
+  permissions_boundary_arn: { type: "string", description: "The policy that is the permissions boundary of users." },
+  mfa_serial_number: { type: "string", description: "The MFA device whose code a session token requires." },
+} as const satisfies FieldSchemas;
+
+const WITH_POLICIES: readonly CredentialType[] = ["iam_user", "assumed_role", "federation_token"];
+const OF_STS: readonly CredentialType[] = ["assumed_role", "federation_token", "session_token"];
+
+/** A setting of another type is refused: it would look like a restriction and have no effect. */
+const TYPES_OF_SETTINGS: readonly (readonly [keyof RoleRow, readonly CredentialType[]])[] = [
+  ["role_arns", ["assumed_role"]],
+  ["policy_arns", WITH_POLICIES],
+  ["policy_document", WITH_POLICIES],
+  ["iam_groups", WITH_POLICIES],
+  ["iam_tags", ["iam_user"]],
+  ["session_tags", ["assumed_role"]],
+  ["external_id", ["assumed_role"]],
+  ["default_sts_ttl", OF_STS],
+  ["max_sts_ttl", OF_STS],
+  ["user_path", ["iam_user"]],
+  ["permissions_boundary_arn", ["iam_user"]],
+  ["mfa_serial_number", ["session_token"]],
+];
+
+export const pathRoles: PathDefinition = definePath({
+  pattern: "roles/:name",
+  fields: FIELDS,
+  operations: {
+    update: {
+      summary: "Create or change the role; omitted settings are kept.",
+      handler: ({ storage }, _request, fields) => {
+        const name = addressNameOf(fields);
+        writeRole(storage, name, checked(changedRole(readRole(storage, name), fields)));
+        return { kind: "empty" };
+      },
+    },
+    read: {
+      summary: "Show the role.",
+      handler: ({ storage }, _request, fields) => {
+        const data = readRole(storage, addressNameOf(fields));
+        return data === undefined ? { kind: "not-found" } : { kind: "data", data };
+      },
+    },
+    delete: {
+      summary: "Delete the role. Its credentials live until their leases end.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(`roles/${addressNameOf(fields)}`);
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Manages the roles for which credentials are created.",
+  description: "Reading creds/ with the name of the role creates credentials.",
+});
+
+export const pathRoleList: PathDefinition = definePath({
+  pattern: "roles",
+  fields: {},
+  operations: {
+    list: {
+      summary: "List the names of the roles.",
+      handler: async ({ storage }) => listResponse(await storage.list("roles/")),
+    },
+  },
+  synopsis: "Lists roles.",
+  description: "By name.",
+});
+
+function changedRole(before: RoleRow | undefined, fields: Fields<typeof FIELDS>): RoleRow {
+  const type = CREDENTIAL_TYPES.find((known) => known === (fields.get("credential_type") ?? before?.credential_type));
+  if (type === undefined) throw invalid(`credential_type must be one of ${CREDENTIAL_TYPES.join(", ")}`);
+  const tags = (name: "iam_tags" | "session_tags") =>
+    Object.fromEntries(fields.get(name) ?? Object.entries(before?.[name] ?? {}));
+  const document = fields.get("policy_document");
+  return {
+    credential_type: type,
+    role_arns: fields.get("role_arns") ?? before?.role_arns ?? [],
+    policy_arns: fields.get("policy_arns") ?? before?.policy_arns ?? [],
+    policy_document: document === undefined ? (before?.policy_document ?? "") : compactPolicy(document),
+    iam_groups: fields.get("iam_groups") ?? before?.iam_groups ?? [],
+    iam_tags: tags("iam_tags"),
+    session_tags: tags("session_tags"),
+    external_id: fields.get("external_id") ?? before?.external_id ?? "",
+    default_sts_ttl: fields.get("default_sts_ttl") ?? before?.default_sts_ttl ?? 0,
+    max_sts_ttl: fields.get("max_sts_ttl") ?? before?.max_sts_ttl ?? 0,
+    user_path: fields.get("user_path") ?? before?.user_path ?? "",
+    permissions_boundary_arn: fields.get("permissions_boundary_arn") ?? before?.permissions_boundary_arn ?? "",
+    mfa_serial_number: fields.get("mfa_serial_number") ?? before?.mfa_serial_number ?? "",
+  };
+}
+
+function checked(role: RoleRow): RoleRow {
+  for (const [name, types] of TYPES_OF_SETTINGS) {
+    const value = role[name];
+    const isSet = Boolean(typeof value === "object" ? Object.keys(value).length : value);
+    if (isSet && !types.includes(role.credential_type))
+      throw invalid(`${name} is only valid for the credential_type ${types.join(" or ")}`);
+  }
+  if (role.max_sts_ttl > 0 && role.default_sts_ttl > role.max_sts_ttl)
+    throw invalid("default_sts_ttl must not be greater than max_sts_ttl");
+  if (!/^(?:\/(?:[!-~]{1,510}\/)?)?$/.test(role.user_path)) throw invalid("user_path must begin and end with /");
+  if (!/^(?:arn:[\w-]+:iam::\w+:policy\/.+)?$/.test(role.permissions_boundary_arn)) {
+    throw invalid("permissions_boundary_arn must be the ARN of an IAM policy");
+  }
+  return role;
+}
+
+/** Clients send the object itself, or its JSON in a string. AWS limits the length of a policy, so blanks are removed. */
+function compactPolicy(node: JsonNode): string {
+  const text = (node.asString() ?? fromUtf8(node.bytes())).trim();
+  if (text === "") return "";
+  try {
+    if (text.startsWith("{")) return JSON.stringify(JSON.parse(text));
+  } catch {
+    // Refused below.
+  }
+  throw invalid("cannot parse policy document: it must be a JSON object");
+}
+
+function invalid(message: string): LogicalError {
+  return new LogicalError("invalid_field", message, { fromState: true });
+}

@@ -1,0 +1,62 @@
+/** The policies that limit a session of STS. A session cannot join groups, so it gets their policies. */
+import { type AwsConnection, type Iam, withIam } from "@strongroom/cloud/aws";
+import { LogicalError } from "@strongroom/logical";
+import type { RoleRow } from "./role-row.ts";
+
+/** As the SDK takes them. */
+export interface SessionPolicies {
+  readonly Policy: string | undefined;
+  readonly PolicyArns: { arn: string }[] | undefined;
+}
+
+/** More than the quotas of IAM allow a group. */
+const MAX_ITEMS = 1000;
+
+/** Throws `LogicalError`. */
+export async function sessionPolicies(
+  connection: AwsConnection,
+  role: RoleRow,
+  signal: AbortSignal,
+): Promise<SessionPolicies> {
+  const documents = role.policy_document === "" ? [] : [role.policy_document];
+  const arns = [...role.policy_arns];
+  for (const group of role.iam_groups) {
+    const found = await withIam(connection, signal, (iam) => groupPolicies(iam, group));
+    documents.push(...found.documents);
+    arns.push(...found.arns);
+  }
+  // Without a policy, a federated user has no permissions, and the session of a role has all of the role's.
+  const needsPolicy = role.credential_type === "federation_token" || role.iam_groups.length > 0;
+  if (needsPolicy && documents.length + arns.length === 0) {
+    throw new LogicalError(
+      "invalid_request",
+      "the role needs policy_arns, a policy_document, or iam_groups that have policies",
+    );
+  }
+  return {
+    Policy: documents.length > 1 ? combined(documents) : documents[0],
+    PolicyArns: arns.length === 0 ? undefined : [...new Set(arns)].map((arn) => ({ arn })),
+  };
+}
+
+async function groupPolicies(iam: Iam, GroupName: string): Promise<{ documents: string[]; arns: string[] }> {
+  const { AttachedPolicies = [] } = await iam.listAttachedGroupPolicies({ GroupName, MaxItems: MAX_ITEMS });
+  const { PolicyNames = [] } = await iam.listGroupPolicies({ GroupName, MaxItems: MAX_ITEMS });
+  const documents: string[] = [];
+  for (const PolicyName of PolicyNames) {
+    const { PolicyDocument = "" } = await iam.getGroupPolicy({ GroupName, PolicyName });
+    documents.push(JSON.stringify(JSON.parse(decodeURIComponent(PolicyDocument))));
+  }
+  return { documents, arns: AttachedPolicies.flatMap(({ PolicyArn }) => PolicyArn ?? []) };
+}
+
+/** The IDs of statements are dropped, because they must be unique within a policy. */
+function combined(documents: readonly string[]): string {
+  const statements = documents.flatMap(
+    (text) => (JSON.parse(text) as { Statement?: object | object[] }).Statement ?? [],
+  );
+  return JSON.stringify({
+    Version: "2012-10-17",
+    Statement: statements.map((statement) => ({ ...statement, Sid: undefined })),
+  });
+}

@@ -1,0 +1,36 @@
+/** The stored connection to the API server: `config`. An empty host stands for the cluster that the node runs in. */
+import type { KubernetesConnection } from "@strongroom/cloud/kubernetes";
+import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+
+/** The variables in which a pod finds the host and the port of its API server. */
+export const POD_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT_HTTPS"] as const;
+
+type Reading = Pick<LogicalStorage, "get">;
+
+export function readConfig(storage: Reading): KubernetesConnection | undefined {
+  const bytes = storage.get("config");
+  return bytes && decodeRow<KubernetesConnection>(bytes);
+}
+
+export function writeConfig(storage: LogicalStorage, row: KubernetesConnection): void {
+  storage.put("config", encodeRow(row));
+}
+
+/** The connection with a host. Throws `LogicalError` if there is none. */
+export function requireConnection(storage: Reading): KubernetesConnection {
+  const row = readConfig(storage);
+  const host = row?.host || podHost();
+  if (row !== undefined && host !== undefined) return { ...row, host };
+  throw new LogicalError(
+    "invalid_request",
+    "no API server is configured: write config, outside a pod with kubernetes_host",
+    { fromState: true },
+  );
+}
+
+function podHost(): string | undefined {
+  const [host, port] = POD_VARIABLES.map((name) => process.env[name]);
+  if (!host || !port) return undefined;
+  return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}

@@ -1,0 +1,71 @@
+/** `config` and `check`. */
+import { hostUrl } from "@strongroom/cloud/kubernetes";
+import { definePath, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { POD_VARIABLES, readConfig, writeConfig } from "./config-row.ts";
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: "config",
+  fields: {
+    kubernetes_host: {
+      type: "string",
+      description: "The address of the API server (default: that of the node's pod).",
+    },
+    kubernetes_ca_cert: { type: "string", description: "The authority of the API server in PEM (default: the pod's)." },
+    service_account_jwt: { type: "string", description: "The engine's token (default: the pod's). It is never shown." },
+    disable_local_ca_jwt: { type: "bool", description: "Never use the authority and the token of the node's pod." },
+  },
+  operations: {
+    update: {
+      summary: "Configure the connection to the API server.",
+      handler: ({ storage }, _request, fields) => {
+        const before = readConfig(storage);
+        const host = fields.get("kubernetes_host") ?? before?.host ?? "";
+        if (host !== "") hostUrl(host);
+        writeConfig(storage, {
+          host,
+          caCert: fields.get("kubernetes_ca_cert") ?? before?.caCert ?? "",
+          token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
+          ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
+        });
+        return { kind: "empty" };
+      },
+    },
+    read: {
+      summary: "Show the configuration, without the token.",
+      handler: ({ storage }) => {
+        const row = readConfig(storage);
+        if (row === undefined) return { kind: "not-found" };
+        return {
+          kind: "data",
+          data: { disable_local_ca_jwt: row.ignoresPod, kubernetes_ca_cert: row.caCert, kubernetes_host: row.host },
+        };
+      },
+    },
+    delete: {
+      summary: "Delete the configuration. Leases cannot be revoked without one.",
+      handler: ({ storage }) => {
+        storage.delete("config");
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Configures the connection to Kubernetes.",
+  description: "Omitted settings are kept. In a pod, all are optional.",
+});
+
+export const pathCheck: PathDefinition = definePath({
+  pattern: "check",
+  fields: {},
+  operations: {
+    read: {
+      summary: "Check that the node's environment names an API server.",
+      handler: () => {
+        const missing = POD_VARIABLES.filter((name) => !process.env[name]);
+        if (missing.length === 0) return { kind: "empty" };
+        throw new LogicalError("invalid_request", `Missing environment variables: ${missing.join(", ")}`);
+      },
+    },
+  },
+  synopsis: "Checks whether the node runs in a pod.",
+  description: "Outside a pod, config needs kubernetes_host.",
+});

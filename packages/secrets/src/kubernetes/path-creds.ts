@@ -1,0 +1,162 @@
+/** `creds/:name`: creates a token for the role, and the objects that it needs. */
+import { type ApiServer, apiServerOf, callApi, KubernetesError, selectsNamespace } from "@strongroom/cloud/kubernetes";
+import {
+  boundedWait,
+  definePath,
+  type EffectResult,
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type LogicalRequest,
+  type LogicalResponse,
+  NoEffectError,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { present, toHex } from "@strongroom/runtime";
+import { nameOf } from "../common/name-field.ts";
+import { refused } from "../common/refused.ts";
+import { requireConnection } from "./config-row.ts";
+import {
+  collectionPath,
+  deleteObjects,
+  type Kind,
+  kindsFor,
+  type LeasedObjects,
+  manifestOf,
+} from "./leased-objects.ts";
+import { checkObjectName, makeName } from "./names.ts";
+import { type RoleRow, readRole } from "./role-row.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The name of the role." },
+  kubernetes_namespace: { type: "string", description: "The namespace; optional if the role allows only one." },
+  cluster_role_binding: { type: "bool", description: "Bind a ClusterRole in all namespaces.", default: false },
+  ttl: { type: "duration", description: "The lifetime of the token (default: the role's)." },
+  audiences: { type: "comma-string-slice", description: "The audiences of the token (default: the role's)." },
+} as const satisfies FieldSchemas;
+
+/** Kubernetes issues no shorter token. */
+const MIN_TOKEN_SECONDS = 600;
+/** For the difference between the clocks. */
+const EXPIRY_TOLERANCE_MS = 60_000;
+
+interface TokenOrder {
+  readonly role: RoleRow;
+  readonly objects: LeasedObjects;
+  readonly audiences: readonly string[];
+  readonly lease: { readonly issueTimeMs: number; readonly expireTimeMs: number };
+}
+
+export const pathCreds: PathDefinition = definePath({
+  pattern: "creds/:name",
+  caseless: true,
+  emptyIsAbsent: true,
+  fields: FIELDS,
+  operations: { update: { summary: "Create a token of a service account.", handler: create } },
+  synopsis: "Creates tokens of service accounts.",
+  description: "New accounts, roles and bindings are deleted when the lease ends. The lease cannot be renewed.",
+});
+
+function create(
+  { storage, nowMs, entropy }: RequestContext,
+  request: LogicalRequest,
+  fields: Fields<typeof FIELDS>,
+): LogicalResponse {
+  const roleName = nameOf(fields).toLowerCase();
+  const role = readRole(storage, roleName);
+  if (role === undefined) throw refused(`role '${roleName}' does not exist`);
+  const connection = requireConnection(storage);
+  const clusterWide = fields.get("cluster_role_binding");
+  if (clusterWide && role.roleKind === "Role") throw refused("a ClusterRoleBinding cannot refer to a Role");
+  // A binding in all namespaces would get around the role's list.
+  if (clusterWide && !role.namespaces.includes("*"))
+    throw refused("cluster_role_binding requires a role whose allowed_kubernetes_namespaces is *");
+  const displayName = request.caller?.displayName ?? "";
+  const objects: LeasedObjects = {
+    namespace: checkObjectName(fields.get("kubernetes_namespace") ?? onlyNamespace(role), {
+      field: "kubernetes_namespace",
+    }),
+    name: role.serviceAccount || makeName(role.nameTemplate, { displayName, roleName, nowMs, entropy }),
+    kinds: kindsFor(role, { clusterWide }),
+    owner: toHex(entropy.bytes(16)),
+  };
+  const wanted = fields.get("audiences") ?? [];
+  const audiences = wanted.length > 0 ? wanted : role.audiences;
+  return {
+    kind: "effect",
+    lease: {
+      ttlSeconds: fields.get("ttl") || role.ttlSeconds,
+      maxTtlSeconds: role.maxTtlSeconds,
+      renewable: false,
+      internal: objects,
+    },
+    run: async ({ lease, signal }) => {
+      const order = { role, objects, audiences, lease: present(lease, "the effect has a lease") };
+      return issue(await apiServerOf(connection), order, boundedWait(signal).signal);
+    },
+  };
+}
+
+function onlyNamespace({ namespaces: [first, ...others], selector }: RoleRow): string {
+  if (first !== undefined && first !== "*" && others.length === 0 && selector.text === "") return first;
+  throw refused("kubernetes_namespace is required, because the role allows several");
+}
+
+async function issue(server: ApiServer, order: TokenOrder, signal: AbortSignal): Promise<EffectResult> {
+  const { role, objects } = order;
+  await checkNamespace(server, order, signal).catch((error: unknown) => {
+    throw error instanceof LogicalError ? new NoEffectError(error) : error;
+  });
+  const created: Kind[] = [];
+  try {
+    for (const kind of objects.kinds) {
+      await callApi(
+        server,
+        { method: "POST", path: collectionPath(kind, objects.namespace), body: manifestOf(kind, objects, role) },
+        signal,
+      );
+      created.push(kind);
+    }
+    return await requestToken(server, order, signal);
+  } catch (error) {
+    if (!(error instanceof KubernetesError) || error.responseStatus < 400 || error.responseStatus >= 500) throw error;
+    // The engine may have no permission to delete the refused kind either, so a revocation would never succeed.
+    await deleteObjects(server, { ...objects, kinds: created }, signal);
+    throw new NoEffectError(refused(error.message));
+  }
+}
+
+async function checkNamespace(
+  server: ApiServer,
+  { role: { namespaces, selector }, objects: { namespace } }: TokenOrder,
+  signal: AbortSignal,
+): Promise<void> {
+  if (namespaces.includes("*") || namespaces.includes(namespace)) return;
+  if (await selectsNamespace(server, { selector, namespace }, signal)) return;
+  throw refused(`kubernetes_namespace '${namespace}' is not allowed by the role`);
+}
+
+async function requestToken(
+  server: ApiServer,
+  { objects: { namespace, name, kinds }, audiences, lease }: TokenOrder,
+  signal: AbortSignal,
+): Promise<EffectResult> {
+  const leaseSeconds = Math.round((lease.expireTimeMs - lease.issueTimeMs) / 1000);
+  // The token of a new account ends with the account, so its lease may be shorter than Kubernetes allows.
+  const expirationSeconds = kinds.length > 0 ? Math.max(leaseSeconds, MIN_TOKEN_SECONDS) : leaseSeconds;
+  const body = { apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest", spec: { audiences, expirationSeconds } };
+  const path = [...collectionPath("ServiceAccount", namespace), name, "token"];
+  const status = (await callApi(server, { method: "POST", path, body }, signal)).at("status");
+  const token = status?.at("token")?.asString();
+  if (!token) throw new LogicalError("external_error", "the answer of the Kubernetes API server contains no token");
+  const expiryMs = Date.parse(status?.at("expirationTimestamp")?.asString() ?? "");
+  const isShortened = expiryMs < lease.expireTimeMs - EXPIRY_TOLERANCE_MS;
+  return {
+    kind: "data",
+    data: { service_account_name: name, service_account_namespace: namespace, service_account_token: token },
+    ...(isShortened && {
+      warnings: [`the token expires before its lease, at ${new Date(expiryMs).toISOString()}: request a shorter ttl`],
+    }),
+  };
+}

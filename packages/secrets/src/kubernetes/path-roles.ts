@@ -1,0 +1,165 @@
+/** `roles` and `roles/:name`: the namespaces and permissions of tokens. */
+import { NO_SELECTOR, parseSelector } from "@strongroom/cloud/kubernetes";
+import {
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  type JsonValue,
+  LogicalError,
+  listResponse,
+  type OperationDefinition,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { nameOf } from "../common/name-field.ts";
+import { checkObjectName, makeName } from "./names.ts";
+import { NO_RULES, parseRules } from "./policy-rules.ts";
+import { type RoleRow, readRole, writeRole } from "./role-row.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The name of the role; case-insensitive." },
+  allowed_kubernetes_namespaces: { type: "comma-string-slice", description: "The namespaces of tokens; * for all." },
+  allowed_kubernetes_namespace_selector: {
+    type: "string",
+    description: "A label selector for further namespaces, in YAML or JSON.",
+  },
+  service_account_name: { type: "string", description: "An existing service account to create tokens for." },
+  kubernetes_role_name: { type: "string", description: "An existing role to bind to a new service account." },
+  generated_role_rules: { type: "string", description: "The rules of a new role for a new account, in YAML or JSON." },
+  kubernetes_role_type: { type: "string", description: "Role (default) or ClusterRole." },
+  name_template: { type: "string", description: "The template for the names of new objects." },
+  extra_labels: { type: "kv-pairs", description: "The labels of new objects." },
+  extra_annotations: { type: "kv-pairs", description: "The annotations of new objects." },
+  token_default_audiences: {
+    type: "comma-string-slice",
+    description: "The audiences of tokens (default: the API server).",
+  },
+  token_default_ttl: { type: "duration", description: "The lifetime of tokens; 0 for the mount's." },
+  token_max_ttl: { type: "duration", description: "The longest lifetime that a client may request." },
+} as const satisfies FieldSchemas;
+
+type RoleFields = Fields<typeof FIELDS>;
+/** The fields in YAML that the request contains. */
+type Manifests = Partial<Pick<RoleRow, "selector" | "rules">>;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Create or change the role; omitted settings are kept.",
+  prepare: (_context, _request, fields) => parseManifests(fields),
+  handler: (context, _request, fields) => {
+    const name = roleName(fields);
+    const role = changedRole({ ...readRole(context.storage, name), ...(context.prepared as Manifests) }, fields);
+    checkRole(context, role);
+    writeRole(context.storage, name, role);
+    return { kind: "empty" };
+  },
+};
+
+export const pathRoles: PathDefinition = definePath({
+  pattern: "roles/:name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show the role.",
+      handler: ({ storage }, _request, fields) => {
+        const name = roleName(fields);
+        const role = readRole(storage, name);
+        return role === undefined ? { kind: "not-found" } : { kind: "data", data: roleBody(name, role) };
+      },
+    },
+    delete: {
+      summary: "Delete the role. Its tokens live until their leases end.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(`roles/${roleName(fields)}`);
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
+  synopsis: "Manages the roles for which tokens are created.",
+  description: "Writing to creds/ with the name of the role creates a token.",
+});
+
+export const pathRoleList: PathDefinition = definePath({
+  pattern: "roles",
+  fields: {},
+  operations: {
+    list: {
+      summary: "List the names of the roles.",
+      handler: async ({ storage }) => listResponse(await storage.list("roles/")),
+    },
+  },
+  synopsis: "Lists roles.",
+  description: "By name.",
+});
+
+function roleName(fields: RoleFields): string {
+  return nameOf(fields).toLowerCase();
+}
+
+async function parseManifests(fields: RoleFields): Promise<Manifests> {
+  const field = "allowed_kubernetes_namespace_selector";
+  const [selector, rules] = [fields.get(field), fields.get("generated_role_rules")];
+  return {
+    ...(selector !== undefined && { selector: await parseSelector(selector, { field }) }),
+    ...(rules !== undefined && { rules: await parseRules(rules) }),
+  };
+}
+
+function changedRole(before: Partial<RoleRow>, fields: RoleFields): RoleRow {
+  const kind = (fields.get("kubernetes_role_type") || before.roleKind || "Role").toLowerCase();
+  if (kind !== "role" && kind !== "clusterrole")
+    throw invalid("kubernetes_role_type must be either 'Role' or 'ClusterRole'");
+  return {
+    namespaces:
+      fields.get("allowed_kubernetes_namespaces")?.map((name) => name.toLowerCase()) ?? before.namespaces ?? [],
+    selector: before.selector ?? NO_SELECTOR,
+    serviceAccount: fields.get("service_account_name") ?? before.serviceAccount ?? "",
+    boundRole: fields.get("kubernetes_role_name") ?? before.boundRole ?? "",
+    rules: before.rules ?? NO_RULES,
+    roleKind: kind === "role" ? "Role" : "ClusterRole",
+    nameTemplate: fields.get("name_template") ?? before.nameTemplate ?? "",
+    labels: Object.fromEntries(fields.get("extra_labels") ?? Object.entries(before.labels ?? {})),
+    annotations: Object.fromEntries(fields.get("extra_annotations") ?? Object.entries(before.annotations ?? {})),
+    audiences: fields.get("token_default_audiences") ?? before.audiences ?? [],
+    ttlSeconds: fields.get("token_default_ttl") ?? before.ttlSeconds ?? 0,
+    maxTtlSeconds: fields.get("token_max_ttl") ?? before.maxTtlSeconds ?? 0,
+  };
+}
+
+function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): void {
+  if (role.namespaces.length === 0 && role.selector.text === "") {
+    throw invalid("allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector must be set");
+  }
+  if ([role.serviceAccount, role.boundRole, role.rules.text].filter((text) => text !== "").length !== 1) {
+    throw invalid("exactly one of service_account_name, kubernetes_role_name and generated_role_rules must be set");
+  }
+  if (role.maxTtlSeconds > 0 && role.ttlSeconds > role.maxTtlSeconds)
+    throw invalid("token_default_ttl cannot be greater than token_max_ttl");
+  if (role.serviceAccount !== "") checkObjectName(role.serviceAccount, { field: "service_account_name" });
+  makeName(role.nameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
+}
+
+function roleBody(name: string, role: RoleRow): { readonly [key: string]: JsonValue } {
+  return {
+    allowed_kubernetes_namespace_selector: role.selector.text,
+    allowed_kubernetes_namespaces: role.namespaces,
+    extra_annotations: role.annotations,
+    extra_labels: role.labels,
+    generated_role_rules: role.rules.text,
+    kubernetes_role_name: role.boundRole,
+    kubernetes_role_type: role.roleKind,
+    name,
+    name_template: role.nameTemplate,
+    service_account_name: role.serviceAccount,
+    token_default_audiences: role.audiences,
+    token_default_ttl: role.ttlSeconds,
+    token_max_ttl: role.maxTtlSeconds,
+  };
+}
+
+function invalid(message: string): LogicalError {
+  return new LogicalError("invalid_field", message, { fromState: true });
+}

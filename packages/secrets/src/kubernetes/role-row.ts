@@ -1,0 +1,35 @@
+/** A stored role: `roles/NAME`. */
+import type { LabelSelector } from "@strongroom/cloud/kubernetes";
+import type { LogicalStorage } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+import type { PolicyRules } from "./policy-rules.ts";
+
+/** Exactly one of `serviceAccount`, `boundRole` and `rules` is not empty. */
+export interface RoleRow {
+  /** `*` allows all. */
+  readonly namespaces: readonly string[];
+  readonly selector: LabelSelector;
+  /** An existing account: only its token is created. */
+  readonly serviceAccount: string;
+  /** An existing role of Kubernetes, which is bound to a new account. */
+  readonly boundRole: string;
+  /** The rules of a new role, which is bound to a new account. */
+  readonly rules: PolicyRules;
+  readonly roleKind: "Role" | "ClusterRole";
+  /** "" for the default. */
+  readonly nameTemplate: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly audiences: readonly string[];
+  /** 0: the mount's. */
+  readonly ttlSeconds: number;
+  readonly maxTtlSeconds: number;
+}
+
+export function readRole(storage: LogicalStorage, name: string): RoleRow | undefined {
+  return storage.decoded(`roles/${name}`, decodeRow<RoleRow>);
+}
+
+export function writeRole(storage: LogicalStorage, name: string, role: RoleRow): void {
+  storage.put(`roles/${name}`, encodeRow(role));
+}

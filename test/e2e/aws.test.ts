@@ -1,0 +1,140 @@
+/** The aws auth method, against moto. */
+import { keysOf, signIdentityRequest } from "@strongroom/cloud/aws";
+import { beforeAll, describe, expect, it } from "vitest";
+import { ACCOUNT, type Keys, Moto } from "../../packages/secrets/src/aws/testing/moto.ts";
+import { DevApi, refusal } from "./dev-api.ts";
+
+const SERVER_ID = "secrets.test";
+const OTHER_ACCOUNT = "arn:aws:iam::222222222222";
+
+const moto = new Moto();
+const api = new DevApi();
+let ada: Keys;
+
+async function logIn(role: string, keys: Keys) {
+  const signed = await signIdentityRequest({ ...keys, region: "", serverId: SERVER_ID }, AbortSignal.timeout(50_000));
+  return api.send("POST auth/aws/login", { role, ...signed });
+}
+
+const bind = (role: string, arn: string, more: object = {}) =>
+  api.write(`auth/aws/role/${role}`, { bound_iam_principal_arn: arn, policies: "app", ...more });
+const createRole = (Path: string, keys?: Keys) =>
+  moto.iam((iam) => iam.createRole({ RoleName: "web", Path, AssumeRolePolicyDocument: "{}" }), keys);
+const assume = async (RoleArn: string) =>
+  keysOf((await moto.sts((sts) => sts.assumeRole({ RoleArn, RoleSessionName: "job" }))).Credentials);
+
+beforeAll(async () => {
+  ada = await moto.createUser("Ada");
+  await createRole("/apps/");
+  await api.write("sys/auth/aws", { type: "aws" });
+  await api.write("auth/aws/config/client", {
+    ...moto.fields(await moto.createUser("method")),
+    iam_server_id_header_value: SERVER_ID,
+  });
+  await bind("ada", `${ACCOUNT}:user/Ada`);
+});
+
+describe("a login with IAM", () => {
+  it("works from the command line, only with the right secret key", () =>
+    moto.strictly(async () => {
+      const command = (secret: string) =>
+        api.command(
+          "login",
+          "-method=aws",
+          "-format=json",
+          `header_value=${SERVER_ID}`,
+          `aws_access_key_id=${ada.accessKey}`,
+          `aws_secret_access_key=${secret}`,
+        );
+      const { out, err, code } = await command(ada.secretKey);
+      expect(code, err).toBe(0);
+      expect(JSON.parse(out).auth).toMatchObject({
+        policies: ["app", "default"],
+        metadata: { account_id: "123456789012", auth_type: "iam" },
+      });
+      expect((await command("wrong")).err).toContain("SignatureDoesNotMatch");
+    }));
+
+  it("can be renewed while the role admits the caller", async () => {
+    await bind("staff", `${ACCOUNT}:user/A*`);
+    const token = (await logIn("staff", ada)).auth.client_token;
+    await api.write("auth/token/renew", { token });
+    await bind("staff", `${ACCOUNT}:user/B*`);
+    expect(await api.send("POST auth/token/renew", { token })).toMatchObject(refusal(400, "does not belong"));
+  });
+
+  it.each([
+    ["role/apps/web", true, 200],
+    ["role/web", false, 200],
+    ["role/apps/web", false, 200],
+    ["role/other/web", false, 400],
+    ["*", true, 200],
+    ["role/apps/*", true, 200],
+    ["role/web*", true, 400],
+    ["user/*", true, 400],
+  ])(
+    "of an assumed role, bound as %s with unique IDs %s, gives %i",
+    async (resource, resolve_aws_unique_ids, status) => {
+      await api.send("DELETE auth/aws/role/web");
+      await bind("web", `${ACCOUNT}:${resource}`, { resolve_aws_unique_ids });
+      expect(await logIn("", await assume(`${ACCOUNT}:role/apps/web`))).toMatchObject({ status });
+    },
+  );
+
+  it("is refused for a new user with the name of a bound one", async () => {
+    await moto.createUser("bob");
+    await bind("bob", `${ACCOUNT}:user/bob`);
+    await moto.iam((iam) => iam.updateUser({ UserName: "bob", NewUserName: "former" }));
+    const successor = await moto.createUser("bob");
+    await api.write("auth/aws/role/bob", { token_ttl: "1h" });
+    expect(await logIn("bob", successor)).toMatchObject(refusal(400, "does not belong"));
+  });
+
+  it("distinguishes roles of the same name in two accounts", async () => {
+    await createRole("/", await assume(`${OTHER_ACCOUNT}:role/lookup`));
+    const stranger = await assume(`${OTHER_ACCOUNT}:role/web`);
+    for (const arn of [`${ACCOUNT}:role/apps/web`, `${ACCOUNT}:role/apps/*`, "arn:aws:iam::*:role/apps/*"]) {
+      await bind("own", arn);
+      expect(await logIn("own", stranger)).toMatchObject({ status: 400 });
+    }
+    const role = { bound_iam_principal_arn: `${OTHER_ACCOUNT}:role/web` };
+    expect(await api.send("POST auth/aws/role/other", role)).toMatchObject(refusal(400, "config/sts/222222222222"));
+    await api.write("auth/aws/config/sts/222222222222", { sts_role: `${OTHER_ACCOUNT}:role/lookup` });
+    await api.write("auth/aws/role/other", role);
+    expect(await logIn("other", stranger)).toMatchObject({ status: 200 });
+    expect(await logIn("other", await assume(`${ACCOUNT}:role/apps/web`))).toMatchObject({ status: 400 });
+  });
+
+  it("has the alias that config/identity chooses", async () => {
+    await api.write("auth/aws/config/identity", { iam_alias: "canonical_arn", iam_metadata: "client_arn" });
+    const { data } = await api.send(`GET identity/entity/id/${(await logIn("ada", ada)).auth.entity_id}`);
+    expect(data).toMatchObject({
+      aliases: [{ name: `${ACCOUNT}:user/Ada`, metadata: { client_arn: `${ACCOUNT}:user/Ada` } }],
+    });
+  });
+
+  it("works with a key of the secrets engine until its lease ends, also after both have rotated their own", async () => {
+    await api.write("sys/mounts/aws", { type: "aws" });
+    await api.write("aws/config/root", moto.fields(await moto.createUser("engine")));
+    await api.write("aws/roles/app", { credential_type: "iam_user" });
+    await moto.strictly(async () => {
+      for (const mount of ["aws", "auth/aws"]) await api.write(`${mount}/config/rotate-root`);
+      await bind("leased", `${ACCOUNT}:user/Ada,${ACCOUNT}:user/vault-*`);
+      const { data, lease_id } = await api.send("GET aws/creds/app");
+      const keys = { accessKey: `${data["access_key"]}`, secretKey: `${data["secret_key"]}` };
+      expect(await logIn("leased", keys)).toMatchObject({ status: 200 });
+      await api.write("sys/leases/renew", { lease_id });
+      await api.write("sys/leases/revoke", { lease_id });
+      expect(await logIn("leased", keys)).toMatchObject(refusal(400, "InvalidClientTokenId"));
+    });
+  });
+
+  it.each([
+    { auth_type: "ec2" },
+    { bound_vpc_id: ["vpc-1"] },
+    { bound_iam_principal_arn: "" },
+    { resolve_aws_unique_ids: false },
+  ])("has no role with %j", async (fields) => {
+    expect(await api.send("POST auth/aws/role/ada", fields)).toMatchObject({ status: 400 });
+  });
+});

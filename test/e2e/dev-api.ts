@@ -1,0 +1,62 @@
+/** A development server for a whole test file, with the complete responses of its API and its command line. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect } from "vitest";
+import { type Result, run } from "../../apps/cli/src/testing/harness.ts";
+import { DevServer } from "./dev-process.ts";
+
+export interface Reply {
+  readonly status: number;
+  /** The first error, or "". */
+  readonly error: string;
+  readonly data: Readonly<Record<string, string>>;
+  readonly auth: { readonly client_token: string; readonly entity_id: string };
+  readonly lease_id: string;
+}
+
+/** Create it at the top of a test file. */
+export class DevApi {
+  readonly home: string = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
+  #server: DevServer | undefined;
+
+  constructor() {
+    beforeAll(async () => {
+      this.#server = await DevServer.start(this.home);
+    }, 180_000);
+    afterAll(async () => {
+      await this.#server?.close();
+      rmSync(this.home, { recursive: true, force: true });
+    });
+  }
+
+  /** `request` is for example "GET sys/mounts". */
+  async send(request: string, body?: object): Promise<Reply> {
+    const [method = "", path] = request.split(" ");
+    const headers = { "X-Vault-Token": "root" };
+    const response = await fetch(`${this.#server?.address}/v1/${path}`, {
+      method,
+      headers,
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    const reply = JSON.parse((await response.text()) || "{}") as Reply & { readonly errors?: readonly string[] };
+    return { ...reply, status: response.status, error: reply.errors?.[0] ?? "" };
+  }
+
+  /** The request must succeed. */
+  async write(path: string, body: object = {}): Promise<Reply> {
+    const reply = await this.send(`POST ${path}`, body);
+    expect(reply.error).toBe("");
+    return reply;
+  }
+
+  /** Runs the command line without a token. */
+  command(...args: readonly string[]): Promise<Result> {
+    return run(args, { environment: { VAULT_ADDR: `${this.#server?.address}`, HOME: this.home } });
+  }
+}
+
+/** Matches a reply with this status whose error contains `reason`. */
+export function refusal(status: number, reason: string): object {
+  return { status, error: expect.stringContaining(reason) };
+}
