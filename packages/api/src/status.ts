@@ -61,7 +61,6 @@ const LOGICAL_RULES: Readonly<Record<LogicalErrorCode, Omit<Rule, "http">>> = {
   overloaded: { grpc: resourceExhausted },
   legacy_refusal: { grpc: failedPrecondition },
   external_error: { grpc: failedPrecondition },
-  unknown_reference: { grpc: notFound },
 };
 
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([

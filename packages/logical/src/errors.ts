@@ -27,8 +27,6 @@ export type LogicalErrorCode =
   | "overloaded"
   /** An invalid request for which Vault's clients expect the status 500. */
   | "legacy_refusal"
-  /** A PKI issuer or key does not exist. Vault's clients expect status 500 for this. */
-  | "unknown_reference"
   /** A system that the engine depends on, such as a database, refused or did not answer. */
   | "external_error";
 
@@ -51,7 +49,6 @@ export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = 
   permission_denied: 403,
   overloaded: 429,
   legacy_refusal: 500,
-  unknown_reference: 500,
   external_error: 500,
 };
 

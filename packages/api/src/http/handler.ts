@@ -353,7 +353,7 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   "outcome_unknown",
   "audit_unavailable",
   "audit_outcome_unknown",
-  "unknown_reference",
+  "legacy_refusal",
 ]);
 
 const PREFLIGHT: Reply = { status: 200, body: Buffer.alloc(0) };

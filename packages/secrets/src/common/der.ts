@@ -1,12 +1,16 @@
 /** DER (ITU-T X.690) as far as certificates and requests need it: elements to write, and to take apart. */
-import { concatBytes, fromHex } from "@strongroom/runtime";
+import { fromHex } from "@strongroom/runtime";
 
 export const DER_TAG = {
   boolean: 0x01,
   integer: 0x02,
   bitString: 0x03,
   octetString: 0x04,
+  objectIdentifier: 0x06,
+  enumerated: 0x0a,
   utf8String: 0x0c,
+  printableString: 0x13,
+  ia5String: 0x16,
   utcTime: 0x17,
   generalizedTime: 0x18,
   sequence: 0x30,
@@ -21,16 +25,33 @@ export const DER_TAG = {
 
 /** Tag, definite length in its shortest form, contents. */
 export function element(tag: number, ...contents: readonly Uint8Array[]): Uint8Array {
-  const body = concatBytes(contents);
-  const digits: number[] = [];
-  for (let rest = body.length; rest > 0; rest >>>= 8) digits.unshift(rest & 0xff);
-  const length = body.length < 0x80 ? [body.length] : [0x80 | digits.length, ...digits];
-  return concatBytes([Uint8Array.of(tag, ...length), body]);
+  return elementIn((length) => new Uint8Array(length), tag, contents);
+}
+
+/** As `element`, in memory from `allocate`. */
+export function elementIn(
+  allocate: (length: number) => Uint8Array,
+  tag: number,
+  contents: readonly Uint8Array[],
+): Uint8Array {
+  let length = 0;
+  for (const part of contents) length += part.length;
+  const digits = length < 0x80 ? 0 : 4 - (Math.clz32(length) >> 3);
+  const bytes = allocate(2 + digits + length);
+  bytes[0] = tag;
+  bytes[1] = digits === 0 ? length : 0x80 | digits;
+  let at = 2;
+  for (let digit = digits - 1; digit >= 0; digit--) bytes[at++] = length >>> (8 * digit);
+  for (const part of contents) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
 }
 
 /** From the bytes in hexadecimal. */
 export function objectIdentifier(identifier: string): Uint8Array {
-  return element(0x06, fromHex(identifier));
+  return element(DER_TAG.objectIdentifier, fromHex(identifier));
 }
 
 /** The SEQUENCE of an algorithm, from the bytes of its object identifier in hexadecimal. */

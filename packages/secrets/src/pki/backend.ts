@@ -1,0 +1,73 @@
+/** A certificate authority for X.509. The API is that of Vault's pki engine. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { certPaths } from "./certificates/path-cert.ts";
+import { certListPaths } from "./certificates/path-certs.ts";
+import { configPaths } from "./config/path-config.ts";
+import { issuePaths } from "./issuance/path-issue.ts";
+import { signPaths } from "./issuance/path-sign.ts";
+import { signVerbatimPaths } from "./issuance/path-sign-verbatim.ts";
+import { caPaths } from "./issuers/path-ca.ts";
+import { defaultPaths } from "./issuers/path-defaults.ts";
+import { importPaths } from "./issuers/path-import.ts";
+import { intermediatePaths } from "./issuers/path-intermediate.ts";
+import { pathIssuer } from "./issuers/path-issuer.ts";
+import { keyPaths } from "./issuers/path-keys.ts";
+import { rootPaths } from "./issuers/path-root.ts";
+import { signIntermediatePaths } from "./issuers/path-sign-intermediate.ts";
+import { signSelfIssuedPaths } from "./issuers/path-sign-self-issued.ts";
+import { rotateCrls } from "./revocation/crl-rotation.ts";
+import { crlPaths } from "./revocation/path-crl.ts";
+import { ocspPaths } from "./revocation/path-ocsp.ts";
+import { revokePaths } from "./revocation/path-revoke.ts";
+import { signCrlPaths } from "./revocation/path-sign-crl.ts";
+import { revokeLeased } from "./revocation/revoke.ts";
+import { SignedCrls } from "./revocation/signed-crls.ts";
+import { rolePaths } from "./roles/path-roles.ts";
+import { continueTidy, scheduleTidy } from "./tidy/operation.ts";
+import { tidyPaths } from "./tidy/path-tidy.ts";
+
+/** The periodic work of other mounts waits for a run to end. */
+const TIDY_BUDGET_MS = 4000;
+
+export const pkiFactory: BackendFactory = { type: "pki", category: "secret", create: createBackend };
+
+function createBackend(): Backend {
+  const crls = new SignedCrls();
+  return defineBackend({
+    type: "pki",
+    help: "This backend is a certificate authority: it issues and revokes X.509 certificates, and serves CRLs and OCSP.",
+    paths: [
+      ...rootPaths,
+      ...intermediatePaths,
+      ...importPaths,
+      ...signIntermediatePaths,
+      ...signSelfIssuedPaths,
+      pathIssuer,
+      ...caPaths,
+      ...keyPaths,
+      ...defaultPaths,
+      ...configPaths,
+      ...rolePaths,
+      ...issuePaths,
+      ...signPaths,
+      ...signVerbatimPaths,
+      ...certPaths,
+      ...certListPaths,
+      ...revokePaths,
+      ...crlPaths(crls),
+      ...signCrlPaths,
+      ...ocspPaths,
+      ...tidyPaths,
+    ],
+    forget: revokeLeased,
+    periodic: {
+      everyMs: 1000,
+      async run(work) {
+        await rotateCrls(work);
+        await scheduleTidy(work);
+        await continueTidy(work, TIDY_BUDGET_MS);
+      },
+    },
+    release: () => crls.clear(),
+  });
+}

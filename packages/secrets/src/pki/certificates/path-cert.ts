@@ -1,0 +1,45 @@
+/** `cert/:serial`: a stored certificate, without a token. */
+import type { Fields, PathDefinition } from "@strongroom/logical";
+import { certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
+import { allIssuers } from "../issuers/issuer-row.ts";
+import { revocationOf, revocationTimes } from "../revocation/revocation-row.ts";
+import type { Reader } from "../settings.ts";
+import { certificatePem } from "../x509/certificate.ts";
+import { parseSerial } from "../x509/serial.ts";
+import { readCertificate, type StoredCertificate } from "./certificate-row.ts";
+
+const fields = {
+  serial: { type: "string", description: "The serial number, with colons or hyphens.", default: "" },
+} as const;
+
+export const certPaths: readonly PathDefinition[] = [
+  publicPath(
+    { pattern: "cert/:serial", noun: "a certificate and its revocation time", fields },
+    ({ storage }, _request, given) => {
+      const found = find(storage, given);
+      if (found === undefined) return { kind: "not-found" };
+      const revocation = revocationOf(storage, found);
+      if (revocation === undefined) return certReply(certificatePem(found.der));
+      const issuer = allIssuers(storage).find(({ authority }) => authority === found.authority);
+      return certReply(certificatePem(found.der), {
+        ...revocationTimes(revocation.revokedMs),
+        ...(issuer && { issuer_id: issuer.id }),
+      });
+    },
+  ),
+  publicPath({ pattern: "cert/:serial/raw", noun: "a certificate in DER", fields }, ({ storage }, _request, given) =>
+    download(MEDIA_TYPE.certificate, find(storage, given)?.der),
+  ),
+  publicPath(
+    { pattern: "cert/:serial/raw/pem", noun: "a certificate in PEM", fields },
+    ({ storage }, _request, given) => {
+      const found = find(storage, given);
+      return download(MEDIA_TYPE.certificatePem, found && certificatePem(found.der));
+    },
+  ),
+];
+
+function find(storage: Reader, given: Fields<typeof fields>): StoredCertificate | undefined {
+  const serial = parseSerial(given.get("serial"));
+  return serial === undefined ? undefined : readCertificate(storage, serial);
+}

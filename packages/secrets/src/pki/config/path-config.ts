@@ -1,0 +1,54 @@
+/** `config/urls`, `config/cluster` and `config/crl`. Each affects the contents of CRLs, so a change publishes new ones. */
+import type { PathDefinition } from "@strongroom/logical";
+import { logEnd } from "../revocation/crl-log.ts";
+import { allAuthorities } from "../revocation/crl-rotation.ts";
+import { publish } from "../revocation/crl-state.ts";
+import type { WriteContext } from "../settings.ts";
+import { invalid } from "../x509/invalid.ts";
+import { CLUSTER, checkUrl } from "./cluster.ts";
+import { CRL_CONFIG, type CrlConfig, periodMs } from "./crl.ts";
+import { checkUrls, URLS } from "./urls.ts";
+
+export const configPaths: readonly PathDefinition[] = [
+  URLS.definePath({
+    noun: "the URLs in issued certificates",
+    description: "They apply to issuers without URLs of their own, and to certificates that are issued from now on.",
+    onChange(after, context) {
+      checkUrls(after, after.enable_templating);
+      publishAll(context);
+    },
+  }),
+  CLUSTER.definePath({
+    noun: "the addresses of this mount",
+    description: "The values of {{cluster_path}} and {{cluster_aia_path}} in URL templates. ACME needs path.",
+    onChange(after, context) {
+      for (const [name, url] of Object.entries(after)) if (url !== "") checkUrl(name, url);
+      publishAll(context);
+    },
+  }),
+  CRL_CONFIG.definePath({
+    noun: "the settings of CRLs and OCSP",
+    description: "By default a revocation is on the CRL at once. In every mode, CRLs are replaced before they expire.",
+    onChange(after, context) {
+      checkCrlConfig(after);
+      publishAll(context);
+    },
+  }),
+];
+
+function checkCrlConfig(config: CrlConfig): void {
+  const expiryMs = periodMs(config, "expiry");
+  periodMs(config, "ocsp_expiry");
+  if (expiryMs === 0) throw invalid("expiry must be at least one second");
+  if (periodMs(config, "auto_rebuild_grace_period") >= expiryMs && config.auto_rebuild)
+    throw invalid("auto_rebuild_grace_period must be shorter than expiry");
+  if (periodMs(config, "delta_rebuild_interval") >= expiryMs && config.enable_delta)
+    throw invalid("delta_rebuild_interval must be shorter than expiry");
+  if (config.enable_delta && !config.auto_rebuild) throw invalid("enable_delta requires auto_rebuild");
+}
+
+/** Reads the end of each log in this transaction, so that switching `auto_rebuild` on withdraws no entry. */
+function publishAll(context: WriteContext): void {
+  for (const authority of allAuthorities(context.storage))
+    publish(context, authority, "complete", logEnd(context.storage, authority).cut);
+}

@@ -1,0 +1,49 @@
+/** The last step of all issuance: an issuer signs a template, and the certificate is stored. */
+import type { RequestContext } from "@strongroom/logical";
+import { type StoredCertificate, storeCertificate } from "../certificates/certificate-row.ts";
+import { urlExtensions } from "../config/urls.ts";
+import { chainOf, type Issuer, signerOf } from "../issuers/issuer-row.ts";
+import { type CertificateTemplate, writeCertificate } from "../x509/certificate.ts";
+import { newSerial } from "../x509/serial.ts";
+import type { SignatureOptions } from "../x509/signature.ts";
+import type { GrantedValidity } from "./validity.ts";
+
+export type SigningContext = Pick<RequestContext, "storage" | "nowMs" | "mount" | "entropy" | "renderIdentity">;
+
+export interface Template extends CertificateTemplate {
+  readonly validity: GrantedValidity;
+}
+
+export interface Issued extends StoredCertificate, GrantedValidity {
+  /** Begins with the issuer. */
+  readonly chain: readonly Issuer[];
+}
+
+/** Throws `LogicalError` if the issuer cannot sign. */
+export function certify(
+  { storage, entropy }: SigningContext,
+  issuer: Issuer,
+  template: Template,
+  options: SignatureOptions & { readonly no_store?: boolean },
+): Issued {
+  const signer = signerOf(storage, issuer, "issuing-certificates", options);
+  const serial = newSerial(entropy);
+  const der = writeCertificate(
+    serial,
+    { ...template, extensions: [...urlExtensions(storage, issuer), ...template.extensions] },
+    signer,
+  );
+  const { notBeforeMs, notAfterMs, warnings } = template.validity;
+  // All reads come first: a transaction that has written bypasses the cache of decoded rows.
+  const issued = {
+    serial,
+    der,
+    authority: issuer.authority,
+    notBeforeMs,
+    notAfterMs,
+    warnings,
+    chain: chainOf(storage, issuer),
+  };
+  if (options.no_store !== true) storeCertificate(storage, issued);
+  return issued;
+}

@@ -1,0 +1,19 @@
+/**
+ * New keys for an operation with `preparesOnDemand`. Only RSA is slow enough to be generated outside the transaction, and only
+ * after the request has passed its checks.
+ */
+import { PreparedStaleError, type RequestContext } from "@strongroom/logical";
+import { generateEcKey, generateEd25519Key, generateRsaKey, type KeyPair, type KeySpec } from "../x509/key-pair.ts";
+
+export async function prepareKey({ type, bits }: KeySpec): Promise<KeyPair | undefined> {
+  return type === "rsa" ? generateRsaKey(bits) : undefined;
+}
+
+/** Throws `PreparedStaleError` to have `prepareKey` called. */
+export function newKey(context: RequestContext, { type, bits }: KeySpec): KeyPair {
+  if (type === "ec") return generateEcKey(bits);
+  if (type === "ed25519") return generateEd25519Key();
+  const prepared = context.prepared as KeyPair | undefined;
+  if (prepared?.bits !== bits) throw new PreparedStaleError();
+  return prepared;
+}

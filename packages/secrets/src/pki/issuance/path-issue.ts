@@ -1,0 +1,54 @@
+/** `issue/:role`: a new key with its certificate. */
+import { definePath, type Fields, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import { type Role, requireRole } from "../roles/role-row.ts";
+import { type KeySpec, keySpecOf } from "../x509/key-pair.ts";
+import { certify } from "./certify.ts";
+import { leafTemplate } from "./leaf.ts";
+import { LEAF_FIELDS, orderOf, replyOptionsOf, withIssuerPattern } from "./leaf-fields.ts";
+import { newKey, prepareKey } from "./new-key.ts";
+import { issuedReply } from "./output.ts";
+
+const FIELDS = {
+  ...LEAF_FIELDS,
+  key_type: { type: "string", description: "rsa, ec or ed25519, if the role's key_type is any." },
+  key_bits: { type: "int", description: "The size of the key, if the role's key_type is any.", default: 0 },
+} as const;
+
+export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:role").map((pattern) =>
+  definePath({
+    pattern,
+    emptyIsAbsent: true,
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: "Generate a key and a certificate.",
+        preparesOnDemand: true,
+        prepare: ({ storage }, _request, fields) =>
+          prepareKey(specOf(requireRole(storage, fields.get("role")), fields)),
+        handler(context, request, fields) {
+          const role = requireRole(context.storage, fields.get("role"));
+          const options = replyOptionsOf(fields, role);
+          const order = orderOf(context, request, fields, role);
+          const spec = specOf(role, fields);
+          const { subject, validity, extensions } = leafTemplate(context, order, spec.type);
+          const key = newKey(context, spec);
+          const issued = certify(context, order.issuer, { subject, validity, extensions, spki: key.spki }, role);
+          const isIgnored = role.key_type !== "any" && (fields.has("key_type") || fields.has("key_bits"));
+          const warnings = isIgnored ? ["key_type and key_bits are ignored, because the role sets them."] : [];
+          return withWarnings(issuedReply(context, issued, { key, ...options }), warnings);
+        },
+      },
+    },
+    synopsis: "Issues a certificate with a new key.",
+    description: "The private key is returned once and not stored. With sign/, the key stays with the client.",
+  }),
+);
+
+function specOf(role: Role, fields: Fields<typeof FIELDS>): KeySpec {
+  if (role.key_type !== "any") return keySpecOf(role.key_type, role.key_bits);
+  const type = fields.get("key_type");
+  if (type === undefined)
+    throw refused('role key type "any" not allowed for issuing certificates without key_type in the request');
+  return keySpecOf(type, fields.get("key_bits"));
+}

@@ -1,0 +1,44 @@
+/** The key of a new CA: generated and stored, or one that the mount has. */
+import type { Fields, RequestContext } from "@strongroom/logical";
+import { newKey, prepareKey } from "../issuance/new-key.ts";
+import { invalid } from "../x509/invalid.ts";
+import { type KeyPair, keySpecOf, privateKeyOf } from "../x509/key-pair.ts";
+import { KEYS } from "./directory.ts";
+import { importKey } from "./import.ts";
+import { readKey, type StoredKey } from "./key-row.ts";
+
+export const CA_KEY_FIELDS = {
+  key_type: { type: "string", description: "rsa, ec or ed25519.", default: "rsa" },
+  key_bits: { type: "int", description: "The size of the key; 0 for 2048 (rsa) or 256 (ec).", default: 0 },
+  key_name: { type: "string", description: "A name that can be used in place of the key's id.", default: "" },
+  key_ref: { type: "string", description: "The id or name of an existing key.", default: "default" },
+} as const;
+
+export const KEY_SOURCE_FIELD = {
+  type: "string",
+  description: "internal: a new key. exported: a new key, which is also returned. existing: the key of key_ref.",
+  default: "existing",
+} as const;
+
+type Given = Fields<typeof CA_KEY_FIELDS>;
+
+export function prepareCaKey(fields: Given): Promise<unknown> {
+  return prepareKey(keySpecOf(fields.get("key_type"), fields.get("key_bits")));
+}
+
+/** Throws `LogicalError` and `PreparedStaleError`. */
+export function caKey(
+  context: RequestContext,
+  source: string,
+  fields: Given,
+): { readonly key: StoredKey; readonly exported?: KeyPair } {
+  const { storage } = context;
+  if (source === "existing") return { key: readKey(storage, KEYS.require(storage, fields.get("key_ref")).id) };
+  if (source === "kms") throw invalid("keys in a key service are not supported; use internal, exported or existing");
+  if (source !== "internal" && source !== "exported")
+    throw invalid("the path must end in internal, exported or existing");
+  const pair = newKey(context, keySpecOf(fields.get("key_type"), fields.get("key_bits")));
+  const key = readKey(storage, importKey(context, privateKeyOf(pair.secret), fields.get("key_name")).id);
+  if (source === "exported") return { key, exported: pair };
+  return { key };
+}

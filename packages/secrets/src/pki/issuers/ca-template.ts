@@ -1,0 +1,57 @@
+/** The subject and extensions of a CA certificate, from the fields of a request. */
+import type { Fields } from "@strongroom/logical";
+import { FORMAT_FIELDS } from "../issuance/output.ts";
+import { REQUEST_FIELDS, requestedNames, withCommonName } from "../issuance/request.ts";
+import { defaultsOf, type Settings, withGiven } from "../settings.ts";
+import { altNames, caConstraints, EXTENSION, type ExtensionList, keyUsage, listExtension } from "../x509/extensions.ts";
+import { KEY_USAGE, purposesOf, USAGE_FIELDS, usageMask } from "../x509/key-usage.ts";
+import { CONSTRAINT_FIELDS, nameConstraints } from "../x509/name-constraints.ts";
+import { SIGNATURE_FIELDS } from "../x509/signature.ts";
+import { encodeSubject, SUBJECT_FIELDS } from "../x509/subject.ts";
+
+const OWN_FIELDS = {
+  not_before_duration: { type: "duration", description: "How far the start of validity is backdated.", default: 30 },
+  max_path_length: { type: "int", description: "How many CAs may follow this one; -1 for no limit.", default: -1 },
+  issuer_name: { type: "string", description: "For a root: a name that can be used in place of the issuer's id." },
+} as const;
+
+type CaFields = typeof OWN_FIELDS &
+  typeof REQUEST_FIELDS &
+  typeof SUBJECT_FIELDS &
+  typeof USAGE_FIELDS &
+  typeof CONSTRAINT_FIELDS &
+  typeof SIGNATURE_FIELDS &
+  typeof FORMAT_FIELDS;
+
+export const CA_FIELDS: CaFields = {
+  ...OWN_FIELDS,
+  ...REQUEST_FIELDS,
+  ...SUBJECT_FIELDS,
+  ...USAGE_FIELDS,
+  ...CONSTRAINT_FIELDS,
+  ...SIGNATURE_FIELDS,
+  ...FORMAT_FIELDS,
+};
+
+type CaRequest = Settings<CaFields>;
+
+export function caRequestOf(fields: Fields<CaFields>): CaRequest {
+  return withGiven(defaultsOf(CA_FIELDS), fields);
+}
+
+/** Throws `LogicalError`. */
+export function caNames(request: CaRequest): { readonly subject: Uint8Array; readonly extensions: ExtensionList } {
+  const subject = encodeSubject(request);
+  const names = withCommonName(requestedNames(request), request.exclude_cn_from_sans ? "" : request.common_name);
+  return { subject, extensions: [altNames(names, subject)] };
+}
+
+/** A CA can always sign certificates and CRLs; `moreUsages` is a mask. Throws `LogicalError`. */
+export function caExtensions(request: CaRequest, moreUsages = 0): ExtensionList {
+  return [
+    keyUsage(KEY_USAGE.certSign | KEY_USAGE.crlSign | usageMask(request.key_usage) | moreUsages),
+    caConstraints(request.max_path_length),
+    listExtension(EXTENSION.extendedKeyUsage, purposesOf(request.ext_key_usage, request.ext_key_usage_oids)),
+    nameConstraints(request),
+  ];
+}

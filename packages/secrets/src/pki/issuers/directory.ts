@@ -1,0 +1,100 @@
+/**
+ * The ids and names of a mount's issuers or keys, with the default. They share one row, so that a transaction can depend on
+ * all of them: a listing guards nothing.
+ */
+import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../../common/json-row.ts";
+import { checkName } from "../../common/name-field.ts";
+import { refused } from "../../common/refused.ts";
+import type { Page } from "../paging.ts";
+import type { Reader } from "../settings.ts";
+import { invalid } from "../x509/invalid.ts";
+
+interface Entry {
+  readonly id: string;
+  /** May be empty. */
+  readonly name: string;
+}
+
+interface DirectoryRow {
+  /** Oldest first. */
+  readonly entries: readonly Entry[];
+  /** Empty if there is no default. */
+  readonly defaultId: string;
+  /** For issuers: each new one with a key becomes the default. */
+  readonly followsLatest: boolean;
+}
+
+export const MAX_ENTRIES = 256;
+const EMPTY: DirectoryRow = { entries: [], defaultId: "", followsLatest: false };
+
+class Directory {
+  readonly #noun: string;
+  readonly #path: string;
+
+  constructor(noun: "issuer" | "key") {
+    this.#noun = noun;
+    this.#path = `config/${noun}s`;
+  }
+
+  read(storage: Reader): DirectoryRow {
+    return storage.decoded(this.#path, decodeRow<DirectoryRow>) ?? EMPTY;
+  }
+
+  /** Ordered by id. */
+  page(storage: Reader, { after, limit }: Page): readonly Entry[] {
+    const later = this.read(storage).entries.filter(({ id }) => id > after);
+    return later.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, limit);
+  }
+
+  /** `reference` is an id, a name or "default". */
+  find(storage: Reader, reference: string): Entry | undefined {
+    const { entries, defaultId } = this.read(storage);
+    const wanted = reference === "default" ? defaultId : reference;
+    return wanted === "" ? undefined : entries.find(({ id, name }) => id === wanted || name === wanted);
+  }
+
+  /** Throws `LogicalError` with `code` if there is none. */
+  require(storage: Reader, reference: string, code: "invalid_request" | "legacy_refusal" = "invalid_request"): Entry {
+    const entry = this.find(storage, reference);
+    if (entry !== undefined) return entry;
+    const message =
+      reference === "default"
+        ? `no default ${this.#noun} currently configured`
+        : `unable to find PKI ${this.#noun} for reference: ${reference}`;
+    throw new LogicalError(code, message, { fromState: true });
+  }
+
+  /** Adds or renames an entry. Throws `LogicalError` if the name is invalid or taken. */
+  put(storage: LogicalStorage, entry: Entry): void {
+    const { id, name } = entry;
+    if (name !== "" && checkName(name).toLowerCase() === "default")
+      throw invalid(`reserved keyword 'default' can not be used as ${this.#noun} name`);
+    if ((this.find(storage, name)?.id ?? id) !== id) throw refused(`${this.#noun} name already in use`);
+    const { entries } = this.read(storage);
+    const at = entries.findIndex((other) => other.id === id);
+    if (at < 0 && entries.length >= MAX_ENTRIES) throw refused(`a mount has at most ${MAX_ENTRIES} ${this.#noun}s`);
+    this.change(storage, { entries: at < 0 ? [...entries, entry] : entries.with(at, entry) });
+  }
+
+  /** Deletes the entry and its own row. */
+  delete(storage: LogicalStorage, id: string): void {
+    const { entries, defaultId } = this.read(storage);
+    this.change(storage, {
+      entries: entries.filter((entry) => entry.id !== id),
+      defaultId: defaultId === id ? "" : defaultId,
+    });
+    storage.delete(this.rowPath(id));
+  }
+
+  change(storage: LogicalStorage, changes: Partial<DirectoryRow>): void {
+    storage.put(this.#path, encodeRow({ ...this.read(storage), ...changes }));
+  }
+
+  rowPath(id: string): string {
+    return `${this.#noun}s/${id}`;
+  }
+}
+
+export const ISSUERS: Directory = new Directory("issuer");
+export const KEYS: Directory = new Directory("key");

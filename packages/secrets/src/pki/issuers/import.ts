@@ -1,0 +1,110 @@
+/** Adds keys and issuers to a mount and links them, in whatever order they arrive. */
+import { createHash, type KeyObject } from "node:crypto";
+import type { RequestContext } from "@strongroom/logical";
+import { equalBytes, toHex, toUuid } from "@strongroom/runtime";
+import { republish } from "../revocation/crl-state.ts";
+import { revocationOf } from "../revocation/revocation-row.ts";
+import { isIssuedBy, partsOf } from "../x509/certificate.ts";
+import { invalid } from "../x509/invalid.ts";
+import { checkStrength, isPrivateKeyOf, publicKeyOf } from "../x509/key-pair.ts";
+import { KEY_USAGE } from "../x509/key-usage.ts";
+import type { ParsedCertificate } from "../x509/parse.ts";
+import { ISSUERS, KEYS } from "./directory.ts";
+import {
+  allIssuers,
+  DEFAULT_SETTINGS,
+  type IssuerRow,
+  readIssuer,
+  USAGES,
+  type Usage,
+  writeIssuer,
+} from "./issuer-row.ts";
+import { findKeyId, writeKey } from "./key-row.ts";
+
+export interface Imported {
+  readonly id: string;
+  /** The mount already had it, and it keeps its name. */
+  readonly existed: boolean;
+}
+
+/** The first key becomes the default. Throws `LogicalError`. */
+export function importKey({ storage, entropy }: RequestContext, key: KeyObject, name = ""): Imported {
+  const publicKey = publicKeyOf(key);
+  checkStrength(publicKey);
+  if (!isPrivateKeyOf(key, publicKey.spki)) throw invalid("the private key does not match its own public key");
+  const known = findKeyId(storage, publicKey.spki);
+  if (known !== undefined) return { id: known, existed: true };
+  const id = toUuid(entropy.bytes(16));
+  KEYS.put(storage, { id, name });
+  writeKey(storage, id, key);
+  if (KEYS.read(storage).defaultId === "") KEYS.change(storage, { defaultId: id });
+  for (const issuer of allIssuers(storage).filter(({ parts }) => equalBytes(parts.spki, publicKey.spki))) {
+    writeIssuer(storage, { ...issuer, keyId: id });
+    if (ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: issuer.id });
+  }
+  return { id, existed: false };
+}
+
+/** The first issuer with a key becomes the default. Throws `LogicalError`. */
+export function importIssuer(
+  context: RequestContext,
+  certificate: ParsedCertificate,
+  {
+    id = toUuid(context.entropy.bytes(16)),
+    name = "",
+    algorithm = "",
+  }: { id?: string; name?: string; algorithm?: string } = {},
+): Imported {
+  const { storage } = context;
+  const { der, serial, keyUsage = KEY_USAGE.crlSign } = certificate;
+  if (!certificate.isCa) throw invalid("refusing to import a certificate that is not marked for CA use");
+  const others = allIssuers(storage);
+  const known = others.find((other) => equalBytes(other.der, der));
+  if (known !== undefined) return { id: known.id, existed: true };
+  const parts = partsOf(der);
+  const authority = createHash("sha256").update(parts.subject).update(parts.spki).digest("hex").slice(0, 32);
+  const signedBy = [{ parts, authority }, ...others].find((ca) => isIssuedBy(der, ca.parts))?.authority ?? "";
+  const revocation = revocationOf(storage, { serial, authority: signedBy });
+  const row = {
+    id,
+    certificate: Buffer.from(der).toString("base64"),
+    keyId: findKeyId(storage, parts.spki) ?? "",
+    authority,
+    signedBy,
+    serial,
+    keyIdentifier: toHex(certificate.keyIdentifier),
+    notAfterMs: certificate.notAfterMs,
+    maxPathLength: certificate.maxPathLength,
+    maySignCrls: (keyUsage & KEY_USAGE.crlSign) !== 0,
+    ...(revocation && { revokedMs: revocation.revokedMs }),
+  };
+  ISSUERS.put(storage, { id, name });
+  writeIssuer(storage, {
+    ...row,
+    settings: { ...DEFAULT_SETTINGS, usage: possibleUsages(row), revocation_signature_algorithm: algorithm },
+  });
+  for (const other of others) {
+    if (other.signedBy === "" && isIssuedBy(other.der, parts)) writeIssuer(storage, { ...other, signedBy: authority });
+  }
+  if (row.keyId !== "" && ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: id });
+  republish(context, authority);
+  return { id, existed: false };
+}
+
+/** The usages that the certificate and its revocation status allow. */
+export function possibleUsages({ maySignCrls, revokedMs }: Pick<IssuerRow, "maySignCrls" | "revokedMs">): Usage[] {
+  return USAGES.filter(
+    (usage) =>
+      (usage !== "crl-signing" || maySignCrls) && (usage !== "issuing-certificates" || revokedMs === undefined),
+  );
+}
+
+/** Applies `default_follows_latest_issuer` to the new issuers of one request. Returns warnings. */
+export function followLatest({ storage }: RequestContext, ids: readonly string[]): string[] {
+  if (!ISSUERS.read(storage).followsLatest) return [];
+  const [latest, another] = ids.filter((id) => readIssuer(storage, id).keyId !== "");
+  if (another !== undefined)
+    return ["The default issuer is unchanged, because several issuers with keys were imported."];
+  if (latest !== undefined) ISSUERS.change(storage, { defaultId: latest });
+  return [];
+}

@@ -1,0 +1,127 @@
+/** An issuer: a CA certificate with its settings. The row repeats what signing needs, so that issuing parses nothing. */
+import type { LogicalStorage } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { decodeRow, encodeRow } from "../../common/json-row.ts";
+import { refused } from "../../common/refused.ts";
+import { URL_FIELDS } from "../config/urls.ts";
+import { defaultsOf, type Reader, type Settings } from "../settings.ts";
+import { type CaSigner, type CertificateParts, certificatePem, partsOf } from "../x509/certificate.ts";
+import { algorithmFor, algorithmNamed, type SignatureOptions } from "../x509/signature.ts";
+import { ISSUERS } from "./directory.ts";
+import { readKey } from "./key-row.ts";
+
+export const USAGES = ["crl-signing", "issuing-certificates", "ocsp-signing", "read-only"] as const;
+export type Usage = (typeof USAGES)[number];
+
+export const ISSUER_REF = { type: "string", description: "The issuer's id or name.", default: "default" } as const;
+
+export interface IssuerSettings extends Settings<typeof URL_FIELDS> {
+  readonly leaf_not_after_behavior: string;
+  /** Ids, beginning with the issuer's own; empty if the chain is computed. */
+  readonly manual_chain: readonly string[];
+  readonly usage: readonly string[];
+  readonly revocation_signature_algorithm: string;
+  readonly enable_aia_url_templating: boolean;
+}
+
+export const DEFAULT_SETTINGS: IssuerSettings = {
+  ...defaultsOf(URL_FIELDS),
+  leaf_not_after_behavior: "err",
+  manual_chain: [],
+  usage: USAGES,
+  revocation_signature_algorithm: "",
+  enable_aia_url_templating: false,
+};
+
+export interface IssuerRow {
+  readonly id: string;
+  /** DER in base64. */
+  readonly certificate: string;
+  /** Empty if the mount does not have the private key. */
+  readonly keyId: string;
+  /** The hash of subject and public key. Issuers with the same authority, such as a reissued root, share a CRL. */
+  readonly authority: string;
+  /** The authority that signed the certificate; empty until the mount has an issuer of it. */
+  readonly signedBy: string;
+  readonly serial: string;
+  /** In hexadecimal. */
+  readonly keyIdentifier: string;
+  readonly notAfterMs: number;
+  /** -1 for no limit. */
+  readonly maxPathLength: number;
+  /** The certificate's key usage allows it. */
+  readonly maySignCrls: boolean;
+  readonly revokedMs?: number;
+  readonly settings: IssuerSettings;
+}
+
+export interface Issuer extends IssuerRow {
+  readonly der: Uint8Array;
+  readonly pem: string;
+  readonly parts: CertificateParts;
+}
+
+export function readIssuer(storage: Reader, id: string): Issuer {
+  return present(storage.decoded(ISSUERS.rowPath(id), decode), "a listed issuer has a row");
+}
+
+/** `reference` is an id, a name or "default". Throws `LogicalError`. */
+export function requireIssuer(storage: Reader, reference: string): Issuer {
+  return readIssuer(storage, ISSUERS.require(storage, reference).id);
+}
+
+export function findIssuer(storage: Reader, reference: string): Issuer | undefined {
+  const entry = ISSUERS.find(storage, reference);
+  return entry && readIssuer(storage, entry.id);
+}
+
+/** Oldest first. */
+export function allIssuers(storage: Reader): Issuer[] {
+  return ISSUERS.read(storage).entries.map(({ id }) => readIssuer(storage, id));
+}
+
+export function writeIssuer(storage: LogicalStorage, issuer: IssuerRow | Issuer): void {
+  storage.put(ISSUERS.rowPath(issuer.id), encodeRow({ ...issuer, der: undefined, pem: undefined, parts: undefined }));
+}
+
+export function isRoot({ authority, signedBy }: Issuer): boolean {
+  return authority === signedBy;
+}
+
+/** The issuer and all issuers of the mount above it, nearest first. Cross-signed roots may form cycles. */
+export function chainOf(storage: Reader, issuer: Issuer): Issuer[] {
+  const { manual_chain } = issuer.settings;
+  if (manual_chain.length > 0) return manual_chain.flatMap((id) => findIssuer(storage, id) ?? []);
+  const others = allIssuers(storage).filter(({ id, revokedMs }) => id !== issuer.id && revokedMs === undefined);
+  const chain = new Set([issuer]);
+  for (const { signedBy } of chain) {
+    for (const other of others) if (other.authority === signedBy) chain.add(other);
+  }
+  return [...chain];
+}
+
+export function canSign({ keyId, settings }: Issuer, usage: Usage): boolean {
+  return keyId !== "" && settings.usage.includes(usage);
+}
+
+/** Throws `LogicalError` if the issuer has no key or lacks the usage. */
+export function signerOf(storage: Reader, issuer: Issuer, usage: Usage, options?: SignatureOptions): CaSigner {
+  if (!canSign(issuer, usage)) {
+    const reason = issuer.keyId === "" ? "the mount does not have its private key" : `it lacks the usage ${usage}`;
+    throw refused(`unable to use issuer ${issuer.id}: ${reason}`);
+  }
+  const key = readKey(storage, issuer.keyId);
+  const named = usage === "issuing-certificates" ? "" : issuer.settings.revocation_signature_algorithm;
+  return {
+    key: key.privateKey,
+    algorithm: named === "" ? algorithmFor(key, options) : algorithmNamed(named),
+    subject: issuer.parts.subject,
+    keyIdentifier: Buffer.from(issuer.keyIdentifier, "hex"),
+  };
+}
+
+function decode(bytes: Uint8Array): Issuer {
+  const row = decodeRow<IssuerRow>(bytes);
+  const der = Buffer.from(row.certificate, "base64");
+  return { ...row, der, pem: certificatePem(der), parts: partsOf(der) };
+}

@@ -1,0 +1,37 @@
+/** The private keys of a mount. */
+import { createPrivateKey, type KeyObject } from "node:crypto";
+import type { LogicalStorage } from "@strongroom/logical";
+import { assert, concatBytes, equalBytes, present } from "@strongroom/runtime";
+import type { Reader } from "../settings.ts";
+import { type PublicKey, pkcs8Of, publicKeyOf } from "../x509/key-pair.ts";
+import { KEYS } from "./directory.ts";
+
+const FORMAT = 1;
+
+export interface StoredKey extends PublicKey {
+  readonly id: string;
+  readonly privateKey: KeyObject;
+}
+
+export function readKey(storage: Reader, id: string): StoredKey {
+  const key = storage.decoded(KEYS.rowPath(id), (row) => {
+    assert(row[0] === FORMAT, "a key of a pki mount has an unknown format");
+    const der = Buffer.from(row.buffer, row.byteOffset + 1, row.length - 1);
+    const privateKey = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
+    return { ...publicKeyOf(privateKey), id, privateKey };
+  });
+  return present(key, "a listed key has a row");
+}
+
+/** The id of the private key that belongs to a public key. */
+export function findKeyId(storage: Reader, spki: Uint8Array): string | undefined {
+  return KEYS.read(storage).entries.find(({ id }) => equalBytes(readKey(storage, id).spki, spki))?.id;
+}
+
+export function writeKey(storage: LogicalStorage, id: string, key: KeyObject): void {
+  const der = pkcs8Of(key);
+  const row = concatBytes([Uint8Array.of(FORMAT), der]);
+  storage.put(KEYS.rowPath(id), row);
+  der.fill(0);
+  row.fill(0);
+}

@@ -1,0 +1,65 @@
+/** The endpoints that import CA certificates, with or without their keys. */
+import { definePath, type LogicalResponse, type PathDefinition, type RequestContext } from "@strongroom/logical";
+import { pemBlocks } from "../../common/pem.ts";
+import { nextTurn } from "../next-turn.ts";
+import { invalid } from "../x509/invalid.ts";
+import { privateKeyOf } from "../x509/key-pair.ts";
+import { parseCertificate } from "../x509/parse.ts";
+import { MAX_ENTRIES } from "./directory.ts";
+import { followLatest, type Imported, importIssuer, importKey } from "./import.ts";
+import { readIssuer } from "./issuer-row.ts";
+
+const ENDPOINTS = [
+  { pattern: "config/ca", field: "pem_bundle", takesKeys: true },
+  { pattern: "issuers/import/bundle", field: "pem_bundle", takesKeys: true },
+  { pattern: "issuers/import/cert", field: "pem_bundle", takesKeys: false },
+  { pattern: "intermediate/set-signed", field: "certificate", takesKeys: false },
+];
+
+export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, field, takesKeys }) => {
+  const contents = takesKeys ? "CA certificates and unencrypted private keys" : "CA certificates";
+  return definePath({
+    pattern,
+    fields: { [field]: { type: "string", description: `${contents} in PEM, in any order.`, default: "" } },
+    operations: {
+      update: {
+        summary: `Import ${contents}.`,
+        handler: (context, _request, fields) => importBundle(context, fields.get(field), takesKeys),
+      },
+    },
+    synopsis: `Imports ${contents}.`,
+    description: "Each certificate becomes an issuer and is linked to its key. If one is refused, nothing is imported.",
+  });
+});
+
+async function importBundle(context: RequestContext, pem: string, takesKeys: boolean): Promise<LogicalResponse> {
+  const blocks = pemBlocks(pem);
+  if (blocks.length !== pem.split("-----BEGIN ").length - 1) throw invalid("a PEM block is damaged or encrypted");
+  if (blocks.length > MAX_ENTRIES) throw invalid(`a bundle has at most ${MAX_ENTRIES} PEM blocks`);
+  const keys: Imported[] = [];
+  const issuers: Imported[] = [];
+  for (const block of blocks) {
+    if (block.label.endsWith("CERTIFICATE")) issuers.push(importIssuer(context, await parseCertificate(block.der)));
+    else if (block.label.endsWith("PRIVATE KEY")) {
+      if (!takesKeys)
+        throw invalid("private keys found in the PEM bundle but not allowed by the path; use issuers/import/bundle");
+      keys.push(importKey(context, privateKeyOf(block)));
+    }
+    await nextTurn(context);
+  }
+  if (keys.length + issuers.length === 0) throw invalid("no certificate or private key found in the PEM data");
+  const data = {
+    imported_issuers: idsOf(issuers, false),
+    imported_keys: idsOf(keys, false),
+    existing_issuers: idsOf(issuers, true),
+    existing_keys: idsOf(keys, true),
+    mapping: new Map(issuers.map(({ id }) => [id, readIssuer(context.storage, id).keyId])),
+  };
+  return { kind: "data", data, warnings: followLatest(context, data.imported_issuers ?? []) };
+}
+
+/** Null if there are none, as in Vault. */
+function idsOf(all: readonly Imported[], existed: boolean): string[] | null {
+  const ids = all.filter((one) => one.existed === existed).map(({ id }) => id);
+  return ids.length === 0 ? null : ids;
+}

@@ -1,0 +1,59 @@
+/** The endpoints that generate the CSR of an intermediate CA. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { documentData, outputOf } from "../issuance/output.ts";
+import { writeCsr } from "../x509/certificate.ts";
+import { caConstraints, keyUsage } from "../x509/extensions.ts";
+import { usageMask } from "../x509/key-usage.ts";
+import { algorithmFor } from "../x509/signature.ts";
+import { CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_FIELDS, caNames, caRequestOf } from "./ca-template.ts";
+
+const CROSS_SIGN = "intermediate/cross-sign";
+
+export const intermediatePaths: readonly PathDefinition[] = [
+  "intermediate/generate/:exported",
+  "issuers/generate/intermediate/:exported",
+  CROSS_SIGN,
+].map((pattern) =>
+  definePath({
+    pattern,
+    emptyIsAbsent: true,
+    fields: {
+      ...CA_FIELDS,
+      ...CA_KEY_FIELDS,
+      exported: KEY_SOURCE_FIELD,
+      add_basic_constraints: {
+        type: "bool",
+        description: "Mark the CSR as that of a CA, which some signers require.",
+        default: false,
+      },
+    },
+    operations: {
+      update: {
+        summary: "Generate the CSR of an intermediate CA.",
+        preparesOnDemand: true,
+        prepare: (_context, _request, fields) => prepareCaKey(fields),
+        handler(context, _request, fields) {
+          const request = caRequestOf(fields);
+          const output = outputOf(fields);
+          const { subject, extensions: names } = caNames(request);
+          const constraints = fields.get("add_basic_constraints") ? caConstraints(request.max_path_length) : undefined;
+          const extensions = [...names, constraints, keyUsage(usageMask(request.key_usage))];
+          const { key, exported } = caKey(
+            context,
+            pattern === CROSS_SIGN ? "existing" : fields.get("exported"),
+            fields,
+          );
+          const der = writeCsr(
+            { subject, spki: key.spki, extensions },
+            { key: key.privateKey, algorithm: algorithmFor(key, request) },
+          );
+          const data = documentData("csr", { label: "CERTIFICATE REQUEST", der }, { output, key: exported });
+          return { kind: "data", data: { ...data, key_id: key.id } };
+        },
+      },
+    },
+    synopsis: "Generates the CSR of an intermediate CA.",
+    description: "Have the parent CA sign it, and write the certificate to intermediate/set-signed.",
+  }),
+);

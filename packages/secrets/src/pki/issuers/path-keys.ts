@@ -1,0 +1,120 @@
+/** `keys` and `key/:key_ref`: the private keys of a mount. A stored key is never returned. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import { pemBlocks } from "../../common/pem.ts";
+import { refused } from "../../common/refused.ts";
+import { FORMAT_FIELDS, outputOf, privateKeyText } from "../issuance/output.ts";
+import { detailedList, PAGE_FIELDS, pageOf } from "../paging.ts";
+import type { Reader } from "../settings.ts";
+import { invalid } from "../x509/invalid.ts";
+import { keyHashOf, privateKeyOf } from "../x509/key-pair.ts";
+import { withColons } from "../x509/serial.ts";
+import { CA_KEY_FIELDS, caKey, prepareCaKey } from "./ca-key.ts";
+import { KEYS } from "./directory.ts";
+import { importKey } from "./import.ts";
+import { allIssuers } from "./issuer-row.ts";
+import { readKey } from "./key-row.ts";
+
+const { key_name, key_ref } = CA_KEY_FIELDS;
+
+const pathKeys = definePath({
+  pattern: "keys",
+  fields: PAGE_FIELDS,
+  operations: {
+    list: {
+      summary: "List the keys.",
+      handler({ storage }, _request, fields) {
+        const { defaultId } = KEYS.read(storage);
+        const page = KEYS.page(storage, pageOf(fields));
+        return detailedList(
+          new Map(page.map(({ id, name }) => [id, { key_name: name, is_default: id === defaultId }])),
+        );
+      },
+    },
+  },
+  synopsis: "Lists the keys.",
+  description: "key_info has their names.",
+});
+
+const pathKey = definePath({
+  pattern: "key/:key_ref",
+  fields: { key_ref, key_name },
+  operations: {
+    read: {
+      summary: "Read the name, type and identifier of a key.",
+      handler({ storage }, _request, fields) {
+        const { id } = KEYS.require(storage, fields.get("key_ref"), "legacy_refusal");
+        const subject_key_id = withColons(toHex(keyHashOf(readKey(storage, id).spki)));
+        return { kind: "data", data: { ...keyData(storage, id), subject_key_id } };
+      },
+    },
+    update: {
+      summary: "Rename a key.",
+      handler({ storage }, _request, fields) {
+        const { id } = KEYS.require(storage, fields.get("key_ref"));
+        KEYS.put(storage, { id, name: fields.get("key_name") });
+        return { kind: "data", data: keyData(storage, id) };
+      },
+    },
+    delete: {
+      summary: "Delete a key that no issuer uses.",
+      handler({ storage }, _request, fields) {
+        const key = KEYS.find(storage, fields.get("key_ref"));
+        const user = allIssuers(storage).find(({ keyId }) => keyId === key?.id);
+        if (user !== undefined) throw refused(`the key is in use by issuer ${user.id}; delete the issuer first`);
+        if (key !== undefined) KEYS.delete(storage, key.id);
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Manages a key.",
+  description: "The private key cannot be read.",
+});
+
+const generatePaths = ["internal", "exported", "kms"].map((type) =>
+  definePath({
+    pattern: `keys/generate/${type}`,
+    emptyIsAbsent: true,
+    fields: { ...CA_KEY_FIELDS, ...FORMAT_FIELDS },
+    operations: {
+      update: {
+        summary: "Generate a key.",
+        preparesOnDemand: true,
+        prepare: (_context, _request, fields) => prepareCaKey(fields),
+        handler(context, _request, fields) {
+          const { key, exported } = caKey(context, type, fields);
+          const secret = exported && { private_key: privateKeyText(exported, outputOf(fields)) };
+          return { kind: "data", data: { ...keyData(context.storage, key.id), ...secret } };
+        },
+      },
+    },
+    synopsis: "Generates a key for a future issuer.",
+    description: "Only the type exported returns the private key, once.",
+  }),
+);
+
+const pathImportKey = definePath({
+  pattern: "keys/import",
+  fields: { key_name, pem_bundle: { type: "string", description: "One unencrypted private key in PEM.", default: "" } },
+  operations: {
+    update: {
+      summary: "Import a key.",
+      handler(context, _request, fields) {
+        const [block, another] = pemBlocks(fields.get("pem_bundle")).filter(({ label }) => label !== "EC PARAMETERS");
+        if (block === undefined || another !== undefined)
+          throw invalid("pem_bundle must contain exactly one private key");
+        const { id, existed } = importKey(context, privateKeyOf(block), fields.get("key_name"));
+        const warnings = existed ? ["The mount already has this key. Its name is unchanged."] : [];
+        return { kind: "data", data: keyData(context.storage, id), warnings };
+      },
+    },
+  },
+  synopsis: "Imports a key.",
+  description: "Issuers with its public key can then sign.",
+});
+
+export const keyPaths: readonly PathDefinition[] = [pathKeys, pathKey, ...generatePaths, pathImportKey];
+
+function keyData(storage: Reader, id: string): Record<string, string> {
+  return { key_id: id, key_name: KEYS.require(storage, id).name, key_type: readKey(storage, id).type };
+}

@@ -1,0 +1,117 @@
+/** The endpoints that generate a self-signed root, and the deletion of all issuers. */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { toUuid } from "@strongroom/runtime";
+import { storeCertificate } from "../certificates/certificate-row.ts";
+import { urlExtensions } from "../config/urls.ts";
+import { documentData, encoded, outputOf } from "../issuance/output.ts";
+import { validityOf } from "../issuance/validity.ts";
+import { DEFAULT_ROLE } from "../roles/role-row.ts";
+import { unixSeconds } from "../times.ts";
+import { writeCertificate } from "../x509/certificate.ts";
+import { invalid } from "../x509/invalid.ts";
+import { keyHashOf } from "../x509/key-pair.ts";
+import { parseCertificate } from "../x509/parse.ts";
+import { newSerial, withColons } from "../x509/serial.ts";
+import { algorithmFor } from "../x509/signature.ts";
+import { isEmptySubject } from "../x509/subject.ts";
+import { CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
+import { CA_FIELDS, caExtensions, caNames, caRequestOf } from "./ca-template.ts";
+import { ISSUERS, KEYS } from "./directory.ts";
+import { followLatest, importIssuer } from "./import.ts";
+import { DEFAULT_SETTINGS, readIssuer } from "./issuer-row.ts";
+
+const FIELDS = { ...CA_FIELDS, ...CA_KEY_FIELDS, exported: KEY_SOURCE_FIELD };
+
+export const rootPaths: readonly PathDefinition[] = [
+  ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
+    definePath({
+      pattern: `${prefix}/:exported`,
+      emptyIsAbsent: true,
+      fields: FIELDS,
+      operations: {
+        update: {
+          summary: "Generate a root.",
+          preparesOnDemand: true,
+          prepare: (_context, _request, fields) => prepareCaKey(fields),
+          handler: generateRoot,
+        },
+      },
+      synopsis: "Generates a self-signed root.",
+      description: 'Existing issuers are kept. root/rotate names the new issuer "next" if that name is free.',
+    }),
+  ),
+  definePath({
+    pattern: "root",
+    sudo: true,
+    fields: {},
+    operations: {
+      delete: {
+        summary: "Delete all issuers and keys.",
+        handler({ storage }) {
+          for (const directory of [ISSUERS, KEYS]) {
+            for (const { id } of directory.read(storage).entries) directory.delete(storage, id);
+          }
+          return { kind: "empty", warnings: ["All issuers and keys of the mount were deleted."] };
+        },
+      },
+    },
+    synopsis: "Deletes all issuers and keys.",
+    description: "Roles, certificates and revocations are kept. To delete one issuer, use issuer/:issuer_ref.",
+  }),
+];
+
+async function generateRoot(
+  context: RequestContext,
+  { path }: LogicalRequest,
+  fields: Fields<typeof FIELDS>,
+): Promise<LogicalResponse> {
+  const { storage, entropy } = context;
+  const request = caRequestOf(fields);
+  const output = outputOf(fields);
+  const { subject, extensions: names } = caNames(request);
+  if (isEmptySubject(subject)) throw invalid("the common_name field is required");
+  const validity = validityOf(context, { ...DEFAULT_ROLE, not_before_duration: request.not_before_duration }, request);
+  const id = toUuid(entropy.bytes(16));
+  const extensions = [
+    ...caExtensions(request),
+    ...names,
+    ...urlExtensions(storage, { id, settings: DEFAULT_SETTINGS }),
+  ];
+
+  const { key, exported } = caKey(context, fields.get("exported"), fields);
+  const algorithm = algorithmFor(key, request);
+  const serial = newSerial(entropy);
+  const signer = { key: key.privateKey, algorithm, subject, keyIdentifier: keyHashOf(key.spki) };
+  const der = writeCertificate(serial, { subject, spki: key.spki, validity, extensions }, signer);
+
+  const isNext = path.startsWith("root/rotate/") && ISSUERS.find(storage, "next") === undefined;
+  const name = request.issuer_name || (isNext ? "next" : "");
+  importIssuer(context, await parseCertificate(der), { id, name, algorithm: algorithm.name });
+  followLatest(context, [id]);
+  storeCertificate(storage, {
+    serial,
+    der,
+    notAfterMs: validity.notAfterMs,
+    authority: readIssuer(storage, id).authority,
+  });
+
+  const block = { label: "CERTIFICATE", der };
+  const data = {
+    ...documentData("certificate", block, { output, key: exported }),
+    issuing_ca: encoded(block, output.format),
+    expiration: unixSeconds(validity.notAfterMs),
+    serial_number: withColons(serial),
+    issuer_id: id,
+    issuer_name: name,
+    key_id: key.id,
+    key_name: KEYS.require(storage, key.id).name,
+  };
+  return { kind: "data", data, warnings: validity.warnings };
+}

@@ -1,0 +1,61 @@
+/** `sign-self-issued`: cross-signs the certificate of another root. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { equalBytes } from "@strongroom/runtime";
+import { refused } from "../../common/refused.ts";
+import { certify } from "../issuance/certify.ts";
+import { DEFAULT_ROLE } from "../roles/role-row.ts";
+import { certificatePem } from "../x509/certificate.ts";
+import { EXTENSION } from "../x509/extensions.ts";
+import { invalid } from "../x509/invalid.ts";
+import { publicObjectOf } from "../x509/key-pair.ts";
+import { derOfField, parseCertificate } from "../x509/parse.ts";
+import { ISSUER_REF, requireIssuer } from "./issuer-row.ts";
+
+/** These describe the previous issuer. */
+const REPLACED: readonly string[] = [EXTENSION.authorityAccess, EXTENSION.crlDistributionPoints, EXTENSION.freshestCrl];
+
+export const signSelfIssuedPaths: readonly PathDefinition[] = ["root", "issuer/:issuer_ref"].map((prefix) =>
+  definePath({
+    pattern: `${prefix}/sign-self-issued`,
+    ...(prefix === "root" && { sudo: true }),
+    emptyIsAbsent: true,
+    fields: {
+      issuer_ref: ISSUER_REF,
+      certificate: { type: "string", description: "A self-issued CA certificate in PEM." },
+      require_matching_certificate_algorithms: {
+        type: "bool",
+        description: "Refuse a certificate with another type of key than the issuer's.",
+        default: false,
+      },
+    },
+    operations: {
+      update: {
+        summary: "Sign a self-issued CA certificate.",
+        async handler(context, _request, fields) {
+          const given = await parseCertificate(derOfField("certificate", fields.get("certificate")));
+          const { subject, key, keyIdentifier, notBeforeMs, notAfterMs } = given;
+          if (!given.isCa) throw invalid("given certificate is not a CA certificate");
+          if (!equalBytes(subject, given.issuer)) throw invalid("given certificate is not self-issued");
+          const issuer = requireIssuer(context.storage, fields.get("issuer_ref"));
+          if (
+            fields.get("require_matching_certificate_algorithms") &&
+            publicObjectOf(issuer.parts.spki).asymmetricKeyType !== key.type
+          ) {
+            throw refused("the issuer's public key algorithm does not match the submitted certificate's");
+          }
+          const extensions = given.extensions.filter(({ id }) => !REPLACED.includes(id));
+          const validity = { notBeforeMs, notAfterMs, warnings: [] };
+          const { der } = certify(
+            context,
+            issuer,
+            { subject, spki: key.spki, keyIdentifier, validity, extensions },
+            DEFAULT_ROLE,
+          );
+          return { kind: "data", data: { certificate: certificatePem(der), issuing_ca: issuer.pem } };
+        },
+      },
+    },
+    synopsis: "Cross-signs another root.",
+    description: "Subject, key, validity and extensions are copied unchecked. The new serial number can be revoked.",
+  }),
+);

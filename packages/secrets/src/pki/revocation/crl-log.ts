@@ -1,0 +1,119 @@
+/**
+ * The entries of an authority's CRL, as an append-only log of encoded entries in small pages. A revocation therefore costs the
+ * same whatever the size of the CRL. The log has several lanes, so that concurrent revocations rarely conflict.
+ */
+import type { LogicalStorage, RequestContext } from "@strongroom/logical";
+import { assert, concatBytes, present } from "@strongroom/runtime";
+import { elementsOf } from "../../common/der.ts";
+import { decodeRow, encodeRow } from "../../common/json-row.ts";
+import { nextTurn } from "../next-turn.ts";
+import type { Reader, WriteContext } from "../settings.ts";
+import { NULL } from "../x509/asn1.ts";
+import { crlEntry } from "../x509/crl.ts";
+
+/** A position in the log: the number of entries that each lane has received. */
+export type Cut = readonly number[];
+
+export interface Slot {
+  readonly lane: number;
+  readonly index: number;
+}
+
+interface Lane {
+  readonly count: number;
+  /** Tidy has deleted the pages before this one. */
+  readonly firstPage: number;
+  readonly appendedMs: number;
+}
+
+const LANES = 16;
+const PAGE_ENTRIES = 64;
+const PAGES_PER_TURN = 16;
+const FORMAT = 1;
+const NEW_LANE: Lane = { count: 0, firstPage: 0, appendedMs: 0 };
+
+export const LOG_START: Cut = Array.from({ length: LANES }, () => 0);
+
+export function appendEntry({ storage, nowMs }: WriteContext, authority: string, serial: string): Slot {
+  const lane = Number.parseInt(serial.slice(-2), 16) % LANES;
+  const path = lanePath(authority, lane);
+  const { count, firstPage, appendedMs } = readLane(storage, path);
+  const page = pagePath(path, pageOf(count));
+  storage.put(page, concatBytes([storage.get(page) ?? Uint8Array.of(FORMAT), crlEntry(serial, nowMs)]));
+  storage.put(`${path}/head`, encodeRow({ count: count + 1, firstPage, appendedMs: Math.max(appendedMs, nowMs) }));
+  return { lane, index: count };
+}
+
+/** Leaves a NULL in the slot, so that other entries keep theirs. The caller must publish a new CRL. */
+export function removeEntry(storage: LogicalStorage, authority: string, { lane, index }: Slot): void {
+  const path = lanePath(authority, lane);
+  const page = pagePath(path, pageOf(index));
+  const entries = readPage(storage, page).with(index % PAGE_ENTRIES, NULL);
+  if (entries.length < PAGE_ENTRIES || entries.some(isLive)) {
+    storage.put(page, concatBytes([Uint8Array.of(FORMAT), ...entries]));
+    return;
+  }
+  storage.delete(page);
+  const head = readLane(storage, path);
+  let { firstPage } = head;
+  const limit = Math.min(pageOf(head.count), firstPage + PAGES_PER_TURN);
+  while (firstPage < limit && storage.get(pagePath(path, firstPage)) === undefined) firstPage++;
+  storage.put(`${path}/head`, encodeRow({ ...head, firstPage }));
+}
+
+export function logEnd(storage: Reader, authority: string): { readonly cut: Cut; readonly appendedMs: number } {
+  const lanes = LOG_START.map((_, lane) => readLane(storage, lanePath(authority, lane)));
+  return { cut: lanes.map(({ count }) => count), appendedMs: Math.max(...lanes.map(({ appendedMs }) => appendedMs)) };
+}
+
+/** The entries between two cuts, joined by page. Other requests are served after every 1,024 entries. */
+export async function readEntries(
+  context: RequestContext,
+  authority: string,
+  { from, to }: { readonly from: Cut; readonly to: Cut },
+): Promise<Uint8Array[]> {
+  const pages: Uint8Array[] = [];
+  for (const [lane, end] of to.entries()) {
+    const path = lanePath(authority, lane);
+    let at = Math.max(from[lane] ?? 0, readLane(context.storage, path).firstPage * PAGE_ENTRIES);
+    while (at < end) {
+      const start = at - (at % PAGE_ENTRIES);
+      const entries = readPage(context.storage, pagePath(path, pageOf(at))).slice(at - start, end - start);
+      pages.push(concatBytes(entries.filter(isLive)));
+      if (pages.length % PAGES_PER_TURN === 0) await nextTurn(context);
+      at = start + PAGE_ENTRIES;
+    }
+  }
+  return pages;
+}
+
+export function entriesBefore(cut: Cut): number {
+  return cut.reduce((sum, count) => sum + count, 0);
+}
+
+function readLane(storage: Reader, path: string): Lane {
+  return storage.decoded(`${path}/head`, decodeRow<Lane>) ?? NEW_LANE;
+}
+
+function readPage(storage: Reader, path: string): Uint8Array[] {
+  const row = storage.get(path);
+  if (row === undefined) return [];
+  assert(row[0] === FORMAT, "a page of a CRL has an unknown format");
+  return present(elementsOf(row.subarray(1)), "a page consists of entries").map(({ bytes }) => bytes);
+}
+
+function isLive(entry: Uint8Array): boolean {
+  return entry.length > NULL.length;
+}
+
+function pageOf(index: number): number {
+  return Math.floor(index / PAGE_ENTRIES);
+}
+
+function lanePath(authority: string, lane: number): string {
+  return `crl/${authority}/${lane}`;
+}
+
+function pagePath(lane: string, page: number): string {
+  return `${lane}/${page}`;
+}

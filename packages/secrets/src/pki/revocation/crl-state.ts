@@ -1,0 +1,64 @@
+/**
+ * The current editions of an authority's CRLs. No signed CRL is stored: number, time and entries follow from the replicated
+ * state, so every node signs the same list. The number is the count of publications plus the count of entries that the
+ * edition covers, and both only grow.
+ */
+import { decodeRow, encodeRow } from "../../common/json-row.ts";
+import { CRL_CONFIG } from "../config/crl.ts";
+import type { Reader, WriteContext } from "../settings.ts";
+import { type Cut, entriesBefore, LOG_START, logEnd } from "./crl-log.ts";
+
+export type CrlKind = "complete" | "delta";
+
+interface Edition {
+  readonly publications: number;
+  readonly thisUpdateMs: number;
+  readonly cut: Cut;
+}
+
+/** The delta CRL is never older than the complete one. */
+export type Editions = Readonly<Record<CrlKind, Edition>>;
+
+const NONE: Edition = { publications: 0, thisUpdateMs: 0, cut: LOG_START };
+
+/** Without `auto_rebuild`, each revocation is a new edition. */
+export function currentEditions(storage: Reader, authority: string): Editions {
+  const published = readEditions(storage, authority);
+  if (CRL_CONFIG.read(storage).auto_rebuild) return published;
+  const { cut, appendedMs } = logEnd(storage, authority);
+  const { publications, thisUpdateMs } = published.delta;
+  const latest = { publications, cut, thisUpdateMs: Math.max(thisUpdateMs, appendedMs) };
+  return { complete: latest, delta: latest };
+}
+
+export function crlNumber({ publications, cut }: Edition): number {
+  return publications + entriesBefore(cut);
+}
+
+/**
+ * Publishes an edition that covers the log at least up to `upTo`. The cut may come from an earlier transaction: reading it
+ * here would conflict with every concurrent revocation.
+ */
+export function publish({ storage, nowMs }: WriteContext, authority: string, kind: CrlKind, upTo: Cut): void {
+  const { complete, delta } = readEditions(storage, authority);
+  const edition = {
+    publications: delta.publications + 1,
+    thisUpdateMs: Math.max(nowMs, delta.thisUpdateMs),
+    cut: delta.cut.map((count, lane) => Math.max(count, upTo[lane] ?? 0)),
+  };
+  storage.put(pathOf(authority), encodeRow({ complete: kind === "complete" ? edition : complete, delta: edition }));
+}
+
+/** Publishes a complete CRL with a change that affects it, such as of the issuer's settings. */
+export function republish(context: WriteContext, authority: string): void {
+  const { auto_rebuild } = CRL_CONFIG.read(context.storage);
+  publish(context, authority, "complete", auto_rebuild ? logEnd(context.storage, authority).cut : LOG_START);
+}
+
+function readEditions(storage: Reader, authority: string): Editions {
+  return storage.decoded(pathOf(authority), decodeRow<Editions>) ?? { complete: NONE, delta: NONE };
+}
+
+function pathOf(authority: string): string {
+  return `crl/${authority}/editions`;
+}

@@ -1,0 +1,56 @@
+/** Revokes certificates: stored ones, those that a client presents, and those of leases. */
+import type { HeldLease, LogicalStorage } from "@strongroom/logical";
+import { equalBytes } from "@strongroom/runtime";
+import { refused } from "../../common/refused.ts";
+import {
+  type CertificateFacts,
+  readCertificate,
+  type StoredCertificate,
+  storeCertificate,
+} from "../certificates/certificate-row.ts";
+import { CRL_CONFIG } from "../config/crl.ts";
+import { allIssuers } from "../issuers/issuer-row.ts";
+import type { Reader, WriteContext } from "../settings.ts";
+import { isIssuedBy } from "../x509/certificate.ts";
+import { parseCertificate } from "../x509/parse.ts";
+import { type Revocation, readRevocation, recordRevocation, revocationOf } from "./revocation-row.ts";
+
+/** Undefined if the certificate has expired and needs no revocation. Throws `LogicalError` for an issuer. */
+export function revoke(context: WriteContext, certificate: StoredCertificate): Revocation | undefined {
+  const { storage, nowMs } = context;
+  const { serial, authority, notAfterMs } = certificate;
+  const earlier = revocationOf(storage, certificate);
+  if (earlier !== undefined) return earlier;
+  const issuer = allIssuers(storage).find((one) => one.serial === serial && one.signedBy === authority);
+  if (issuer !== undefined)
+    throw refused(`adding issuer (id: ${issuer.id}) to its own CRL is not allowed; use issuer/${issuer.id}/revoke`);
+  if (notAfterMs < nowMs && !CRL_CONFIG.read(storage).allow_expired_cert_revocation) return undefined;
+  const revocation = recordRevocation(context, certificate);
+  if (readCertificate(storage, serial) === undefined) storeCertificate(storage, certificate);
+  return revocation;
+}
+
+/** As `revoke`, for a certificate that need not be stored. Throws `LogicalError` unless an issuer of the mount signed it. */
+export async function revokeCertificate(context: WriteContext, der: Uint8Array): Promise<Revocation | undefined> {
+  return revoke(context, await identify(context.storage, der));
+}
+
+/** A lease that ends before its certificate revokes it. Never throws, because it shares a command with other leases. */
+export function revokeLeased(storage: LogicalStorage, { internal }: HeldLease, nowMs: number): void {
+  const facts = internal as CertificateFacts;
+  if (nowMs < facts.notAfterMs && readRevocation(storage, facts.serial) === undefined)
+    recordRevocation({ storage, nowMs }, facts);
+}
+
+async function identify(storage: Reader, der: Uint8Array): Promise<StoredCertificate> {
+  const { serial, notAfterMs } = await parseCertificate(der);
+  const stored = readCertificate(storage, serial);
+  if (stored !== undefined) {
+    if (equalBytes(stored.der, der)) return stored;
+    throw refused("a different certificate with this serial number is stored");
+  }
+  const issuer = allIssuers(storage).find(({ parts }) => isIssuedBy(der, parts));
+  if (issuer === undefined)
+    throw refused("unable to verify signature on presented cert from any present issuer in this mount");
+  return { serial, notAfterMs, der, authority: issuer.authority };
+}

@@ -1,0 +1,65 @@
+/** Signs the current edition of a CRL when it is first requested, and keeps it in the worker's memory. */
+import type { RequestContext } from "@strongroom/logical";
+import { toPem } from "../../common/pem.ts";
+import { CRL_CONFIG, periodMs } from "../config/crl.ts";
+import { freshestCrl } from "../config/urls.ts";
+import { allIssuers, canSign, type Issuer, signerOf } from "../issuers/issuer-row.ts";
+import { CRL_LABEL, writeCrl } from "../x509/crl.ts";
+import { LOG_START, readEntries } from "./crl-log.ts";
+import { type CrlKind, crlNumber, currentEditions } from "./crl-state.ts";
+
+export interface SignedCrl {
+  readonly der: Uint8Array;
+  readonly thisUpdateMs: number;
+  pem(): string;
+}
+
+/** One for each mount. */
+export class SignedCrls {
+  /** By authority and kind. Concurrent requests for an edition share one signature. */
+  readonly #latest = new Map<string, { readonly version: string; readonly crl: Promise<SignedCrl> }>();
+
+  /** Undefined if no issuer of the authority can sign CRLs. */
+  async get(context: RequestContext, authority: string, kind: CrlKind): Promise<SignedCrl | undefined> {
+    const { storage } = context;
+    const issuer = allIssuers(storage).findLast((one) => one.authority === authority && canSign(one, "crl-signing"));
+    if (issuer === undefined) return undefined;
+    const key = `${authority}/${kind}`;
+    const version = `${issuer.id}/${crlNumber(currentEditions(storage, authority)[kind])}`;
+    const known = this.#latest.get(key);
+    if (known?.version === version) return known.crl;
+    const crl = signCrl(context, issuer, kind);
+    this.#latest.set(key, { version, crl });
+    try {
+      return await crl;
+    } catch (error) {
+      this.#latest.delete(key);
+      throw error;
+    }
+  }
+
+  clear(): void {
+    this.#latest.clear();
+  }
+}
+
+async function signCrl(context: RequestContext, issuer: Issuer, kind: CrlKind): Promise<SignedCrl> {
+  const { storage } = context;
+  const config = CRL_CONFIG.read(storage);
+  const editions = currentEditions(storage, issuer.authority);
+  const { thisUpdateMs, cut } = editions[kind];
+  const base = kind === "delta" ? editions.complete : undefined;
+  const template = {
+    number: crlNumber(editions[kind]),
+    baseNumber: base && crlNumber(base),
+    thisUpdateMs,
+    nextUpdateMs: thisUpdateMs + periodMs(config, "expiry"),
+    entries: config.disable
+      ? []
+      : await readEntries(context, issuer.authority, { from: base?.cut ?? LOG_START, to: cut }),
+    extensions: base === undefined ? [freshestCrl(storage, issuer)] : [],
+  };
+  const der = await writeCrl(template, signerOf(storage, issuer, "crl-signing"));
+  let pem: string | undefined;
+  return { der, thisUpdateMs, pem: () => (pem ??= toPem(CRL_LABEL, der)) };
+}

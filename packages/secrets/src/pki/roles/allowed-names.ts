@@ -1,0 +1,103 @@
+/** Decides which names a role allows. Names from a request's fields and from a CSR pass the same checks. */
+import { matchesGlob, type RequestContext } from "@strongroom/logical";
+import { Networks } from "@strongroom/runtime";
+import { refused } from "../../common/refused.ts";
+import { type AltNames, asciiName, isHostname, type OtherName, parseOtherName } from "../x509/alt-names.ts";
+import type { Role } from "./role-row.ts";
+
+/** The attributes of a subject that a client chooses. */
+export interface ChosenSubject {
+  readonly common_name: string;
+  readonly serial_number: string;
+  readonly user_ids: readonly string[];
+}
+
+const LOCAL_DOMAINS = ["localhost", "localdomain"];
+
+/** The role with the values of the caller's identity. An entry whose template has no value allows nothing. */
+export function withIdentity(role: Role, { renderIdentity }: Pick<RequestContext, "renderIdentity">): Role {
+  if (!role.allowed_domains_template && !role.allowed_uri_sans_template) return role;
+  const render = (entries: readonly string[]): string[] =>
+    entries.flatMap((entry) => (entry.includes("{{") ? (renderIdentity?.(entry) ?? []) : entry));
+  return {
+    ...role,
+    ...(role.allowed_domains_template && { allowed_domains: render(role.allowed_domains) }),
+    ...(role.allowed_uri_sans_template && { allowed_uri_sans: render(role.allowed_uri_sans) }),
+  };
+}
+
+/** Throws `LogicalError` for the first attribute that the role forbids. */
+export function checkSubject(role: Role, { common_name, serial_number, user_ids }: ChosenSubject): void {
+  if (common_name !== "") checkEach("common name", [common_name], (name) => allowsCommonName(role, name));
+  else if (role.require_cn) {
+    throw refused(
+      'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false',
+    );
+  }
+  if (serial_number !== "")
+    checkEach("serial_number", [serial_number], (text) => matchesAny(role.allowed_serial_numbers, text));
+  checkEach("user_id", user_ids, (id) => matchesAny(role.allowed_user_ids, id));
+}
+
+/** Throws `LogicalError` for the first name that the role forbids. */
+export function checkAltNames(role: Role, { dns, emails, ips, uris, others }: AltNames): void {
+  checkEach("subject alternate name", dns, (name) => !name.includes("@") && allowsName(role, name));
+  checkEach("email address", emails, (name) => name.includes("@") && allowsName(role, name));
+  if (ips.length > 0 && !role.allow_ip_sans) throw refused("IP Subject Alternative Names are not allowed in this role");
+  checkEach("IP address", ips, (address) => allowsAddress(role, address));
+  if (uris.length > 0 && role.allowed_uri_sans.length === 0)
+    throw refused("URI Subject Alternative Names are not allowed in this role");
+  checkEach("URI", uris, (uri) => matchesAny(role.allowed_uri_sans, uri));
+  const other = others.find((name) => !allowsOtherName(role, name));
+  if (other !== undefined) throw refused(`other SAN ${other.value} not allowed for OID ${other.oid} by this role`);
+}
+
+/** For a host name, a wildcard or an email address. */
+export function allowsName(role: Role, given: string): boolean {
+  const name = canonical(given);
+  const host = name.slice(name.indexOf("@") + 1);
+  if (host.includes("@") || name.startsWith("@")) return false;
+  if (host.includes("*") && !(role.allow_wildcard_certificates && /^[^.*@]*\*[^*@]*$/.test(name))) return false;
+  if (role.enforce_hostnames && !isHostname(host)) return false;
+  if (role.allow_any_name) return true;
+  const isBelow = (domain: string): boolean =>
+    role.allow_subdomains && host.length > domain.length + 1 && host.endsWith(`.${domain}`);
+  if (role.allow_localhost && LOCAL_DOMAINS.some((domain) => host === domain || isBelow(domain))) return true;
+  return role.allowed_domains.some((entry) => {
+    const domain = canonical(entry);
+    if (domain === "") return false;
+    if (role.allow_bare_domains && (name === domain || host === domain)) return true;
+    return isBelow(domain) || (role.allow_glob_domains && domain.includes("*") && matchesGlob(domain, name));
+  });
+}
+
+export function allowsAddress(role: Role, address: string): boolean {
+  return role.allow_ip_sans && Networks.parse(role.allowed_ip_sans_cidr)?.admit(address) === true;
+}
+
+function allowsCommonName(role: Role, name: string): boolean {
+  if (role.cn_validations.includes("disabled")) return true;
+  return role.cn_validations.includes(name.includes("@") ? "email" : "hostname") && allowsName(role, name);
+}
+
+function allowsOtherName(role: Role, { oid, value }: OtherName): boolean {
+  if (/\p{Cc}/u.test(value)) return false;
+  return role.allowed_other_sans.some((entry) => {
+    if (entry === "*") return true;
+    const allowed = parseOtherName(entry);
+    return allowed.oid === oid && matchesGlob(allowed.value, value);
+  });
+}
+
+function checkEach(noun: string, names: readonly string[], isAllowed: (name: string) => boolean): void {
+  const forbidden = names.find((name) => !isAllowed(name));
+  if (forbidden !== undefined) throw refused(`${noun} ${forbidden} not allowed by this role`);
+}
+
+function canonical(name: string): string {
+  return asciiName(name).toLowerCase();
+}
+
+function matchesAny(globs: readonly string[], text: string): boolean {
+  return globs.some((glob) => matchesGlob(glob, text));
+}

@@ -1,0 +1,131 @@
+/** `roles` and `roles/:name`. */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  listResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { Networks } from "@strongroom/runtime";
+import { nameOf } from "../../common/name-field.ts";
+import { ISSUERS } from "../issuers/directory.ts";
+import { PAGE_FIELDS, pageOf } from "../paging.ts";
+import { withGiven } from "../settings.ts";
+import { timestampMs } from "../times.ts";
+import { parseOtherName } from "../x509/alt-names.ts";
+import { invalid } from "../x509/invalid.ts";
+import { keySpecOf } from "../x509/key-pair.ts";
+import { purposesOf, unknownUsages } from "../x509/key-usage.ts";
+import { certificatePolicies, splitPolicies } from "../x509/policies.ts";
+import { checkSignatureBits } from "../x509/signature.ts";
+import { encodeSubject } from "../x509/subject.ts";
+import { ROLE_FIELDS } from "./role-fields.ts";
+import { DEFAULT_ROLE, ROLES, type Role, readRole, requireRole, writeRole } from "./role-row.ts";
+
+const FIELDS = { name: { type: "string", description: "The name of the role." }, ...ROLE_FIELDS } as const;
+
+/** Clients expect these members. Neither can be switched on. */
+const FIXED = { allow_token_displayname: false, allow_globs_in_identity_templates: false };
+
+export const rolePaths: readonly PathDefinition[] = [
+  definePath({
+    pattern: "roles",
+    fields: PAGE_FIELDS,
+    operations: {
+      list: {
+        summary: "List the roles.",
+        handler: async ({ storage }, _request, fields) => listResponse(await storage.list(ROLES, pageOf(fields))),
+      },
+    },
+    synopsis: "Lists the roles.",
+    description: "By name, in ascending order.",
+  }),
+  definePath({
+    pattern: "roles/:name",
+    emptyIsAbsent: "duration",
+    fields: FIELDS,
+    operations: {
+      read: {
+        summary: "Read a role.",
+        handler({ storage }, _request, fields) {
+          const role = readRole(storage, nameOf(fields));
+          return role === undefined ? { kind: "not-found" } : { kind: "data", data: { ...role, ...FIXED } };
+        },
+      },
+      update: { summary: "Create or replace a role.", handler: write },
+      patch: { summary: "Change some fields of a role.", handler: write },
+      delete: {
+        summary: "Delete a role. Its certificates stay valid.",
+        handler({ storage }, _request, fields) {
+          storage.delete(ROLES + nameOf(fields));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Manages the rules for issuing certificates.",
+    description: "A write resets the fields that it omits; a patch keeps them.",
+  }),
+];
+
+function write(
+  { storage }: RequestContext,
+  { operation }: LogicalRequest,
+  fields: Fields<typeof FIELDS>,
+): LogicalResponse {
+  const name = nameOf(fields);
+  const before = operation === "patch" ? requireRole(storage, name) : DEFAULT_ROLE;
+  const given = withGiven(before, fields, DEFAULT_ROLE);
+  // The size of the previous key type does not fit the new one.
+  const keepsBits = fields.has("key_bits") || given.key_type === before.key_type;
+  const role = normalized(keepsBits ? given : { ...given, key_bits: 0 });
+  checkValidity(role);
+  checkContents(role);
+  const warnings = unknownUsages(role.key_usage, role.ext_key_usage).map(
+    (usage) => `The unknown key usage "${usage}" is ignored.`,
+  );
+  if (given.generate_lease && role.no_store) warnings.push("generate_lease is ignored, because no_store is set.");
+  if (ISSUERS.find(storage, role.issuer_ref) === undefined)
+    warnings.push(`The issuer "${role.issuer_ref}" does not exist yet.`);
+  writeRole(storage, name, role);
+  return { kind: "data", data: { ...role, ...FIXED }, warnings };
+}
+
+function normalized(role: Role): Role {
+  const validations = role.cn_validations.map((kind) => kind.toLowerCase());
+  return {
+    ...role,
+    issuer_ref: role.issuer_ref || "default",
+    key_bits: role.key_type === "any" ? role.key_bits : keySpecOf(role.key_type, role.key_bits).bits,
+    signature_bits: role.signature_bits || (role.key_type === "rsa" ? 256 : 0),
+    generate_lease: role.generate_lease && !role.no_store,
+    cn_validations: validations.length === 0 ? DEFAULT_ROLE.cn_validations : validations,
+    policy_identifiers: splitPolicies(role.policy_identifiers),
+  };
+}
+
+function checkValidity(role: Role): void {
+  if (role.max_ttl > 0 && role.ttl > role.max_ttl) throw invalid('"ttl" value must be less than "max_ttl" value');
+  for (const name of ["not_before", "not_after"] as const) if (role[name] !== "") timestampMs(name, role[name]);
+  if (!["permit", "duration", "forbid"].includes(role.not_before_bound))
+    throw invalid("not_before_bound must be permit, duration or forbid");
+  if (!["permit", "ttl-limited", "forbid"].includes(role.not_after_bound)) {
+    timestampMs("not_after_bound, unless it is permit, ttl-limited or forbid,", role.not_after_bound);
+  }
+}
+
+/** Encodes the role's parts once, so that a mistake is reported to the operator and not to each client. */
+function checkContents(role: Role): void {
+  const kinds = role.cn_validations;
+  if (kinds.join() !== "disabled" && !kinds.every((kind) => DEFAULT_ROLE.cn_validations.includes(kind))) {
+    throw invalid("cn_validations must be email, hostname, both, or disabled");
+  }
+  if (Networks.parse(role.allowed_ip_sans_cidr) === undefined)
+    throw invalid("allowed_ip_sans_cidr must be a list of at most 256 CIDR blocks");
+  for (const name of role.allowed_other_sans) if (name !== "*") parseOtherName(name);
+  checkSignatureBits(role.signature_bits);
+  purposesOf(role.ext_key_usage, role.ext_key_usage_oids);
+  certificatePolicies(role.policy_identifiers);
+  encodeSubject(role);
+}

@@ -1,0 +1,100 @@
+/** Plain objects whose members are the declared fields of a path, under the same names: roles, requests, `config/`. */
+import {
+  definePath,
+  type FieldSchema,
+  type FieldSchemas,
+  type Fields,
+  type FieldTypes,
+  type JsonValue,
+  type LogicalStorage,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+
+export type Settings<S extends FieldSchemas> = { readonly [Name in keyof S]: FieldTypes[S[Name]["type"]] };
+
+export type Reader = Pick<LogicalStorage, "get" | "decoded">;
+
+/** The part of a request's context that effects and periodic work can supply too. */
+export type WriteContext = Pick<RequestContext, "storage" | "nowMs">;
+
+/** Each field's default; without one, the empty value of its type. */
+export function defaultsOf<S extends FieldSchemas>(schemas: S): Settings<S> {
+  return Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, defaultOf(schema)])) as Settings<S>;
+}
+
+/** `before` with the values that the request gives. A `null` restores the default (RFC 7396). */
+export function withGiven<T extends object, S extends FieldSchemas>(
+  before: T,
+  fields: Fields<S>,
+  defaults: T = before,
+): T {
+  const after = { ...before } as Record<string, unknown>;
+  for (const name of Object.keys(defaults)) {
+    if (fields.has(name)) after[name] = fields.get(name);
+    else if (fields.isNull(name)) after[name] = defaults[name as keyof T];
+  }
+  return after as T;
+}
+
+export interface SettingsPath<S extends FieldSchemas> {
+  /** Completes "Read …", such as "the CRL settings". */
+  readonly noun: string;
+  readonly description: string;
+  /** Runs before a change is stored, in its transaction. Throws `LogicalError` to refuse it. */
+  onChange(after: Settings<S>, context: RequestContext): void;
+  /** The settings as responses show them, if that differs from the stored ones. */
+  shown?(settings: Settings<S>): Settings<S>;
+}
+
+/** The settings of a mount that are stored in one row, whose path is also that of their endpoint. */
+export class SettingsRow<S extends FieldSchemas> {
+  readonly #path: string;
+  readonly #schemas: S;
+  readonly #defaults: Settings<S>;
+
+  constructor(path: string, schemas: S) {
+    this.#path = path;
+    this.#schemas = schemas;
+    this.#defaults = defaultsOf(schemas);
+  }
+
+  read(storage: Reader): Settings<S> {
+    return (
+      storage.decoded(this.#path, (row) => ({ ...this.#defaults, ...decodeRow<Settings<S>>(row) })) ?? this.#defaults
+    );
+  }
+
+  /** The endpoint. A write changes only the fields that it gives. */
+  definePath(path: SettingsPath<S>): PathDefinition {
+    const reply = (settings: Settings<S>) =>
+      ({ kind: "data", data: (path.shown?.(settings) ?? settings) as Record<string, JsonValue> }) as const;
+    return definePath({
+      pattern: this.#path,
+      emptyIsAbsent: "duration",
+      fields: this.#schemas,
+      operations: {
+        read: { summary: `Read ${path.noun}.`, handler: ({ storage }) => reply(this.read(storage)) },
+        update: {
+          summary: `Change ${path.noun}.`,
+          handler: (context, _request, fields) => {
+            const after = withGiven(this.read(context.storage), fields, this.#defaults);
+            path.onChange(after, context);
+            context.storage.put(this.#path, encodeRow(after));
+            return reply(after);
+          },
+        },
+      },
+      synopsis: `Configures ${path.noun}.`,
+      description: path.description,
+    });
+  }
+}
+
+function defaultOf({ type, default: value }: FieldSchema): unknown {
+  if (value !== undefined) return value;
+  if (type.endsWith("-slice")) return [];
+  if (type === "string") return "";
+  return type === "bool" ? false : 0;
+}

@@ -1,0 +1,103 @@
+/**
+ * The latest tidy operation of a mount. Each step commits its deletions together with its position, so any node can report the
+ * progress, and the next leader continues where the last one stopped.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { EngineTransactions, LogicalStorage } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { decodeRow, encodeRow } from "../../common/json-row.ts";
+import type { Reader, WriteContext } from "../settings.ts";
+import { AUTO_TIDY, effectiveOptions, pauseMs, type TidyOptions } from "./options.ts";
+import { NO_COUNTS, PHASES } from "./phases.ts";
+
+export interface TidyOperation {
+  readonly state: "Running" | "Finished" | "Cancelled";
+  readonly options: TidyOptions;
+  readonly startedMs: number;
+  readonly finishedMs?: number;
+  /** The names of the phases that remain, beginning with the current one. */
+  readonly phases: readonly string[];
+  /** The last name that the current phase has handled. */
+  readonly after: string;
+  /** The end of the pause after the last step. */
+  readonly resumeMs: number;
+  readonly counts: typeof NO_COUNTS;
+}
+
+const PATH = "tidy";
+const MAX_PAGE = 256;
+
+export function readOperation(storage: Reader): TidyOperation | undefined {
+  return storage.decoded(PATH, decodeRow<TidyOperation>);
+}
+
+export function startTidy(context: WriteContext, options: TidyOptions): void {
+  const phases = PHASES.filter((phase) => phase.isWanted(options)).map(({ name }) => name);
+  save(context, {
+    state: "Running",
+    options,
+    startedMs: context.nowMs,
+    phases,
+    after: "",
+    resumeMs: 0,
+    counts: NO_COUNTS,
+  });
+}
+
+export function cancelTidy(context: WriteContext, operation: TidyOperation): void {
+  save(context, { ...operation, state: "Cancelled", finishedMs: context.nowMs });
+}
+
+/** Starts an automatic operation if one is due. */
+export async function scheduleTidy(work: EngineTransactions): Promise<void> {
+  const isDue = (storage: Reader): boolean => {
+    const { enabled, interval_duration } = AUTO_TIDY.read(storage);
+    const last = readOperation(storage);
+    return enabled && last?.state !== "Running" && work.nowMs() >= (last?.finishedMs ?? 0) + interval_duration * 1000;
+  };
+  if (!(await work.read(isDue))) return;
+  await work.write((storage) => {
+    if (isDue(storage)) startTidy({ storage, nowMs: work.nowMs() }, effectiveOptions(AUTO_TIDY.read(storage)));
+  });
+}
+
+/** Takes steps until the operation ends or pauses, or `budgetMs` have passed. */
+export async function continueTidy(work: EngineTransactions, budgetMs: number): Promise<void> {
+  const untilMs = work.nowMs() + budgetMs;
+  while (work.nowMs() < untilMs && !work.signal.aborted) {
+    const step = await work.read((storage) => planStep(storage, work.nowMs()));
+    if (step === undefined) return;
+    await work.write((storage) => step({ storage, nowMs: work.nowMs() }));
+  }
+}
+
+/** Lists the next page and returns the transaction that tidies it: a transaction that lists must not write. */
+async function planStep(
+  storage: LogicalStorage,
+  nowMs: number,
+): Promise<((context: WriteContext) => void) | undefined> {
+  const operation = readOperation(storage);
+  if (operation?.state !== "Running" || nowMs < operation.resumeMs) return undefined;
+  const { options, phases, after } = operation;
+  const phase = present(
+    PHASES.find(({ name }) => name === phases[0]),
+    "a running operation has a phase",
+  );
+  const limit = Math.min(options.page_size, MAX_PAGE);
+  const names = await phase.list(storage, { after, limit });
+  return (context) => {
+    // Another node has taken this step, or an operator has cancelled the operation.
+    if (!isDeepStrictEqual(readOperation(context.storage), operation)) return;
+    const counts = { ...operation.counts };
+    phase.tidy({ ...context, options, counts }, names);
+    const position = names.length < limit ? { phases: phases.slice(1), after: "" } : { after: names.at(-1) ?? "" };
+    save(context, { ...operation, ...position, counts, resumeMs: context.nowMs + names.length * pauseMs(options) });
+  };
+}
+
+function save({ storage, nowMs }: WriteContext, operation: TidyOperation): void {
+  storage.put(
+    PATH,
+    encodeRow(operation.phases.length > 0 ? operation : { ...operation, state: "Finished", finishedMs: nowMs }),
+  );
+}

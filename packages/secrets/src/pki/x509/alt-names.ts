@@ -1,0 +1,77 @@
+/** Subject alternative names, and their encoding as GeneralName (RFC 5280 §4.2.1.6). */
+import { isIP } from "node:net";
+import { domainToASCII } from "node:url";
+import { DER_TAG } from "../../common/der.ts";
+import { checkOid, explicit, implicit, oid, text } from "./asn1.ts";
+import { invalid } from "./invalid.ts";
+
+export interface OtherName {
+  readonly oid: string;
+  readonly value: string;
+}
+
+export interface AltNames {
+  readonly dns: readonly string[];
+  readonly emails: readonly string[];
+  readonly ips: readonly string[];
+  readonly uris: readonly string[];
+  readonly others: readonly OtherName[];
+}
+
+export const NAME_TAG = { other: 0, email: 1, dns: 2, uri: 6, ip: 7 } as const;
+
+const ASCII = /^[\x20-\x7e]*$/;
+const LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i;
+
+/** Throws `LogicalError` for a name that its type cannot hold. */
+export function generalNames({ dns, emails, ips, uris, others }: AltNames): Uint8Array[] {
+  return [
+    ...others.map((name) => explicit(NAME_TAG.other, oid(name.oid), explicit(0, text(DER_TAG.utf8String, name.value)))),
+    ...dns.map((name) => textName(NAME_TAG.dns, name)),
+    ...emails.map((name) => textName(NAME_TAG.email, name)),
+    ...ips.map((address) => implicit(NAME_TAG.ip, addressBytes(address))),
+    ...uris.map((name) => textName(NAME_TAG.uri, name)),
+  ];
+}
+
+/** Throws `LogicalError`. */
+export function textName(tag: number, name: string): Uint8Array {
+  if (name === "" || !ASCII.test(name))
+    throw invalid(`the name ${JSON.stringify(name)} must consist of printable ASCII characters`);
+  return implicit(tag, Buffer.from(name, "latin1"));
+}
+
+/** 4 or 16 bytes; IPv4 that is mapped into IPv6 becomes IPv4. Throws `LogicalError`. */
+export function addressBytes(address: string): Uint8Array {
+  const family = address.includes("%") ? 0 : isIP(address);
+  if (family === 0) throw invalid(`the value "${address}" is not a valid IP address`);
+  if (family === 4) return Uint8Array.from(address.split("."), Number);
+  const [head = "", tail = ""] = new URL(`http://[${address}]`).hostname
+    .slice(1, -1)
+    .split("::")
+    .map((half) => half.replaceAll(/(\w+):?/g, (_, group: string) => group.padStart(4, "0")));
+  return Buffer.from((head + tail.padStart(32 - head.length, "0")).replace(/^0{20}ffff/, ""), "hex");
+}
+
+/** Parses `<oid>;UTF8:<value>`. Throws `LogicalError`. */
+export function parseOtherName(given: string): OtherName {
+  const [, id, value] = /^([\d.]+);utf-?8:(\P{Cc}*)$/iu.exec(given) ?? [];
+  if (id === undefined || value === undefined)
+    throw invalid(`the other SAN "${given}" must have the form <oid>;UTF8:<value>`);
+  return { oid: checkOid(id), value };
+}
+
+/** The host name or email address with its domain in Punycode; unchanged if it has no such form. */
+export function asciiName(name: string): string {
+  // The URL parser would drop control characters, decode percent signs and stop at a delimiter.
+  if (ASCII.test(name) || /[\p{Cc}%/\\?#:]/u.test(name)) return name;
+  const start = name.indexOf("@") + 1;
+  const domain = domainToASCII(name.slice(start));
+  return domain === "" ? name : name.slice(0, start) + domain;
+}
+
+/** RFC 1123 §2.1, with at most one wildcard, in the first label (RFC 6125 §6.4.3). */
+export function isHostname(name: string): boolean {
+  const plain = name.replace(/^([^.*]*)\*/, "$1x").replace(/\.$/, "");
+  return plain.length <= 253 && plain.split(".").every((label) => LABEL.test(label));
+}

@@ -1,0 +1,70 @@
+/** The names of key usages and extended key usages, as Vault's API spells them, in any case. */
+import { oid } from "./asn1.ts";
+
+/** In the order of their bits (RFC 5280 §4.2.1.3). */
+const USAGES = [
+  "digitalsignature",
+  "contentcommitment",
+  "keyencipherment",
+  "dataencipherment",
+  "keyagreement",
+  "certsign",
+  "crlsign",
+  "encipheronly",
+  "decipheronly",
+];
+
+export const KEY_USAGE = {
+  digitalSignature: 1,
+  keyEncipherment: 4,
+  keyAgreement: 16,
+  certSign: 32,
+  crlSign: 64,
+} as const;
+
+const PURPOSES: ReadonlyMap<string, string> = new Map([
+  ["any", "2.5.29.37.0"],
+  ["serverauth", "1.3.6.1.5.5.7.3.1"],
+  ["clientauth", "1.3.6.1.5.5.7.3.2"],
+  ["codesigning", "1.3.6.1.5.5.7.3.3"],
+  ["emailprotection", "1.3.6.1.5.5.7.3.4"],
+  ["ipsecendsystem", "1.3.6.1.5.5.7.3.5"],
+  ["ipsectunnel", "1.3.6.1.5.5.7.3.6"],
+  ["ipsecuser", "1.3.6.1.5.5.7.3.7"],
+  ["timestamping", "1.3.6.1.5.5.7.3.8"],
+  ["ocspsigning", "1.3.6.1.5.5.7.3.9"],
+  ["microsoftservergatedcrypto", "1.3.6.1.4.1.311.10.3.3"],
+  ["netscapeservergatedcrypto", "2.16.840.1.113730.4.1"],
+  ["microsoftcommercialcodesigning", "1.3.6.1.4.1.311.2.1.22"],
+  ["microsoftkernelcodesigning", "1.3.6.1.4.1.311.61.1.1"],
+]);
+
+export const USAGE_FIELDS = {
+  key_usage: { type: "comma-string-slice", description: "Key usages, such as DigitalSignature and KeyEncipherment." },
+  ext_key_usage: {
+    type: "comma-string-slice",
+    description: "Extended key usages, such as ServerAuth and CodeSigning.",
+  },
+  ext_key_usage_oids: { type: "comma-string-slice", description: "Extended key usages as object identifiers." },
+} as const;
+
+/** Bit n of the result is usage n. Unknown names are ignored, as in Vault. */
+export function usageMask(names: readonly string[]): number {
+  return names.reduce((mask, name) => {
+    const bit = USAGES.indexOf(name.toLowerCase());
+    return bit < 0 ? mask : mask | (1 << bit);
+  }, 0);
+}
+
+/** The encoded identifiers of extended key usages. Unknown names are ignored. Throws `LogicalError`. */
+export function purposesOf(names: readonly string[], ids: readonly string[]): Uint8Array[] {
+  const named = names.map((name) => PURPOSES.get(name.toLowerCase())).filter((id) => id !== undefined);
+  return [...new Set([...named, ...ids])].map(oid);
+}
+
+export function unknownUsages(usages: readonly string[], purposes: readonly string[]): string[] {
+  return [
+    ...usages.filter((name) => usageMask([name]) === 0),
+    ...purposes.filter((name) => !PURPOSES.has(name.toLowerCase())),
+  ];
+}
