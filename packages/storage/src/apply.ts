@@ -4,6 +4,7 @@
  */
 import { unreachable } from "@strongroom/runtime";
 import type { CommandDraft, Guard, Verdict } from "./command.ts";
+import { storedKey } from "./feed-key.ts";
 import { EPOCH_KEY } from "./keys.ts";
 import { ABSENT_REVISION, equalRevisions, type Revision } from "./revision.ts";
 import { encodeRow } from "./row.ts";
@@ -37,7 +38,8 @@ export function applyCommand(
   const ops = command.mutations.map((mutation): TableOp => {
     const { key } = mutation;
     if (mutation.kind === "delete") return { type: "delete", key };
-    return { type: "put", key, value: encodeRow({ revision: at, term: mutation.term, value: mutation.value }) };
+    const value = encodeRow({ revision: at, term: mutation.term, value: mutation.value });
+    return { type: "put", key: storedKey(key, at), value };
   });
   return { verdict: { outcome: "applied", revision: at }, ops };
 }

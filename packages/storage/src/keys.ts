@@ -22,6 +22,8 @@ export const KEY_KIND = {
   idempotencyKey: 0x30,
   index: 0x40,
   checkpoint: 0x50,
+  feed: 0x60,
+  feedState: 0x61,
 } as const;
 
 export type KeyKind = (typeof KEY_KIND)[keyof typeof KEY_KIND];

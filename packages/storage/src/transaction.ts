@@ -11,6 +11,7 @@ import { assert, slabCopy } from "@strongroom/runtime";
 import type { CommandDraft, Guard, Mutation } from "./command.ts";
 import { commandBytes } from "./command-codec.ts";
 import { TooLargeError } from "./errors.ts";
+import { feedPlaceholder } from "./feed-key.ts";
 import { EPOCH_KEY, type KeyRange, mapKey, replicatedKeyProblem } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { ABSENT_REVISION, type Revision } from "./revision.ts";
@@ -28,6 +29,7 @@ export class Transaction {
   readonly #readOnly: boolean;
   #epoch: Guard | undefined;
   #raftTerm: number | undefined;
+  #appended = 0;
   #ended = false;
 
   /** Reads `snapshot`, which the caller releases. */
@@ -94,6 +96,11 @@ export class Transaction {
     }
     const id = mapKey(key);
     this.#writes.set(id, { kind: "put", key: this.#ownKey(id, key), term, value });
+  }
+
+  /** As `put`, for a row at the end of the feed. Requires cluster version 6. */
+  append(term: number, value: Uint8Array): void {
+    this.put(feedPlaceholder(this.#appended++), term, value);
   }
 
   /** Deletes the row if it exists. */

@@ -7,7 +7,7 @@
 import { type Command, decodeCommand, isMalformed, KEY_KIND, ROW_HEADER_BYTES } from "@strongroom/storage";
 import { REGISTRATION_SEQUENCE } from "../state/registration.ts";
 
-/** The cluster's own rows: few, or deleted within minutes. */
+/** The cluster's own rows: few, or deleted within an hour. */
 const OWN_KINDS: ReadonlySet<number> = new Set([
   KEY_KIND.sealRecord,
   KEY_KIND.keyring,
@@ -18,6 +18,8 @@ const OWN_KINDS: ReadonlySet<number> = new Set([
   KEY_KIND.removedNode,
   KEY_KIND.idempotencyKey,
   KEY_KIND.checkpoint,
+  KEY_KIND.feed,
+  KEY_KIND.feedState,
 ]);
 
 /** A row gets slightly longer when it is marked as deleted. */

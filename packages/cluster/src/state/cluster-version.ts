@@ -11,7 +11,7 @@
  * | 3 | names of policies may have any printable character |
  * | 4 | the mount table has parts |
  * | 5 | key services can unseal the cluster |
- * | 6 | entities, groups, namespaces and quotas decide about requests |
+ * | 6 | entities, groups, namespaces and quotas decide about requests; changes enter a feed |
  */
 import { ByteReader, ByteWriter, equalBytes, ShortInputError } from "@strongroom/runtime";
 import { type Command, KEY_KIND, makeKey } from "@strongroom/storage";
