@@ -3,6 +3,7 @@
  * each operation. Engines know this and storage, never the core.
  */
 import { assert } from "@strongroom/runtime";
+import type { Watchable } from "./change.ts";
 import type { EngineTransactions, PeriodicWork, RevokeContext } from "./effect.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
@@ -114,6 +115,8 @@ export interface Backend {
    * before the client gets its answer; the renewal fails with it.
    */
   extend?(context: EngineTransactions, lease: HeldLease): Promise<void>;
+  /** Set by an engine that calls `storage.announce`. */
+  readonly watchable?: Watchable;
   /** Work that needs no request. */
   readonly periodic?: PeriodicWork;
   /**

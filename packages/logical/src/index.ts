@@ -4,6 +4,7 @@
  */
 export type { Backend, BackendDefinition, BackendFactory, OperationDefinition, PathDefinition } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
+export type { ChangeKind, SecretChange, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
 export type { Call } from "./dispatch.ts";

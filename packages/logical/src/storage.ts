@@ -1,3 +1,5 @@
+import type { SecretChange } from "./change.ts";
+
 /**
  * An engine's view of storage: paths below its own mount, inside one transaction that may run again. A handler must be
  * a pure function of (storage, request, time, entropy) and have no other effect than its writes here.
@@ -23,6 +25,11 @@ export interface LogicalStorage {
    * Guards nothing: a transaction that writes must not depend on a listing.
    */
   list(prefix: string, options?: ListOptions): Promise<string[]>;
+  /**
+   * Notifies watchers if the transaction commits. Pass all changes of a transaction in one call. Absent unless the engine
+   * is `watchable`.
+   */
+  announce?(changes: readonly SecretChange[], nowMs: number): void;
 }
 
 export interface ListOptions {

@@ -39,6 +39,11 @@ function createBackend(connections: Connections): Backend {
       pathStaticCreds,
       pathRotateRole(connections),
     ],
+    watchable: {
+      family: "database",
+      dataPrefix: "static-creds/",
+      endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-roles/"),
+    },
     renew: renewGrant,
     extend: (context, lease) => extendUser(context, lease, connections),
     revoke: (context, lease) => revokeUser(context, lease, connections),

@@ -102,8 +102,11 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
       },
       delete: {
         summary: "Delete the role. The user keeps its last password.",
-        handler: ({ storage }, _request, fields) => {
-          storage.delete(`static-roles/${nameOf(fields)}`);
+        handler: ({ storage, nowMs }, _request, fields) => {
+          const name = nameOf(fields);
+          if (readStaticRole(storage, name) === undefined) return { kind: "empty" };
+          storage.delete(`static-roles/${name}`);
+          storage.announce?.([{ name, kind: "delete", operation: "static-role-delete" }], nowMs);
           return { kind: "empty" };
         },
       },
@@ -167,6 +170,7 @@ function create(
   const created = { ...role, password, rotatedMs: nowMs };
   if (skips) {
     writeStaticRole(storage, name, created);
+    if (password !== "") storage.announce?.([{ name, kind: "put", operation: "static-role-create" }], nowMs);
     return { kind: "empty" };
   }
   const begun = beginRotation(created, newSecret(context, row, role.credential), nowMs);

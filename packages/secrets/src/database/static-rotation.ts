@@ -79,6 +79,7 @@ function confirm(
   }
   const { rotation: _ended, ...settled } = after;
   writeStaticRole(storage, name, { ...settled, password, rotatedMs: nowMs, imported: false });
+  storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
 }
 
 /** The database has refused the password, so the old one is valid, unless another request may have set the new one. */

@@ -4,6 +4,7 @@
  * time. A write reads two rows (the mount's settings, the secret's metadata) and writes two.
  */
 import { type Backend, type BackendFactory, defineBackend, LogicalError } from "@strongroom/logical";
+import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { UPGRADED } from "./kv-rows.ts";
 import { pathConfig } from "./path-config.ts";
 import { COPY_PATHS } from "./path-copy.ts";
@@ -54,12 +55,14 @@ const versioned: Backend = defineBackend({
     pathRestore,
     pathUnversioned,
   ],
+  watchable: WATCH_VERSIONED,
 });
 
 const plain: Backend = defineBackend({
   type: "kv",
   help: "This backend keeps JSON objects under paths, the last one that was written under each.",
   paths: [pathPlain],
+  watchable: WATCH_PLAIN,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

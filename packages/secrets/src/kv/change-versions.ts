@@ -1,18 +1,26 @@
 /** Changes some versions of a secret by number: shared by `delete/`, `undelete/` and `destroy/`. */
+import type { RequestContext } from "@strongroom/logical";
+import { announce } from "./changes.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
-import type { KvRows } from "./kv-rows.ts";
+import { KvRows } from "./kv-rows.ts";
 import type { VersionMetadata } from "./version-table.ts";
+
+interface NamedVersions {
+  readonly operation: "delete" | "undelete" | "destroy";
+  readonly key: string;
+  readonly numbers: ReadonlySet<number>;
+}
 
 /**
  * Calls `change` for each existing version and stores the result, or leaves it unchanged for undefined. An absent
  * secret or version is no error. Returns the changed versions.
  */
 export function changeVersions(
-  rows: KvRows,
-  key: string,
-  numbers: ReadonlySet<number>,
+  context: RequestContext,
+  { operation, key, numbers }: NamedVersions,
   change: (version: VersionMetadata, metadata: KeyMetadata) => VersionMetadata | undefined,
 ): readonly number[] {
+  const rows = KvRows.of(context);
   const metadata = rows.metadata(key);
   if (metadata === undefined) return [];
   const changed = new Map<number, VersionMetadata>();
@@ -21,6 +29,9 @@ export function changeVersions(
     const version = old === undefined ? undefined : change(old, metadata);
     if (version !== undefined) changed.set(number, version);
   }
-  if (changed.size > 0) rows.putMetadata(key, { ...metadata, versions: metadata.versions.with(changed) });
+  if (changed.size === 0) return [];
+  const after = { ...metadata, versions: metadata.versions.with(changed) };
+  rows.putMetadata(key, after);
+  announce(context, { name: key, operation, before: metadata, after });
   return [...changed.keys()];
 }

@@ -2,9 +2,10 @@
  * Copies secrets with all their versions and settings to paths that are free, in one transaction. The client never sees
  * the values, so this must not become a way to read them: see `checkAccess`.
  */
-import { LogicalError, type OtherPaths, type RequestContext } from "@strongroom/logical";
+import { LogicalError, type OtherPaths, type RequestContext, type SecretChange } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
+import { changeOf } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
 
 /** Leaves room for the other rows of the request. */
@@ -39,6 +40,9 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const [from, to] = [KvRows.of(context), KvRows.of(target)];
   const size = new CommandSize();
   const done = { secrets: 0, versions: 0, skipped: 0 };
+  const { nowMs } = context;
+  const written: SecretChange[] = [];
+  const removed: SecretChange[] = [];
   for (const [name, newName] of transfer.names) {
     const places = { source: context.mount.path, name, target: target.mount.path, newName };
     checkAccess(others, transfer.kind, places);
@@ -61,11 +65,17 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
       if (transfer.kind === "move") from.deleteData(name, number);
     }
     to.putMetadata(newName, metadata);
-    if (transfer.kind === "move") from.deleteMetadata(name);
+    written.push(changeOf({ name: newName, operation: "data-write", before: undefined, after: metadata }, nowMs));
+    if (transfer.kind === "move") {
+      from.deleteMetadata(name);
+      removed.push(changeOf({ name, operation: "metadata-delete", before: metadata, after: undefined }, nowMs));
+    }
     done.secrets++;
     done.versions += versions.length;
     if (done.secrets % TURN === 0) await otherRequests(context);
   }
+  target.storage.announce?.(written, nowMs);
+  context.storage.announce?.(removed, nowMs);
   return done;
 }
 

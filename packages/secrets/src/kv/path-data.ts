@@ -12,6 +12,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { announce } from "./changes.ts";
 import { findVersion, isDeleted } from "./find-version.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -73,7 +74,7 @@ function write(context: RequestContext, given: DataFields): LogicalResponse {
   const existing = rows.metadata(key);
   checkAndSet(given.get("options"), config, existing);
   const metadata = existing ?? newKeyMetadata(context.nowMs);
-  return writeVersion(rows, { key, json, metadata, config, nowMs: context.nowMs });
+  return writeVersion(context, { key, json, metadata, config, operation: "data-write" });
 }
 
 function patch(context: RequestContext, given: DataFields): LogicalResponse {
@@ -87,7 +88,7 @@ function patch(context: RequestContext, given: DataFields): LogicalResponse {
   const current = findVersion(metadata, { wanted: 0, nowMs: context.nowMs });
   if (!current.found) return current.response;
   const json = mergePatch(rows.document(key, current.number), change);
-  return writeVersion(rows, { key, json, metadata, config, nowMs: context.nowMs });
+  return writeVersion(context, { key, json, metadata, config, operation: "data-patch" });
 }
 
 function softDelete(context: RequestContext, given: DataFields): LogicalResponse {
@@ -99,7 +100,9 @@ function softDelete(context: RequestContext, given: DataFields): LogicalResponse
   if (current.destroyed || isDeleted(current, context.nowMs)) return { kind: "empty" };
   const deleted = { ...current, deletedMs: context.nowMs };
   const versions = metadata.versions.with(new Map([[metadata.currentVersion, deleted]]));
-  rows.putMetadata(key, { ...metadata, versions });
+  const after = { ...metadata, versions };
+  rows.putMetadata(key, after);
+  announce(context, { name: key, operation: "data-delete", before: metadata, after });
   return { kind: "empty" };
 }
 

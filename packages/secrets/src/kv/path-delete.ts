@@ -2,7 +2,6 @@
 import { definePath, type PathDefinition } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
 import { isDeleted } from "./find-version.ts";
-import { KvRows } from "./kv-rows.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 
@@ -15,7 +14,7 @@ export const pathDelete: PathDefinition = definePath({
       handler(context, _request, fields) {
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "No version number provided");
-        changeVersions(KvRows.of(context), key, numbers, (version) =>
+        changeVersions(context, { operation: "delete", key, numbers }, (version) =>
           version.destroyed || isDeleted(version, context.nowMs) ? undefined : { ...version, deletedMs: context.nowMs },
         );
         return { kind: "empty" };

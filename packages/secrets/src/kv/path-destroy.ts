@@ -15,7 +15,7 @@ export const pathDestroy: PathDefinition = definePath({
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "no version number provided");
         const rows = KvRows.of(context);
-        const destroyed = changeVersions(rows, key, numbers, (version) =>
+        const destroyed = changeVersions(context, { operation: "destroy", key, numbers }, (version) =>
           version.destroyed ? undefined : { ...version, destroyed: true },
         );
         for (const number of destroyed) rows.deleteData(key, number);

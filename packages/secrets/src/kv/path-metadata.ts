@@ -11,6 +11,7 @@ import {
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
+import { announce } from "./changes.ts";
 import { patchCustomMetadata, replaceCustomMetadata } from "./custom-metadata.ts";
 import { type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -102,7 +103,9 @@ function write(context: RequestContext, given: MetadataFields): LogicalResponse 
   const custom = given.get("custom_metadata");
   const old = rows.metadata(key) ?? newKeyMetadata(context.nowMs);
   const customMetadata = custom === undefined ? old.customMetadata : replaceCustomMetadata(custom);
-  return save(rows, key, { ...withSettings(old, given), customMetadata, updatedMs: context.nowMs }, given);
+  const after = { ...withSettings(old, given), customMetadata, updatedMs: context.nowMs };
+  announce(context, { name: key, operation: "metadata-write", before: old, after });
+  return save(rows, key, after, given);
 }
 
 function patch(context: RequestContext, given: MetadataFields): LogicalResponse {
@@ -122,6 +125,7 @@ function patch(context: RequestContext, given: MetadataFields): LogicalResponse 
     customMetadata,
     updatedMs: context.nowMs,
   };
+  announce(context, { name: key, operation: "metadata-patch", before: old, after: patched });
   return save(rows, key, patched, given);
 }
 
@@ -150,5 +154,6 @@ function remove(context: RequestContext, given: MetadataFields): LogicalResponse
   if (metadata === undefined) return { kind: "empty" };
   for (const number of metadata.versions.versions()) rows.deleteData(key, number);
   rows.deleteMetadata(key);
+  announce(context, { name: key, operation: "metadata-delete", before: metadata, after: undefined });
   return { kind: "empty" };
 }

@@ -33,8 +33,11 @@ export const pathPlain: PathDefinition = definePath({
     update: { summary: "Write a secret anew.", handler: (c, request, fields) => write(c, request, secretKey(fields)) },
     delete: {
       summary: "Remove a secret for good.",
-      handler: ({ storage }, _request, fields) => {
-        deletePlain(storage, secretKey(fields));
+      handler: ({ storage, nowMs }, _request, fields) => {
+        const name = secretKey(fields);
+        if (readPlain(storage, name) === undefined) return { kind: "empty" };
+        deletePlain(storage, name);
+        storage.announce?.([{ name, kind: "delete", operation: "delete" }], nowMs);
         return { kind: "empty" };
       },
     },
@@ -62,6 +65,7 @@ function write({ storage, nowMs }: RequestContext, { body }: LogicalRequest, key
   if (body === undefined || body.members().length === 0)
     throw new LogicalError("invalid_request", "missing data fields");
   writePlain(storage, key, body.bytes(), nowMs);
+  storage.announce?.([{ name: key, kind: "put", operation: "write" }], nowMs);
   return { kind: "empty" };
 }
 

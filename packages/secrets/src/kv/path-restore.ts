@@ -1,5 +1,6 @@
 /** `restore/<path>`: writes a secret that another server had, with the numbers and times of its versions. */
 import { definePath, type JsonNode, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { announce } from "./changes.ts";
 import { replaceCustomMetadata } from "./custom-metadata.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -46,7 +47,7 @@ export const pathRestore: PathDefinition = definePath({
           table = table.append(metadata);
           if (data !== undefined) rows.putData(key, number, data.bytes());
         }
-        rows.putMetadata(key, {
+        const after = {
           ...newKeyMetadata(context.nowMs),
           createdMs: timeOf(given.get("created_time"), "created_time") || context.nowMs,
           updatedMs: timeOf(given.get("updated_time"), "updated_time") || context.nowMs,
@@ -57,7 +58,9 @@ export const pathRestore: PathDefinition = definePath({
           deleteVersionAfterSeconds: given.get("delete_version_after"),
           customMetadata: custom === undefined ? new Uint8Array(0) : replaceCustomMetadata(custom),
           versions: table,
-        });
+        };
+        rows.putMetadata(key, after);
+        announce(context, { name: key, operation: "data-write", before: undefined, after });
         return { kind: "empty" };
       },
     },

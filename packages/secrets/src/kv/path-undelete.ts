@@ -17,7 +17,7 @@ export const pathUndelete: PathDefinition = definePath({
         const numbers = namedVersions(fields.get("versions"), "No version number provided");
         const rows = KvRows.of(context);
         const config = rows.config();
-        changeVersions(rows, key, numbers, (version, metadata) =>
+        changeVersions(context, { operation: "undelete", key, numbers }, (version, metadata) =>
           version.destroyed ? undefined : { ...version, deletedMs: deletionTimeMs(config, metadata, context.nowMs) },
         );
         return { kind: "empty" };

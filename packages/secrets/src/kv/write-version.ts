@@ -1,8 +1,15 @@
 /** Adds a version to a secret: shared by POST and PATCH of `data/`. */
-import { type JsonNode, LogicalError, type LogicalResponse, parseInteger } from "@strongroom/logical";
+import {
+  type JsonNode,
+  LogicalError,
+  type LogicalResponse,
+  parseInteger,
+  type RequestContext,
+} from "@strongroom/logical";
+import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
-import type { KvRows } from "./kv-rows.ts";
+import { KvRows } from "./kv-rows.ts";
 import { versionReply } from "./replies.ts";
 import { deletionTimeMs, versionsKept } from "./retention.ts";
 
@@ -33,11 +40,16 @@ export interface NewVersion {
   /** Before the write. */
   readonly metadata: KeyMetadata;
   readonly config: KvConfig;
-  readonly nowMs: number;
+  readonly operation: "data-write" | "data-patch";
 }
 
 /** Writes the version and drops those beyond the limit. */
-export function writeVersion(rows: KvRows, { key, json, metadata, config, nowMs }: NewVersion): LogicalResponse {
+export function writeVersion(
+  context: RequestContext,
+  { key, json, metadata, config, operation }: NewVersion,
+): LogicalResponse {
+  const { nowMs } = context;
+  const rows = KvRows.of(context);
   const version = metadata.currentVersion + 1;
   const record = { createdMs: nowMs, deletedMs: deletionTimeMs(config, metadata, nowMs), destroyed: false };
   rows.putData(key, version, json);
@@ -47,5 +59,6 @@ export function writeVersion(rows: KvRows, { key, json, metadata, config, nowMs 
   const versions = metadata.versions.append(record, oldestVersion);
   const updated = { ...metadata, currentVersion: version, oldestVersion, updatedMs: nowMs, versions };
   rows.putMetadata(key, updated);
+  announce(context, { name: key, operation, before: metadata, after: updated });
   return { kind: "data", data: versionReply(updated, version, record) };
 }
