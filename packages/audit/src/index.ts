@@ -20,5 +20,8 @@ export type { AuditDisk, AuditFile } from "./stream/disk.ts";
 export { NodeAuditDisk } from "./stream/node-disk.ts";
 export type { RecoveredStream } from "./stream/recovery.ts";
 export { recoverStreams } from "./stream/recovery.ts";
+export { AuditTail } from "./tail/audit-tail.ts";
+export type { TailCursor } from "./tail/tail-cursor.ts";
+export { formatTailCursor, parseTailCursor } from "./tail/tail-cursor.ts";
 export type { AuditProblem, VerifiedStream, VerifyReport } from "./verify.ts";
 export { verifyStream } from "./verify.ts";

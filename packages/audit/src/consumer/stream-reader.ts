@@ -89,15 +89,19 @@ export class StreamReader {
       bytes = this.#disk.read(name, offset, bytes.length + CHUNK_BYTES);
       end = bytes.lastIndexOf(LINE_BREAK);
     }
-    const lines: Uint8Array[] = [];
-    let start = 0;
-    while (start <= end) {
-      const next = bytes.indexOf(LINE_BREAK, start) + 1;
-      lines.push(bytes.subarray(start, next));
-      start = next;
-    }
-    return lines;
+    return wholeLines(bytes);
   }
+}
+
+/** The lines up to the last line break, as views that include their line breaks. */
+export function wholeLines(bytes: Uint8Array): Uint8Array[] {
+  const lines: Uint8Array[] = [];
+  let start = 0;
+  for (let end = bytes.indexOf(LINE_BREAK); end >= 0; end = bytes.indexOf(LINE_BREAK, start)) {
+    lines.push(bytes.subarray(start, end + 1));
+    start = end + 1;
+  }
+  return lines;
 }
 
 function bytesOf({ lines }: Pick<Batch, "lines">): number {

@@ -14,6 +14,8 @@ export interface StreamHead {
 export interface SegmentTail {
   /** Undefined if the segment has no whole record. */
   readonly head: StreamHead | undefined;
+  /** The offset after that record. */
+  readonly endOffset: number;
   /** Bytes after the last line break, or lines that are not records. */
   readonly tornBytes: number;
   /** True if the file ends within a line. */
@@ -44,9 +46,14 @@ export function segmentTail(disk: AuditDisk, name: string): SegmentTail {
     bytes = Buffer.concat([disk.read(name, start, more), bytes]);
     const found = lastRecord(bytes, start === 0);
     if (found === undefined) continue;
-    return { head: found.head, tornBytes: bytes.length - found.end, midLine: bytes.at(-1) !== LINE_BREAK };
+    return {
+      head: found.head,
+      endOffset: start + found.end,
+      tornBytes: bytes.length - found.end,
+      midLine: bytes.at(-1) !== LINE_BREAK,
+    };
   }
-  return { head: undefined, tornBytes: size, midLine: size > 0 && bytes.at(-1) !== LINE_BREAK };
+  return { head: undefined, endOffset: 0, tornBytes: size, midLine: size > 0 && bytes.at(-1) !== LINE_BREAK };
 }
 
 function lastRecord(bytes: Uint8Array, whole: boolean): { head: StreamHead; end: number } | undefined {

@@ -1,0 +1,76 @@
+/** Searches the streams of a node backwards for the newest records that a filter selects. */
+import { copyBytes, sleep, type Timers } from "@strongroom/runtime";
+import type { Position, Positions } from "../consumer/position.ts";
+import type { AuditDisk } from "../stream/disk.ts";
+import type { SegmentName } from "../stream/names.ts";
+import { type RecordFilter, selects, summaryOf } from "./record-filter.ts";
+import { linesBefore } from "./seek.ts";
+
+interface Search {
+  readonly streams: ReadonlyMap<string, readonly SegmentName[]>;
+  readonly ends: Positions;
+  readonly filter: RecordFilter;
+  readonly count: number;
+  readonly signal: AbortSignal;
+}
+
+interface Candidate {
+  readonly line: Uint8Array;
+  readonly timeMs: number;
+  readonly isSelected: boolean;
+}
+
+const FOUND_BYTES_MAX = 16 * 1024 * 1024;
+/** Other requests run after each such part. */
+const TURN_BYTES = 256 * 1024;
+
+/** At most `count` lines, the oldest first; fewer if they exceed 16 MiB. */
+export async function lastRecords(
+  { disk, timers }: { readonly disk: AuditDisk; readonly timers: Timers },
+  search: Search,
+): Promise<Uint8Array[]> {
+  const { streams, ends, filter, count, signal } = search;
+  const readers = [...ends].map(([stream, end]) => {
+    const rest = backwards(disk, streams.get(stream) ?? [], { end, filter });
+    return { rest, next: rest.next().value };
+  });
+  const found: Uint8Array[] = [];
+  let [foundBytes, turnBytes] = [0, 0];
+  while (found.length < count && foundBytes < FOUND_BYTES_MAX && !signal.aborted) {
+    const [newest] = readers.sort((a, b) => (b.next?.timeMs ?? 0) - (a.next?.timeMs ?? 0));
+    if (newest?.next === undefined) break;
+    const { line, isSelected } = newest.next;
+    newest.next = newest.rest.next().value;
+    if (isSelected) {
+      found.push(copyBytes(line));
+      foundBytes += line.length;
+    }
+    turnBytes += line.length;
+    if (turnBytes < TURN_BYTES) continue;
+    turnBytes = 0;
+    await sleep(timers, 0, signal);
+  }
+  return found.reverse();
+}
+
+function* backwards(
+  disk: AuditDisk,
+  segments: readonly SegmentName[],
+  { end, filter }: { readonly end: Position; readonly filter: RecordFilter },
+): Generator<Candidate, undefined> {
+  for (const { name, segment } of segments.filter((each) => each.segment <= end.segment).reverse()) {
+    let offset = segment === end.segment ? end.offset : (disk.stat(name)?.bytes ?? 0);
+    // Retention may delete the segment meanwhile.
+    while (offset > 0 && disk.stat(name) !== undefined) {
+      const { start, lines } = linesBefore(disk, name, offset);
+      yield* lines.toReversed().flatMap((line) => candidateOf(line, filter) ?? []);
+      offset = start;
+    }
+  }
+  return undefined;
+}
+
+function candidateOf(line: Uint8Array, filter: RecordFilter): Candidate | undefined {
+  const record = summaryOf(line);
+  return record && { line, timeMs: Date.parse(record.time), isSelected: selects(filter, record) };
+}

@@ -1,0 +1,46 @@
+/** Selects audit records by their clear text. */
+import { fromUtf8 } from "@strongroom/runtime";
+
+/** A record must meet all conditions. Empty ones select everything. */
+export interface RecordFilter {
+  /** The beginning of the request's path. */
+  readonly path: string;
+  readonly types: readonly string[];
+  readonly operations: readonly string[];
+  /** An entity id or a display name. */
+  readonly client: string;
+  /** Only records with an error. */
+  readonly errors: boolean;
+}
+
+/** The members of a record that filters and positions need. */
+export interface RecordSummary {
+  readonly time: string;
+  readonly type: string;
+  readonly seq: number;
+  readonly event?: string;
+  readonly error?: string;
+  readonly auth?: { readonly entity_id?: string; readonly display_name?: string };
+  readonly request?: { readonly path?: string; readonly operation?: string };
+}
+
+/** Undefined for a line that a crash left incomplete. */
+export function summaryOf(line: Uint8Array): RecordSummary | undefined {
+  try {
+    const record = JSON.parse(fromUtf8(line)) as RecordSummary;
+    return typeof record.seq === "number" ? record : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function selects(filter: RecordFilter, { type, error = "", auth, request }: RecordSummary): boolean {
+  const { path, types, operations, client, errors } = filter;
+  return (
+    (request?.path ?? "").startsWith(path) &&
+    (types.length === 0 || types.includes(type)) &&
+    (operations.length === 0 || operations.includes(request?.operation ?? "")) &&
+    (client === "" || client === auth?.entity_id || client === auth?.display_name) &&
+    (!errors || error !== "" || type === "refused")
+  );
+}
