@@ -20,15 +20,16 @@ import {
 } from "@strongroom/cluster";
 import { type Core, type CoreRequest, randomUuid, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS, encodeJson } from "@strongroom/logical";
-import { asError, fromUtf8, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
+import { asError, fromUtf8, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { createLogger, type LogFormat, type LogLevel } from "./logger.ts";
+import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";
 import { WorkerHost, type WorkerHostParts } from "./node/worker-host.ts";
 import { WorkerTurnover } from "./seal/worker-turnover.ts";
 import type { NodeSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
+import { SharedLog } from "./shared-log.ts";
 import { prepareAuditDirectory } from "./wiring/audit.ts";
 
 export interface DevArguments {
@@ -86,7 +87,9 @@ export async function runDevServer(args: DevArguments): Promise<number> {
 type Announce = (settings: NodeSettings, unsealKey: string, rootToken: string) => void;
 
 async function serve(settings: NodeSettings, rootTokenId: string | undefined, announce: Announce): Promise<number> {
-  const logger = createLogger({ level: settings.logLevel, format: settings.logFormat, fields: {} });
+  const logs = SharedLog.create(settings.logLevel);
+  const logOptions = { shared: logs, format: settings.logFormat, fields: {} };
+  const logger = createLogger({ ...logOptions, name: "core" });
   const keys = SharedKeys.create();
   const metrics = new MetricsRegistry();
   const ended = Promise.withResolvers<number>();
@@ -96,11 +99,12 @@ async function serve(settings: NodeSettings, rootTokenId: string | undefined, an
     logger.error("the development server is stopping", { error });
     ended.resolve(1);
   };
-  const world = { clock: nodeClock, timers: nodeTimers, entropy: nodeEntropy, logger, metrics };
+  const world = { clock: nodeClock, timers: nodeTimers, entropy: nodeEntropy, logger, logs, metrics };
   const replica = await ReplicaHost.open({
     ...world,
     settings,
     keys,
+    logger: createLogger({ ...logOptions, name: "raft" }),
     random: nodeRandom,
     openWal: (directory, wal, events) =>
       openInlineWal(
@@ -131,7 +135,7 @@ interface DevParts {
 }
 
 /** The environment of the development server. */
-type DevWorld = Pick<WorkerHostParts, "clock" | "timers" | "entropy" | "logger"> & {
+type DevWorld = Pick<WorkerHostParts, "clock" | "timers" | "entropy" | "logger" | "logs"> & {
   readonly metrics: MetricsRegistry;
 };
 

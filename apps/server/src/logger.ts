@@ -1,13 +1,13 @@
 /** Logging through pino: one JSON object per line on standard error, or plain text. */
-import { asError, type LogFields, type Logger } from "@strongroom/runtime";
+import { asError, type LogFields, type Logger, type LogLevel } from "@strongroom/runtime";
 import { destination, pino } from "pino";
-
-export type LogLevel = "debug" | "info" | "warn" | "error";
+import type { LoggerName, SharedLog } from "./shared-log.ts";
 
 export type LogFormat = "standard" | "json";
 
 export interface LogOptions {
-  readonly level: LogLevel;
+  readonly shared: SharedLog;
+  readonly name: LoggerName;
   readonly format: LogFormat;
   /** Part of each line: the node's name and the thread. */
   readonly fields: Readonly<Record<string, string>>;
@@ -15,53 +15,27 @@ export interface LogOptions {
 
 const STANDARD_ERROR = 2;
 
-/** A logger whose level can change while the server runs, also for its children. */
-export interface ServerLogger extends Logger {
-  setLevel(level: LogLevel): void;
-}
-
 /** Writes synchronously, so that a line that explains the end of the process is not lost. */
-export function createLogger({ level, format, fields }: LogOptions): ServerLogger {
-  const threshold = { level };
-  const sink = format === "standard" ? plainSink : jsonSink(fields);
-  const logger = new LevelledLogger(threshold, sink, format === "standard" ? fields : {});
-  return Object.assign(logger, {
-    setLevel: (next: LogLevel) => {
-      threshold.level = next;
-    },
-  });
-}
-
-const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
-
-/** The level names of Vault and OpenBao, with their level here. */
-const LEVEL_NAMES: Readonly<Record<string, LogLevel>> = {
-  trace: "debug",
-  debug: "debug",
-  info: "info",
-  notice: "info",
-  warn: "warn",
-  warning: "warn",
-  error: "error",
-  err: "error",
-};
-
-export const LOG_LEVEL_NAMES: readonly string[] = Object.keys(LEVEL_NAMES);
-
-/** Case-insensitive. */
-export function logLevelOf(name: string): LogLevel | undefined {
-  return LEVEL_NAMES[name.trim().toLowerCase()];
+export function createLogger({ shared, name, format, fields: base }: LogOptions): Logger {
+  const write = format === "standard" ? plainSink : jsonSink();
+  const sink: Sink = (level, message, fields) => {
+    if (shared.writes(name, level)) write(level, message, fields);
+    if (!shared.isMonitored) return;
+    // The members of Vault's lines.
+    const line = { "@level": level, "@message": message, "@module": name, "@timestamp": new Date(), ...fields };
+    const json = JSON.stringify(line, (_key, value: unknown) => (value instanceof Error ? value.message : value));
+    shared.broadcast({ level, standard: plainLine(level, message, fields), json });
+  };
+  return new SinkLogger(sink, base);
 }
 
 type Sink = (level: LogLevel, message: string, fields: LogFields) => void;
 
-class LevelledLogger implements Logger {
-  readonly #threshold: { readonly level: LogLevel };
+class SinkLogger implements Logger {
   readonly #sink: Sink;
   readonly #fields: LogFields;
 
-  constructor(threshold: { readonly level: LogLevel }, sink: Sink, fields: LogFields) {
-    this.#threshold = threshold;
+  constructor(sink: Sink, fields: LogFields) {
     this.#sink = sink;
     this.#fields = fields;
   }
@@ -83,19 +57,18 @@ class LevelledLogger implements Logger {
   }
 
   child(fields: LogFields): Logger {
-    return new LevelledLogger(this.#threshold, this.#sink, { ...this.#fields, ...fields });
+    return new SinkLogger(this.#sink, { ...this.#fields, ...fields });
   }
 
   #write(level: LogLevel, message: string, fields: LogFields): void {
-    if (LEVELS.indexOf(level) < LEVELS.indexOf(this.#threshold.level)) return;
     this.#sink(level, message, { ...this.#fields, ...fields });
   }
 }
 
-function jsonSink(base: LogOptions["fields"]): Sink {
+function jsonSink(): Sink {
   const options = {
     level: "debug",
-    base,
+    base: null,
     timestamp: pino.stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
     serializers: { error: errorFields },
@@ -104,17 +77,20 @@ function jsonSink(base: LogOptions["fields"]): Sink {
   return (level, message, fields) => lines[level](fields, message);
 }
 
+function plainSink(level: LogLevel, message: string, fields: LogFields): void {
+  process.stderr.write(`${plainLine(level, message, fields)}\n`);
+}
+
 /**
  * `2026-11-22T10:00:00.000Z [INFO]  message: key=value`, as in Vault. Control characters are escaped, so that they
  * cannot forge a line.
  */
-function plainSink(level: LogLevel, message: string, fields: LogFields): void {
+function plainLine(level: LogLevel, message: string, fields: LogFields): string {
   const pairs = Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${plain(value)}`);
   const label = `[${level.toUpperCase()}]`.padEnd(7);
-  const line = `${new Date().toISOString()} ${label} ${plain(message, false)}${pairs.length === 0 ? "" : `: ${pairs.join(" ")}`}`;
-  process.stderr.write(`${line}\n`);
+  return `${new Date().toISOString()} ${label} ${plain(message, false)}${pairs.length === 0 ? "" : `: ${pairs.join(" ")}`}`;
 }
 
 function plain(value: LogFields[string], quote = true): string {

@@ -1,17 +1,10 @@
 /** `strongroom server`: reads the configuration, starts the node, and runs until it is asked to stop. */
 import { writeFileSync } from "node:fs";
 import { formatHostPort, NodeIdentity } from "@strongroom/cluster/node";
-import { asError, type Logger, sleep, VERSION } from "@strongroom/runtime";
+import { asError, LOG_LEVEL_NAMES, type Logger, type LogLevel, logLevelOf, sleep, VERSION } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
-import {
-  createLogger,
-  LOG_LEVEL_NAMES,
-  type LogFormat,
-  type LogLevel,
-  logLevelOf,
-  type ServerLogger,
-} from "./logger.ts";
+import { createLogger, type LogFormat } from "./logger.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
 import { RetryJoin } from "./node/retry-join.ts";
 import { Supervisor } from "./node/supervisor.ts";
@@ -21,6 +14,7 @@ import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
 import { type NodeSettings, resolveSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
+import { SharedLog } from "./shared-log.ts";
 
 export interface ServerArguments {
   readonly configFiles: readonly string[];
@@ -61,8 +55,10 @@ export async function runServer(args: ServerArguments): Promise<number> {
     { joinToken: args.joinToken, logLevel, logFormat, environment: process.env },
     world,
   );
+  const logs = SharedLog.create(resolved.logLevel);
   const logger = createLogger({
-    level: resolved.logLevel,
+    shared: logs,
+    name: "server",
     format: resolved.logFormat,
     fields: { node: resolved.name, thread: "main" },
   });
@@ -85,6 +81,7 @@ export async function runServer(args: ServerArguments): Promise<number> {
   const supervisor = await Supervisor.start(settings, {
     ...world,
     logger,
+    logBuffer: logs.buffer,
     onHttpsCertificate: () => {
       certificates?.reload();
       certified.resolve();
@@ -118,7 +115,8 @@ export async function runServer(args: ServerArguments): Promise<number> {
     logger.info("reloading certificates, log level and audit devices");
     supervisor.reopenAuditDevices();
     certificates.reload();
-    if (logLevel === undefined) reloadLogLevel(args, supervisor, logger);
+    if (logLevel === undefined) reloadLogLevel(args, logs, logger);
+    else logs.configure(logLevel);
   };
   if (isReloadDue) reload();
   notifyReady(process.env, logger);
@@ -148,11 +146,10 @@ async function joinLater(
 }
 
 /** The rest of the configuration takes effect at the next start. */
-function reloadLogLevel(args: ServerArguments, supervisor: Supervisor, logger: ServerLogger): void {
+function reloadLogLevel(args: ServerArguments, logs: SharedLog, logger: Logger): void {
   try {
     const { logLevel } = readConfig(args.configFiles, args.overrides);
-    logger.setLevel(logLevel);
-    supervisor.setLogLevel(logLevel);
+    logs.configure(logLevel);
   } catch (error) {
     logger.error("keeping the log level: the configuration cannot be read", { error: asError(error) });
   }

@@ -8,4 +8,4 @@ export { startHttpServer } from "./http/server.ts";
 export type { WireStatus } from "./status.ts";
 export { GRPC_STATUS, wireStatus } from "./status.ts";
 export type { HttpTlsOptions } from "./tls-options.ts";
-export { CeremonyWatch } from "./websocket/ceremony-watch.ts";
+export { WebSockets } from "./websocket/web-sockets.ts";

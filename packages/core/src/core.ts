@@ -6,9 +6,10 @@
 import type { DeviceConfig } from "@strongroom/audit";
 import { SealedError } from "@strongroom/barrier";
 import { type Cancel, type Histogram, StrongroomError } from "@strongroom/runtime";
-import { type Invalidation, Transaction } from "@strongroom/storage";
+import { type Invalidation, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
+import { readLocally } from "./common/read-locally.ts";
 import { createServices } from "./create-services.ts";
 import { type MountEntry, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import { mountEntryAt } from "./mounts/mounts.ts";
@@ -18,7 +19,7 @@ import { type BodyAdmission, Pipeline } from "./pipeline/pipeline.ts";
 import { changesState } from "./pipeline/request-state.ts";
 import { DemandExchange } from "./quotas/demand-exchange.ts";
 import { ClosingError, DataDamagedError } from "./request/errors.ts";
-import type { CoreRequest, CoreResult } from "./request/request.ts";
+import { type CoreRequest, type CoreResult, namespacePrefix } from "./request/request.ts";
 import { requestDurations } from "./request/request-metrics.ts";
 import { systemResult } from "./request/result.ts";
 import { describeRunning, type RunningRequest } from "./request/running-requests.ts";
@@ -65,7 +66,7 @@ export class Core {
     const { store, barrier, timers, logger, metrics } = dependencies;
     this.#dependencies = dependencies;
     this.background = new BackgroundWork({ store, barrier, logger, metrics });
-    const services = createServices(dependencies, this.background);
+    const services = createServices(dependencies, this.background, (request) => this.handle(request));
     this.#services = services;
     this.systems = systemBackends(services);
     this.#pipeline = new Pipeline(services, this.systems);
@@ -145,6 +146,28 @@ export class Core {
     }
   }
 
+  /** Uses up a ticket for the request's path and returns its token. Throws `PermissionDeniedError`; refusals are audited. */
+  async redeemTicket(request: CoreRequest, ticket: string): Promise<Uint8Array> {
+    const { store } = this.#dependencies;
+    const { deadlineMs } = request;
+    const path = namespacePrefix(request) + request.path;
+    const redeem = (tx: Transaction): Uint8Array =>
+      this.#services.tickets.redeem(tx, ticket, { path, nowMs: store.logTimeMs() });
+    this.#enter();
+    try {
+      return (await runTransaction(store, redeem, { mode: "write", deadlineMs })).result;
+    } catch (error) {
+      throw await this.refused(request, error);
+    } finally {
+      this.#leave();
+    }
+  }
+
+  /** Ends the responses that stay open, so that the listeners need not wait for them when they close. */
+  endStreams(): void {
+    this.#services.streams.close();
+  }
+
   /**
    * Audits a request that a listener rejects itself. Returns the error to send: `error`, or the one that says that it
    * could not be recorded.
@@ -183,14 +206,11 @@ export class Core {
   #locally<T>(read: (tx: Transaction) => T): T | undefined {
     const { barrier, store } = this.#dependencies;
     if (barrier.sealed || this.#closed) return undefined;
-    const snapshot = store.localSnapshot();
     try {
-      return read(new Transaction(snapshot));
+      return readLocally(store, read);
     } catch (error) {
       if (error instanceof SealedError) return undefined;
       throw error;
-    } finally {
-      snapshot.release();
     }
   }
 
@@ -200,6 +220,7 @@ export class Core {
    */
   close(graceMs: number = DEFAULT_GRACE_MS): Promise<void> {
     this.#closed = true;
+    this.endStreams();
     this.#closing ??= this.#end(graceMs);
     return this.#closing;
   }
@@ -226,6 +247,7 @@ export class Core {
     mounts.onInvalidation(event);
     policies.onInvalidation(event);
     auditTable.onInvalidation(event);
+    this.#services.feed.onInvalidation(event);
   }
 
   async #idle(graceMs: number): Promise<void> {

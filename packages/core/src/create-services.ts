@@ -2,6 +2,8 @@
 import { AuditTable } from "./audit/audit-table.ts";
 import { ConfiguredAuditDevices } from "./audit/configured-devices.ts";
 import type { BackgroundWork } from "./background/background-work.ts";
+import { ChangeFeed } from "./feed/change-feed.ts";
+import { FeedSweeper } from "./feed/feed-sweeper.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
 import { ExpiringRowSweeper } from "./identity/expiring-rows.ts";
@@ -24,6 +26,8 @@ import { PolicyStore } from "./policies/policy-store.ts";
 import { LeaseQuotas } from "./quotas/lease-quotas.ts";
 import { QuotaStore } from "./quotas/quota-store.ts";
 import { RateLimiter } from "./quotas/rate-limiter.ts";
+import { OpenStreams } from "./streams/open-streams.ts";
+import { Tickets } from "./streams/tickets.ts";
 import type { CoreDependencies } from "./system/dependencies.ts";
 import type { CoreServices } from "./system/services.ts";
 import { TokenRoles } from "./token/token-role.ts";
@@ -32,11 +36,16 @@ import { TokenSweeper } from "./token/token-sweeper.ts";
 import { TokenTidier } from "./token/token-tidier.ts";
 import { ResponseWrapper } from "./wrapping/response-wrapper.ts";
 
-export function createServices(dependencies: CoreDependencies, background: BackgroundWork): CoreServices {
+export function createServices(
+  dependencies: CoreDependencies,
+  background: BackgroundWork,
+  handle: CoreServices["handle"],
+): CoreServices {
   const { store, barrier, backends, timers, entropy, logger, metrics } = dependencies;
   const namespaces = new NamespaceStore(barrier);
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout);
   const identities = new Identities(new IdentityRows(barrier));
+  const policies = new PolicyStore(barrier, identities);
   const passwordPolicies = new PasswordPolicyStore(barrier);
   const auditTable = new AuditTable(barrier);
   const leaseQuotas = new LeaseQuotas(dependencies);
@@ -73,6 +82,7 @@ export function createServices(dependencies: CoreDependencies, background: Backg
     }),
     new MountTableSplit({ mounts, cluster: dependencies.cluster, logger }),
     new IdempotencySweeper(barrier),
+    new FeedSweeper(barrier),
     tokenSweeper,
     inEachNamespace(namespaces, new GroupSweeper(identities.groups)),
     inEachNamespace(namespaces, new ExpiringRowSweeper(identities.expiring)),
@@ -97,11 +107,15 @@ export function createServices(dependencies: CoreDependencies, background: Backg
     limiter: new RateLimiter(),
     tokens,
     roles: new TokenRoles(barrier),
-    policies: new PolicyStore(barrier, identities),
+    policies,
     passwordPolicies,
     leases,
     wrapper: new ResponseWrapper({ barrier, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,
+    feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
+    streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),
+    tickets: new Tickets(identities.expiring, barrier, entropy),
+    handle,
   };
 }

@@ -24,6 +24,7 @@ export type { HttpsAuthority } from "./node/https-authority.ts";
 export { readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.ts";
 export type { MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export { freshMemberUnsealSettings } from "./node/member-unseal-settings.ts";
+export type { NodeLogs } from "./node/node-logs.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus } from "./node/seal-gate.ts";
 export { envelopeJson } from "./request/envelope.ts";
@@ -35,6 +36,8 @@ export {
 } from "./request/errors.ts";
 export type { AuthInfo, CoreRequest, CoreResult, JsonMembers, LeaseInfo, WrapInfo } from "./request/request.ts";
 export type { RunningRequest } from "./request/running-requests.ts";
+export type { LiveMessage } from "./streams/live-stream.ts";
+export { encodeMessage, LiveStream, lineOf } from "./streams/live-stream.ts";
 export type { AuditDevicesView, CoreDependencies } from "./system/dependencies.ts";
 export { generateRootToken } from "./token/root-token.ts";
 export type { TokenEntry } from "./token/token-entry.ts";

@@ -118,6 +118,19 @@ export class CompiledAcl implements Acl {
   }
 
   /**
+   * True if any path below `folder`, which ends in a slash, may be read. Each rule suggests one path: the part of its
+   * pattern that lies deeper than the folder, with the wildcards as names.
+   */
+  readsBelow(folder: string): boolean {
+    const depth = (this.#prefix + folder).split("/").length - 1;
+    const suggestsReadable = ({ pattern }: MergedRule): boolean => {
+      const path = folder + (pattern.key.split("/").slice(depth).join("/") || "*");
+      return this.checkParameters({ path, operation: "read" }, undefined).outcome === "allowed";
+    };
+    return this.root || this.rules.some(suggestsReadable);
+  }
+
+  /**
    * The rules that decide: none, one, or two that must both grant, for a path with a trailing slash that is not listed.
    */
   deciding({ path, canonicalPath, operation }: AskedPath): readonly MergedRule[] {

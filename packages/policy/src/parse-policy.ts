@@ -39,7 +39,6 @@ const NOT_ENFORCED: ReadonlySet<string> = new Set([
   "list_scan_response_keys_filter_path",
   "mfa_methods",
   "pagination_limit",
-  "subscribe_event_types",
 ]);
 
 const RULE_KEYS: ReadonlySet<string> = new Set([
@@ -51,6 +50,7 @@ const RULE_KEYS: ReadonlySet<string> = new Set([
   "min_wrapping_ttl",
   "policy",
   "required_parameters",
+  "subscribe_event_types",
 ]);
 
 /** Parses HCL or JSON. `name` is only the policy's name; a `name` in the text is ignored. Throws `PolicyParseError`. */
@@ -125,6 +125,7 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
   }
   const comment = members.get("comment");
   if (comment !== undefined) textOf(comment);
+  const eventTypes = members.get("subscribe_event_types");
   return {
     policy,
     pattern,
@@ -136,6 +137,7 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
     requiredParameters: readRequired(members.get("required_parameters")),
     minWrappingTtlSeconds,
     maxWrappingTtlSeconds,
+    ...(eventTypes && { subscribeEventTypes: stringsOf(eventTypes).map(({ value }) => value) }),
   };
 }
 

@@ -50,6 +50,8 @@ export interface PathRule extends RuleOrigin {
   /** 0 if there is none. */
   readonly minWrappingTtlSeconds: number;
   readonly maxWrappingTtlSeconds: number;
+  /** Restricts `subscribe`, which grants nothing here: a token receives the events of what it may read. */
+  readonly subscribeEventTypes?: readonly string[];
   /** `pattern` in parts: a single literal part, unless it contains templates. */
   readonly template: readonly TemplatePart[];
 }

@@ -7,7 +7,7 @@ import { isAbsolute } from "node:path";
 import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
-import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "../logger.ts";
+import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
 import { ConfigError, parseConfigSource } from "./config-error.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";

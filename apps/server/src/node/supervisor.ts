@@ -16,7 +16,6 @@ import {
   StrongroomError,
   type Timers,
 } from "@strongroom/runtime";
-import type { LogLevel } from "../logger.ts";
 import { WorkerTurnover } from "../seal/worker-turnover.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -38,6 +37,8 @@ export interface SupervisorParts {
   readonly entropy: Entropy;
   readonly timers: Timers;
   readonly logger: Logger;
+  /** The buffer of the `SharedLog`. */
+  readonly logBuffer: SharedArrayBuffer;
   /** The node cannot continue. Called once. */
   readonly onFatal: (error: Error) => void;
   /** The listeners' certificate in the data directory is a new one. */
@@ -115,13 +116,6 @@ export class Supervisor {
     this.#tellWorkers({ type: "reopen" });
   }
 
-  /** Sets the level of all threads except the main one. */
-  setLogLevel(logLevel: LogLevel): void {
-    this.#settings = { ...this.#settings, logLevel };
-    this.#tellWorkers({ type: "log-level", level: logLevel });
-    this.#replica?.postMessage({ type: "log-level", level: logLevel } satisfies ToReplicaThread);
-  }
-
   /** New handshakes of all workers use them. */
   setCertificates(certificates: ListenerCertificates): void {
     const { listeners, grpcListeners } = this.#settings;
@@ -159,7 +153,12 @@ export class Supervisor {
     const { port1, port2 } = new MessageChannel();
     const directory = join(this.#settings.dataDirectory, "wal");
     this.#wal = this.#spawn("wal-thread", { directory, replicaPort: port2 } satisfies WalThreadData, [port2]);
-    const data: ReplicaThreadData = { settings: this.#settings, keysBuffer: this.#keys.buffer, walPort: port1 };
+    const data: ReplicaThreadData = {
+      settings: this.#settings,
+      keysBuffer: this.#keys.buffer,
+      logBuffer: this.#parts.logBuffer,
+      walPort: port1,
+    };
     const replica = this.#spawn("replica-thread", data, [port1]);
     this.#replica = replica;
     return new Promise((resolve, reject) => {
@@ -186,6 +185,7 @@ export class Supervisor {
     const data: WorkerThreadData = {
       settings: this.#settings,
       keysBuffer: this.#keys.buffer,
+      logBuffer: this.#parts.logBuffer,
       turnoverBuffer: this.#turnover.buffer,
       bodyCounts: this.#bodyCounts,
       bodySlot: index + (this.#generation % 2) * this.#settings.workers,

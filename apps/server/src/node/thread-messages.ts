@@ -1,13 +1,13 @@
 /** Messages between the main thread and the others, apart from the replica's channels. */
 import type { MessagePort } from "node:worker_threads";
 import type { MetricsSnapshot } from "@strongroom/runtime";
-import type { LogLevel } from "../logger.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 
 export interface ReplicaThreadData {
   readonly settings: NodeSettings;
   readonly keysBuffer: SharedArrayBuffer;
+  readonly logBuffer: SharedArrayBuffer;
   /** Port to the thread of the write-ahead log. */
   readonly walPort: MessagePort;
 }
@@ -20,6 +20,7 @@ export interface WalThreadData {
 export interface WorkerThreadData {
   readonly settings: NodeSettings;
   readonly keysBuffer: SharedArrayBuffer;
+  readonly logBuffer: SharedArrayBuffer;
   readonly turnoverBuffer: SharedArrayBuffer;
   /** The counters of `BodyMemory`, and this worker's slot. */
   readonly bodyCounts: SharedArrayBuffer;
@@ -30,7 +31,6 @@ export interface WorkerThreadData {
 }
 
 export type ToReplicaThread =
-  | { readonly type: "log-level"; readonly level: LogLevel }
   | { readonly type: "attach"; readonly port: MessagePort }
   | { readonly type: "certified" }
   | { readonly type: "metrics"; readonly id: number }
@@ -45,7 +45,6 @@ export type FromReplicaThread =
 export type ToWorkerThread =
   /** Makes the audit devices open new files and connections. */
   | { readonly type: "reopen" }
-  | { readonly type: "log-level"; readonly level: LogLevel }
   | { readonly type: "certificates"; readonly certificates: ListenerCertificates }
   | { readonly type: "metrics"; readonly id: number }
   | { readonly type: "all-metrics"; readonly id: number; readonly snapshots: readonly MetricsSnapshot[] }

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import { type BodyMemory, CeremonyWatch, type HttpTlsOptions, startGrpcServer, startHttpServer } from "@strongroom/api";
+import { type BodyMemory, type HttpTlsOptions, startGrpcServer, startHttpServer, WebSockets } from "@strongroom/api";
 import type { AuditLog } from "@strongroom/audit";
 import { Barrier, SharedCommandAuthenticator, type SharedKeys } from "@strongroom/barrier";
 import {
@@ -31,7 +31,7 @@ import {
   WorkerPort,
   WorkerStore,
 } from "@strongroom/cluster";
-import { Core, currentAutopilotSettings, freshMemberUnsealSettings } from "@strongroom/core";
+import { Core, currentAutopilotSettings, freshMemberUnsealSettings, type NodeLogs } from "@strongroom/core";
 import {
   asError,
   BUILD_DATE,
@@ -78,6 +78,7 @@ export interface WorkerHostParts {
   readonly timers: Timers;
   readonly entropy: Entropy;
   readonly logger: Logger;
+  readonly logs: NodeLogs;
   readonly metrics: MetricsRegistry;
   /** Metrics of all threads of the node. */
   readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;
@@ -180,6 +181,8 @@ export class WorkerHost {
       kdf: passwords,
       audit: audit.log,
       auditDevices: audit.devices,
+      auditDisk: audit.disk,
+      logs: parts.logs,
       logger,
       metrics,
       allMetrics: parts.allMetrics,
@@ -266,6 +269,7 @@ export class WorkerHost {
 
   /** Accepts no new requests and finishes the running ones, for at most `graceMs`. Idempotent. */
   async close(graceMs: number): Promise<void> {
+    this.core.endStreams();
     await Promise.all(this.#servers.map((server) => server.close(graceMs)));
     for (const close of this.#closers.splice(0)) await close();
   }
@@ -460,7 +464,7 @@ function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings
       entropy,
       logger,
       bodies,
-      upgrades: new CeremonyWatch({ core, clock, timers, entropy, logger }),
+      upgrades: new WebSockets({ core, clock, timers, entropy, logger }),
     },
   );
 }

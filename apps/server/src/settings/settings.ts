@@ -4,7 +4,7 @@ import { availableParallelism, hostname } from "node:os";
 import { join, resolve as resolvePath } from "node:path";
 import { type DiskThresholds, NodeIdentity, type Pace } from "@strongroom/cluster/node";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
-import type { Clock, Entropy } from "@strongroom/runtime";
+import type { Clock, Entropy, LogLevel } from "@strongroom/runtime";
 import type { Environment } from "@strongroom/seal";
 import type {
   InitialRequest,
@@ -14,7 +14,7 @@ import type {
   RetryJoinConfig,
   ServerConfig,
 } from "../config/index.ts";
-import type { LogFormat, LogLevel } from "../logger.ts";
+import type { LogFormat } from "../logger.ts";
 import { generatedCaFingerprint, generatedHosts, type TlsSettings, tlsReader } from "./listener-tls.ts";
 import { listenHost, nodeAddresses } from "./node-addresses.ts";
 import { sealSettings } from "./seal-settings.ts";

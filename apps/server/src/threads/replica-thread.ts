@@ -7,11 +7,13 @@ import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runt
 import { createLogger } from "../logger.ts";
 import { ReplicaHost } from "../node/replica-host.ts";
 import type { FromReplicaThread, ReplicaThreadData, ToReplicaThread } from "../node/thread-messages.ts";
+import { SharedLog } from "../shared-log.ts";
 
-const { settings, keysBuffer, walPort } = workerData as ReplicaThreadData;
+const { settings, keysBuffer, logBuffer, walPort } = workerData as ReplicaThreadData;
 const main = present(parentPort, "this file is run as a thread");
 const logger = createLogger({
-  level: settings.logLevel,
+  shared: new SharedLog(logBuffer),
+  name: "raft",
   format: settings.logFormat,
   fields: { node: settings.name, thread: "replica" },
 });
@@ -34,9 +36,6 @@ try {
   });
   main.on("message", (message: ToReplicaThread) => {
     switch (message.type) {
-      case "log-level":
-        logger.setLevel(message.level);
-        return;
       case "attach":
         host.attach(portChannel(message.port));
         return;

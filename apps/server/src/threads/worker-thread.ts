@@ -10,12 +10,15 @@ import { trimIdleHeap } from "../node/idle-heap.ts";
 import type { FromWorkerThread, ToWorkerThread, WorkerThreadData } from "../node/thread-messages.ts";
 import { WorkerHost } from "../node/worker-host.ts";
 import { WorkerTurnover } from "../seal/worker-turnover.ts";
+import { SharedLog } from "../shared-log.ts";
 
-const { settings, keysBuffer, turnoverBuffer, bodyCounts, bodySlot, replicaPort, index } =
+const { settings, keysBuffer, logBuffer, turnoverBuffer, bodyCounts, bodySlot, replicaPort, index } =
   workerData as WorkerThreadData;
 const main = present(parentPort, "this file is run as a thread");
+const logs = new SharedLog(logBuffer);
 const logger = createLogger({
-  level: settings.logLevel,
+  shared: logs,
+  name: "core",
   format: settings.logFormat,
   fields: { node: settings.name, thread: `worker-${index}` },
 });
@@ -51,6 +54,7 @@ try {
     timers: nodeTimers,
     entropy: nodeEntropy,
     logger,
+    logs,
     metrics,
     allMetrics,
     onCertified: () => tell({ type: "certified" }),
@@ -76,9 +80,6 @@ try {
         return;
       case "reopen":
         host.reopenAuditDevices();
-        return;
-      case "log-level":
-        logger.setLevel(message.level);
         return;
       case "certificates":
         host.setCertificates(message.certificates);

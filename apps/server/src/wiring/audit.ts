@@ -47,6 +47,7 @@ interface WorkerAuditParts {
 
 export interface WorkerAudit {
   readonly log: AuditLog;
+  readonly disk: NodeAuditDisk;
   /** The statuses are the latest from the worker with the devices, in all workers. */
   readonly devices: AuditDevicesView;
   /** Keeps this node's devices equal to the cluster's table until the returned function is called. */
@@ -121,6 +122,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
   let devices: AuditDevices | undefined;
   return {
     log,
+    disk,
     devices: {
       statuses: () => devices?.statuses() ?? statusOf(disk),
       probe: (type, options) =>

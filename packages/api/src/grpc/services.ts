@@ -10,6 +10,7 @@ import {
   SysService,
   TokenService,
   TransitService,
+  WatchService,
 } from "@strongroom/proto";
 import type { CeremonyViewsParts } from "../ceremony-views.ts";
 import type { CoreCaller } from "./core-caller.ts";
@@ -22,6 +23,7 @@ import { logicalHandlers } from "./logical-service.ts";
 import { SysHandlers } from "./sys-service.ts";
 import { tokenHandlers } from "./token-service.ts";
 import { transitHandlers } from "./transit-service.ts";
+import { watchHandlers } from "./watch-service.ts";
 
 export function addServices(dispatcher: Dispatcher, core: CoreCaller, parts: CeremonyViewsParts): void {
   dispatcher.add(LogicalService, logicalHandlers(core));
@@ -30,6 +32,7 @@ export function addServices(dispatcher: Dispatcher, core: CoreCaller, parts: Cer
   dispatcher.add(DatabaseService, databaseHandlers(core));
   dispatcher.add(LeaseService, leaseHandlers(core));
   dispatcher.add(TokenService, tokenHandlers(core));
+  dispatcher.add(WatchService, watchHandlers(core));
   dispatcher.add(SysService, new SysHandlers(core, parts));
   dispatcher.add(Health, healthHandlers(core, dispatcher.services, parts.timers));
 

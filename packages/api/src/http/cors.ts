@@ -5,7 +5,7 @@ import { ListenerRefusalError } from "./errors.ts";
 const METHODS = "DELETE,GET,OPTIONS,PATCH,POST,PUT,LIST";
 const PREFLIGHT_MAX_AGE_SECONDS = 300;
 
-function allowsOrigin({ origins }: CorsSettings, origin: string): boolean {
+export function allowsOrigin({ origins }: CorsSettings, origin: string): boolean {
   return origins.includes("*") || origins.includes(origin.toLowerCase());
 }
 

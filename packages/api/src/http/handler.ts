@@ -5,12 +5,13 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { type Core, type CoreRequest, type IncomingRequest, randomUuid } from "@strongroom/core";
+import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
 import { LogicalError, type Operation } from "@strongroom/logical";
 import { asError, type Clock, type Entropy, type Logger, latin1, type Timers } from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
+import { deliver } from "../live-delivery.ts";
 import { wireStatus } from "../status.ts";
 import { checkBodyHeaders, hasBody, readBody } from "./body.ts";
 import { corsHeaders } from "./cors.ts";
@@ -18,6 +19,7 @@ import { ClientGoneError, ListenerRefusalError } from "./errors.ts";
 import { formToJson, isForm } from "./form-body.ts";
 import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from "./headers.ts";
 import { SMALL_BODY_BYTES } from "./limits.ts";
+import { liveResponse } from "./live-response.ts";
 import { oidcLoginPage } from "./oidc-login-page.ts";
 import { isNoncePath, nonceHeadReply, withUrlSafeOcsp } from "./pki-protocols.ts";
 import { sendRaw } from "./raw-response.ts";
@@ -119,7 +121,7 @@ export class HttpHandler {
     reply = withHeaders(withHeaders(reply, incoming.answerHeaders), cors);
     if (!request.complete && headers !== undefined && isDropped(method, headers)) await this.#drop(request);
     // Close after a malformed request, which no correct client sends, and if part of the body was not read.
-    const close = this.#closing || malformed || !request.complete;
+    const close = this.#closing || malformed || !request.complete || reply.stream instanceof LiveStream;
     this.#send(response, reply, id, close, headers?.namespaceHeader);
   }
 
@@ -316,7 +318,9 @@ export class HttpHandler {
     if (close) headers.push("Connection", "close");
     else if (this.#keepAlive !== undefined && response.shouldKeepAlive) headers.push("Keep-Alive", this.#keepAlive);
     response.writeHead(reply.status, headers);
-    if (reply.stream !== undefined) this.#stream(response, reply.stream);
+    if (reply.stream instanceof LiveStream)
+      void deliver(reply.stream, liveResponse(response), { timers: this.#timers, logger: this.#logger });
+    else if (reply.stream !== undefined) this.#stream(response, reply.stream);
     else if (close && !response.req.complete) this.#answerEarly(response, reply.body);
     else if (reply.body === undefined || reply.body.length > MAX_JOINED_BYTES) response.end(reply.body);
     // Node sends a string together with the headers; a buffer would be a second write.

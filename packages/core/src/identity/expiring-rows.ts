@@ -23,7 +23,12 @@ export class ExpiringRows {
 
   /** A new id: the time in hexadecimal digits and 128 random bits. */
   static newId(entropy: Entropy, expiresMs: number): string {
-    return Math.floor(expiresMs).toString(16).padStart(TIME_DIGITS, "0") + toHex(entropy.bytes(RANDOM_BYTES));
+    return ExpiringRows.idOf(entropy.bytes(RANDOM_BYTES), expiresMs);
+  }
+
+  /** The id with the first 128 of these unpredictable bits. */
+  static idOf(bits: Uint8Array, expiresMs: number): string {
+    return Math.floor(expiresMs).toString(16).padStart(TIME_DIGITS, "0") + toHex(bits.subarray(0, RANDOM_BYTES));
   }
 
   put(tx: Transaction, id: string, row: object): void {

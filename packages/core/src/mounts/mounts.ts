@@ -8,6 +8,7 @@ import {
   type Backend,
   type BackendFactory,
   LogicalError,
+  type LogicalStorage,
   type MountInfo,
   type RequestContext,
   type UserLockout,
@@ -18,6 +19,7 @@ import { type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { bumpEpoch, changesEpoch, scopeOf, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
+import { Recordings } from "../feed/recordings.ts";
 import {
   builtInMount,
   CUBBYHOLE_MOUNT,
@@ -90,6 +92,8 @@ const DEFAULT_TTLS: SystemTtls = {
 };
 
 export class Mounts {
+  /** The mounts whose changes enter the feed. */
+  readonly recordings: Recordings;
   readonly #barrier: Barrier;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
@@ -115,6 +119,7 @@ export class Mounts {
   ) {
     this.#lockouts = lockouts;
     this.#barrier = barrier;
+    this.recordings = new Recordings(barrier);
     this.#tableRows = new MountRows(barrier);
     this.#caches = { decodedRows: this.#decodedRows, listings: barrier.listings };
     this.#systemTtls = systemTtls;
@@ -252,13 +257,18 @@ export class Mounts {
 
   /** The rows of a mount. A cubbyhole has none of its own: `cubbyholeOf` returns a token's. */
   storage(tx: Transaction, mount: Mount): BarrierView {
-    return this.#barrier.view(tx, mount.scope, this.#caches);
+    const view = this.#barrier.view(tx, mount.scope, this.#caches);
+    if (mount.backend.watchable === undefined) return view;
+    const announce: LogicalStorage["announce"] = (changes, nowMs) =>
+      this.recordings.record(tx, mount.entry.uuid, changes, nowMs);
+    return Object.assign(view, { announce });
   }
 
   onInvalidation(event: Invalidation): void {
     this.#barrier.listings.onInvalidation(event);
     if (changesEpoch(event)) {
       this.#cache.clear(event.index);
+      this.recordings.onEpochChange(event.index);
       this.#tableRows.onEpochChange(event);
     }
     if (event.type === "all") this.#decodedRows.clear(event.index);

@@ -51,6 +51,8 @@ type LeaderContact = "ok" | "lost" | "removed" | "damaged";
 
 /** The cluster version from which on all members support policy names with any printable character. */
 export const ANY_POLICY_NAME = 3;
+/** The cluster version from which on all members record changes for watchers. */
+export const CHANGE_FEED = 6;
 /** The cluster version from which on all members respect what identities grant and restrict. */
 export const IDENTITIES = 6;
 /** The cluster version from which on all members apply rate limits. */

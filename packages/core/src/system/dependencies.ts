@@ -1,5 +1,5 @@
 /** The dependencies of a core. `apps/server` creates one per worker, tests one per test. */
-import type { AuditLog, DeviceStatus } from "@strongroom/audit";
+import type { AuditDisk, AuditLog, DeviceStatus } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import type { Clock, Entropy, Logger, Metrics, MetricsSnapshot, Timers } from "@strongroom/runtime";
@@ -7,6 +7,7 @@ import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
+import type { NodeLogs } from "../node/node-logs.ts";
 import type { ProcessView } from "../node/process-view.ts";
 import type { SealGate } from "../node/seal-gate.ts";
 
@@ -31,7 +32,10 @@ export interface CoreDependencies {
   /** This worker's stream. */
   readonly audit: AuditLog;
   readonly auditDevices: AuditDevicesView;
+  /** The streams of all workers. */
+  readonly auditDisk: AuditDisk;
   readonly logger: Logger;
+  readonly logs: NodeLogs;
   readonly metrics: Metrics;
   /** Metrics of all threads of the node. */
   readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;

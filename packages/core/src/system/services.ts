@@ -1,5 +1,6 @@
 /** The services of a core, which the pipeline and the server's own endpoints share. `Core` creates them. */
 import type { AuditTable } from "../audit/audit-table.ts";
+import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Leases } from "../lease/leases.ts";
@@ -10,6 +11,9 @@ import type { PolicyStore } from "../policies/policy-store.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { QuotaStore } from "../quotas/quota-store.ts";
 import type { RateLimiter } from "../quotas/rate-limiter.ts";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { OpenStreams } from "../streams/open-streams.ts";
+import type { Tickets } from "../streams/tickets.ts";
 import type { TokenRoles } from "../token/token-role.ts";
 import type { TokenServices } from "../token/token-services.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
@@ -31,4 +35,9 @@ export interface CoreServices {
   readonly wrapper: ResponseWrapper;
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;
+  readonly feed: ChangeFeed;
+  readonly streams: OpenStreams;
+  readonly tickets: Tickets;
+  /** Serves a request that an endpoint makes on behalf of its client. */
+  readonly handle: (request: CoreRequest) => Promise<CoreResult>;
 }

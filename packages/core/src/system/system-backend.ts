@@ -37,6 +37,7 @@ import { hostInfoPath } from "./node/host-info.ts";
 import { inFlightRequestsPath } from "./node/in-flight-requests.ts";
 import { leaderPath } from "./node/leader.ts";
 import { lockedUsersPath, unlockUserPath } from "./node/locked-users.ts";
+import { loggersPaths } from "./node/loggers.ts";
 import { metricsPath } from "./node/metrics.ts";
 import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
@@ -71,6 +72,11 @@ import { sealPath } from "./seal/seal.ts";
 import { sealStatusPath } from "./seal/seal-status.ts";
 import { unsealPath } from "./seal/unseal.ts";
 import type { CoreServices } from "./services.ts";
+import { auditTailPath } from "./streams/audit-tail.ts";
+import { eventsSubscribePath } from "./streams/events-subscribe.ts";
+import { monitorPath } from "./streams/monitor.ts";
+import { watchPath } from "./streams/watch.ts";
+import { websocketTicketPath } from "./streams/websocket-ticket.ts";
 import type { SystemBackend, SystemPath } from "./system-path.ts";
 import { tokenAccessorsPath } from "./token/accessors.ts";
 import { tokenCreateByRolePath, tokenCreateOrphanPath, tokenCreatePath } from "./token/create.ts";
@@ -99,6 +105,9 @@ const SYSTEM_PATHS = [
   auditHeaderPath,
   auditHeadersPath,
   auditStatusPath,
+  auditTailPath,
+  loggersPaths,
+  monitorPath,
   ceremoniesPath,
   ceremonyPath,
   ceremonyWatchPath,
@@ -196,6 +205,9 @@ const NAMESPACE_PATHS = [
   versionHistoryPath,
   wrapPath,
   wrappingLookupPath,
+  eventsSubscribePath,
+  watchPath,
+  websocketTicketPath,
 ];
 
 /** Endpoints that describe all paths, these included. */

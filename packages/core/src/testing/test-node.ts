@@ -18,6 +18,7 @@ import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from
 import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from "../request/request.ts";
 import type { AuditDevicesView, CoreDependencies } from "../system/dependencies.ts";
 import { SingleNodeGate } from "./single-node-gate.ts";
+import { TestLogs } from "./test-logs.ts";
 
 /** Records the requests that it gets. */
 export class TestClusterView implements ClusterView {
@@ -149,6 +150,7 @@ export class TestNode {
   readonly cluster: TestClusterView = new TestClusterView();
   /** Contains the node's audit stream. */
   readonly auditDisk: MemoryAuditDisk = new MemoryAuditDisk();
+  readonly logs: TestLogs = new TestLogs();
   readonly core: Core;
   readonly dependencies: CoreDependencies;
   /** Set by `initialize`. */
@@ -203,6 +205,8 @@ export class TestNode {
       auditDevices: options.auditDevices ?? { statuses: () => [], probe: async () => undefined },
       logger: silentLogger,
       metrics,
+      auditDisk: this.auditDisk,
+      logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
       version: "0.1.0",
       buildDate: "2030-01-01T00:00:00Z",

@@ -4,7 +4,7 @@ import type { BackendFactory } from "@strongroom/logical";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { testBodies } from "../../testing/test-bodies.ts";
-import { CeremonyWatch } from "../../websocket/ceremony-watch.ts";
+import { WebSockets } from "../../websocket/web-sockets.ts";
 import { type HttpServer, type HttpServerOptions, startHttpServer } from "../server.ts";
 import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "./localhost-certificate.ts";
 import { RawClient, type RawResponse } from "./raw-client.ts";
@@ -57,7 +57,7 @@ export async function startTestServer(
     {
       ...parts,
       bodies: testBodies(bodyMemoryBytes),
-      upgrades: new CeremonyWatch(parts),
+      upgrades: new WebSockets(parts),
     },
   );
   const { port } = server.address;

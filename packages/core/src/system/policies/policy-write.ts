@@ -2,7 +2,7 @@
 import { type Fields, LogicalError, type LogicalResponse, withWarnings } from "@strongroom/logical";
 import { deadRuleWarnings, isPlainPolicyName, requirePolicyName } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
-import { ANY_POLICY_NAME } from "../../node/cluster-view.ts";
+import { ANY_POLICY_NAME, CHANGE_FEED } from "../../node/cluster-view.ts";
 import type { CoreServices } from "../services.ts";
 
 /**
@@ -32,17 +32,21 @@ export async function putPolicy(
 ): Promise<LogicalResponse> {
   refuseUnenforced(fields);
   const name = requirePolicyName(fields.get("name") ?? "");
-  if (!isPlainPolicyName(name)) {
+  const requireVersion = async (version: number, feature: string, alternative: string): Promise<void> => {
     const { clusterVersion = 1 } = await dependencies.cluster.status();
-    if (clusterVersion < ANY_POLICY_NAME) {
-      throw new LogicalError(
-        "invalid_request",
-        "a member of the cluster runs an older version that does not support such names: upgrade all members first, or use letters, digits and _ . @ : ~ + = -",
-        { fromState: true },
-      );
-    }
-  }
-  return withWarnings({ kind: "empty" }, deadRuleWarnings(policies.put(transaction, name, text)));
+    if (clusterVersion >= version) return;
+    throw new LogicalError(
+      "invalid_request",
+      `a member of the cluster runs an older version that does not support ${feature}: upgrade all members first, or ${alternative}`,
+      { fromState: true },
+    );
+  };
+  if (!isPlainPolicyName(name))
+    await requireVersion(ANY_POLICY_NAME, "such names", "use letters, digits and _ . @ : ~ + = -");
+  const policy = policies.put(transaction, name, text);
+  if (policy.rules.some((rule) => rule.subscribeEventTypes !== undefined))
+    await requireVersion(CHANGE_FEED, "subscribe_event_types", "leave it out");
+  return withWarnings({ kind: "empty" }, deadRuleWarnings(policy));
 }
 
 function refuseUnenforced(fields: PolicyFields): void {

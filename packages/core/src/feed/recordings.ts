@@ -1,0 +1,86 @@
+/**
+ * Decides whose changes enter the feed. A recording is a row that watchers create and renew, for one mount or for all.
+ * Its start and its end bump the epoch, which every write guards, so no write after the start misses the feed.
+ */
+import type { Barrier } from "@strongroom/barrier";
+import type { SecretChange } from "@strongroom/logical";
+import { fromHex } from "@strongroom/runtime";
+import { KEY_KIND, type KeyRange, makeKey, prefixRange, type Row, type Transaction } from "@strongroom/storage";
+import { JsonRow } from "../common/json-row.ts";
+import { StateCache } from "../common/state-cache.ts";
+import { bumpEpoch } from "../common/system-scope.ts";
+import { appendChanges } from "./feed-rows.ts";
+import { endOfEntry, type Position } from "./position.ts";
+
+/** The subject of a recording, if it is not the UUID of a mount. */
+export const ALL_MOUNTS = "";
+
+/** How long changes are kept, and the least time for which a recording outlasts its last watcher. */
+export const RETENTION_MS = 3_600_000;
+
+const RECORDING = Uint8Array.of(1);
+export const RECORDINGS_RANGE: KeyRange = prefixRange(makeKey(KEY_KIND.feedState, RECORDING));
+
+interface RecordingRow {
+  /** In log time. */
+  readonly untilMs: number;
+  /** The log index of the start. Absent until the first renewal: it is the row's own. */
+  readonly sinceIndex?: number;
+}
+
+const ROW = new JsonRow<RecordingRow>("a recording", 1);
+const CACHED_SUBJECTS = 4096;
+
+export class Recordings {
+  readonly #barrier: Barrier;
+  readonly #cache = new StateCache<{ readonly since: Position | undefined }>(CACHED_SUBJECTS);
+
+  constructor(barrier: Barrier) {
+    this.#barrier = barrier;
+  }
+
+  /** Adds the changes of the mount with the UUID `mount` to the feed, if it is being recorded. */
+  record(tx: Transaction, mount: string, changes: readonly SecretChange[], nowMs: number): void {
+    tx.guardEpoch();
+    if (this.since(tx, mount) === undefined && this.since(tx, ALL_MOUNTS) === undefined) return;
+    appendChanges(tx, this.#barrier, { mount, timeMs: Math.floor(nowMs), changes });
+  }
+
+  /** The position after which all changes of `subject` entered the feed; undefined if it is not being recorded. */
+  since(tx: Transaction, subject: string): Position | undefined {
+    let cached = this.#cache.get(subject, tx.appliedIndex);
+    if (cached === undefined) {
+      const row = tx.peek(keyOf(subject));
+      cached = { since: row === undefined ? undefined : endOfEntry(decode(row).sinceIndex) };
+      this.#cache.fill(subject, tx.appliedIndex, cached);
+    }
+    return cached.since;
+  }
+
+  onEpochChange(index: number): void {
+    this.#cache.clear(index);
+  }
+}
+
+/** Starts a recording, or renews it if that is due. Returns the log time of the next renewal. */
+export function keepRecording(tx: Transaction, subject: string, nowMs: number): number {
+  const key = keyOf(subject);
+  const row = tx.get(key);
+  const running = row === undefined ? undefined : decode(row);
+  if (running !== undefined && running.untilMs - RETENTION_MS > nowMs) return running.untilMs - RETENTION_MS;
+  if (running === undefined) bumpEpoch(tx);
+  tx.put(key, 0, ROW.encode({ ...running, untilMs: nowMs + 2 * RETENTION_MS }));
+  return nowMs + RETENTION_MS;
+}
+
+export function hasLapsed(recording: Row | undefined, nowMs: number): boolean {
+  return recording !== undefined && decode(recording).untilMs <= nowMs;
+}
+
+function decode({ value, revision }: Row): Required<RecordingRow> {
+  return { sinceIndex: revision.index, ...ROW.decode(value) };
+}
+
+function keyOf(subject: string): Uint8Array {
+  return makeKey(KEY_KIND.feedState, RECORDING, fromHex(subject.replaceAll("-", "")));
+}

@@ -1,0 +1,164 @@
+/**
+ * The open streams of a worker. A stream outlives the request that authorized it, so its token and policies are checked
+ * again before each message and once a second. These checks read this node's own state, which a read index each second
+ * proves to be recent.
+ */
+import { type Barrier, SealedError } from "@strongroom/barrier";
+import { LogicalError, type LogicalResponse } from "@strongroom/logical";
+import type { CompiledAcl } from "@strongroom/policy";
+import { type Cancel, type Gauge, type Metrics, present } from "@strongroom/runtime";
+import { type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
+import { enterNamespace } from "../common/namespace.ts";
+import { readLocally } from "../common/read-locally.ts";
+import { NamespaceNotFoundError, requireUnlocked } from "../namespaces/errors.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import type { PolicyStore } from "../policies/policy-store.ts";
+import { ClosingError } from "../request/errors.ts";
+import { type CoreRequest, namespacePrefix } from "../request/request.ts";
+import type { Authenticator, Bearer } from "../token/authenticator.ts";
+import { type LiveMessage, type LiveSource, LiveStream } from "./live-stream.ts";
+import { openStreamsGauge } from "./stream-metrics.ts";
+
+/** Calls `decide` with the token's current permissions, in the request's namespace. Throws if a new request would be refused. */
+export type WithAccess = <T>(decide: (acl: CompiledAcl, tx: Transaction, bearer: Bearer) => T) => T;
+
+interface StreamOptions {
+  /** Throws the error that ends the stream. */
+  readonly authorize: () => unknown;
+  readonly source: LiveSource;
+  readonly contentType?: string;
+  /** The stream stays open while this node has no leader. */
+  readonly outlivesLeader?: true;
+}
+
+interface OpenStreamsParts {
+  readonly store: ReplicatedStore;
+  readonly barrier: Barrier;
+  readonly authenticator: Authenticator;
+  readonly policies: PolicyStore;
+  readonly namespaces: NamespaceStore;
+  readonly metrics: Metrics;
+}
+
+const STREAMS_MAX = 10_000;
+const CHECK_MS = 1_000;
+/** Longer than an election, so that a failover ends no stream on the surviving nodes. */
+const UNCONFIRMED_MS = 4_000;
+
+export class OpenStreams {
+  readonly #parts: OpenStreamsParts;
+  readonly #gauge: Gauge;
+  readonly #open = new Map<LiveStream, StreamOptions>();
+  #stopChecking: Cancel | undefined;
+  #confirmedMs = 0;
+  #closed = false;
+
+  constructor(parts: OpenStreamsParts) {
+    this.#parts = parts;
+    this.#gauge = openStreamsGauge(parts.metrics);
+  }
+
+  /** Throws `LogicalError` if the request cannot open a stream. */
+  admit({ request, bearer }: { readonly request: CoreRequest; readonly bearer: Bearer }): WithAccess {
+    if (bearer.useLimited) {
+      throw new LogicalError("invalid_request", "a token with a limited number of uses cannot open a stream");
+    }
+    if (request.wrapTtlSeconds !== undefined) throw new LogicalError("invalid_request", "a stream cannot be wrapped");
+    if (this.#open.size >= STREAMS_MAX) {
+      throw new LogicalError("overloaded", "this node has too many open streams; connect to another node");
+    }
+    const { store, barrier, authenticator, policies, namespaces } = this.#parts;
+    const presented = authenticator.present(present(request.token, "the request was authenticated"));
+    const { remoteAddress } = request;
+    return (decide) => {
+      if (barrier.sealed) throw new SealedError();
+      return readLocally(store, (tx) => {
+        const namespace = namespaces.tree(tx, "read").at(namespacePrefix(request));
+        if (namespace === undefined || namespace.closing) throw new NamespaceNotFoundError();
+        requireUnlocked(namespace);
+        enterNamespace(tx, namespace);
+        const current = authenticator.authenticate(tx, presented, "read", {
+          remoteAddress,
+          nowMs: store.logTimeMs(),
+        });
+        return decide(policies.aclWith(tx, current.entry, current.identity, "read"), tx, current);
+      });
+    };
+  }
+
+  /** The response of a handler whose request was admitted. */
+  respond(options: StreamOptions): LogicalResponse {
+    const body: LiveStream = new LiveStream(() => this.#deliver(body, options));
+    return { kind: "stream", contentType: options.contentType ?? "application/x-ndjson", body };
+  }
+
+  /** Ends all streams, and later ones at once. */
+  close(): void {
+    this.#closed = true;
+    for (const stream of this.#open.keys())
+      stream.end(this.#parts.barrier.sealed ? new SealedError() : new ClosingError());
+  }
+
+  async *#deliver(stream: LiveStream, options: StreamOptions): AsyncGenerator<LiveMessage, void> {
+    const { signal } = stream;
+    if (this.#closed) throw new ClosingError();
+    signal.throwIfAborted();
+    this.#add(stream, options);
+    try {
+      for await (const message of options.source(signal)) {
+        signal.throwIfAborted();
+        options.authorize();
+        yield message;
+      }
+      signal.throwIfAborted();
+    } finally {
+      this.#remove(stream);
+    }
+  }
+
+  #add(stream: LiveStream, options: StreamOptions): void {
+    const { clock, timers } = this.#parts.store;
+    this.#open.set(stream, options);
+    this.#gauge.set(this.#open.size);
+    stream.signal.addEventListener("abort", () => this.#remove(stream));
+    // The request itself had a read index.
+    this.#confirmedMs = clock.monotonicMs();
+    this.#stopChecking ??= timers.every(CHECK_MS, () => {
+      this.#authorizeAll();
+      void this.#confirmLeader();
+    });
+  }
+
+  #remove(stream: LiveStream): void {
+    this.#open.delete(stream);
+    this.#gauge.set(this.#open.size);
+    if (this.#open.size > 0) return;
+    this.#stopChecking?.();
+    this.#stopChecking = undefined;
+  }
+
+  #authorizeAll(): void {
+    for (const [stream, { authorize }] of this.#open) {
+      try {
+        authorize();
+      } catch (error) {
+        stream.end(error);
+      }
+    }
+  }
+
+  /** A node without a leader learns neither of changes nor of revoked tokens. */
+  async #confirmLeader(): Promise<void> {
+    const { store } = this.#parts;
+    const startMs = store.clock.monotonicMs();
+    try {
+      const deadlineMs = Math.max(startMs + CHECK_MS, this.#confirmedMs + UNCONFIRMED_MS);
+      (await store.linearizableSnapshot({ deadlineMs })).release();
+      this.#confirmedMs = Math.max(this.#confirmedMs, startMs);
+    } catch (cause) {
+      if (store.clock.monotonicMs() - this.#confirmedMs < UNCONFIRMED_MS) return;
+      const error = new UnavailableError("this node has no contact with a leader; connect to another node", { cause });
+      for (const [stream, { outlivesLeader }] of this.#open) if (outlivesLeader !== true) stream.end(error);
+    }
+  }
+}
