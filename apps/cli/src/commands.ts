@@ -27,6 +27,10 @@ export const COMMANDS: Commands = {
     summary: "Log in and store the token",
     load: async () => (await import("./commands/login.ts")).login,
   },
+  monitor: {
+    summary: "The same as operator monitor",
+    load: async () => (await import("./commands/operator-monitor.ts")).operatorMonitor,
+  },
   patch: {
     summary: "Change part of the data at a path",
     load: async () => (await import("./commands/patch.ts")).patch,
@@ -74,6 +78,10 @@ export const COMMANDS: Commands = {
   "audit list": {
     summary: "List audit devices",
     load: async () => (await import("./commands/audit-list.ts")).auditList,
+  },
+  "audit tail": {
+    summary: "Show or follow the audit records",
+    load: async () => (await import("./commands/audit-tail.ts")).auditTail,
   },
   "audit verify": {
     summary: "Check audit records for changes and gaps",
@@ -188,6 +196,10 @@ export const COMMANDS: Commands = {
     summary: "Restore deleted versions",
     load: async () => (await import("./commands/kv-undelete.ts")).kvUndelete,
   },
+  "kv watch": {
+    summary: "Print changes of secrets as they happen",
+    load: async () => (await import("./commands/kv-watch.ts")).kvWatch,
+  },
   "lease lookup": {
     summary: "Show a lease",
     load: async () => (await import("./commands/lease-lookup.ts")).leaseLookup,
@@ -255,6 +267,10 @@ export const COMMANDS: Commands = {
   "operator members": {
     summary: "List the nodes and show the leader",
     load: async () => (await import("./commands/operator-members.ts")).operatorMembers,
+  },
+  "operator monitor": {
+    summary: "Follow the log of a node",
+    load: async () => (await import("./commands/operator-monitor.ts")).operatorMonitor,
   },
   "operator raft autopilot get-config": {
     summary: "Show the autopilot configuration",

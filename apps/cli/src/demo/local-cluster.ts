@@ -7,6 +7,7 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
 import { type ApiRequest, type ApiResponse, ServerApi } from "../http/server-api.ts";
 import { pause, waitFor } from "../wait.ts";
 import { type NodeFileOptions, type NodePlan, planNodes, writeNodeFiles, writePrivately } from "./node-files.ts";
@@ -354,8 +355,9 @@ export class LocalCluster {
     });
   }
 
-  #api(index: number): ServerApi {
-    return new ServerApi({
+  /** The connection to a node, with the root token. */
+  connection(index: number): Connection {
+    return {
       address: new URL(this.#plan(index).apiAddress),
       caCertificates: [this.#caCertificate],
       caFingerprint: undefined,
@@ -364,7 +366,11 @@ export class LocalCluster {
       namespace: undefined,
       wrapTtl: undefined,
       token: this.#rootToken === "" ? undefined : this.#rootToken,
-    });
+    };
+  }
+
+  #api(index: number): ServerApi {
+    return new ServerApi(this.connection(index));
   }
 
   #call(index: number, request: ApiRequest): Promise<ApiResponse> {

@@ -273,7 +273,7 @@ function isTrue(value: string | undefined): boolean {
   return value !== undefined && ["1", "t", "true"].includes(value.toLowerCase());
 }
 
-function parseAddress(text: string): URL {
+export function parseAddress(text: string): URL {
   const url = httpUrl(text);
   if (url === undefined) throw new LocalError(`Invalid address "${text}": give a URL such as https://host:8200.`);
   return url;

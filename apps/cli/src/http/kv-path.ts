@@ -23,6 +23,13 @@ export interface KvPath {
   readonly versioned: boolean;
 }
 
+/** The path with its mount. Throws `LocalError`. */
+export function fullPath(path: string, mountFlag: string | undefined): string {
+  const full = (mountFlag === undefined ? path : `${trim(mountFlag)}/${trim(path)}`).replace(/^\/+/, "");
+  checkPath(full);
+  return full;
+}
+
 /**
  * Resolves a path. With `needs` it refuses mounts whose secrets have no versions. Throws `RemoteError` or `LocalError`.
  */
@@ -32,8 +39,7 @@ export async function kvPath(
   mountFlag: string | undefined,
   needs?: "versions",
 ): Promise<KvPath> {
-  const full = (mountFlag === undefined ? path : `${trim(mountFlag)}/${trim(path)}`).replace(/^\/+/, "");
-  checkPath(full);
+  const full = fullPath(path, mountFlag);
   const request = { method: "GET", path: `sys/internal/ui/mounts/${full}`, preflight: true } as const;
   const response = await api.call(request, [403, 404]);
   if (response.status === 403) {

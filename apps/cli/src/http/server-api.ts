@@ -35,10 +35,12 @@ export interface ApiRequest {
   readonly preflight?: true;
   /** Replaces the connection's wrapping time for this request. */
   readonly wrapTtl?: string;
+  /** Closes the connection. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Parts of a request that override the connection's settings. */
-type OwnParts = Pick<ApiRequest, "token" | "preflight" | "wrapTtl">;
+type OwnParts = Pick<ApiRequest, "token" | "preflight" | "wrapTtl" | "signal">;
 
 export interface ApiResponse {
   readonly status: number;
@@ -71,13 +73,8 @@ export class ServerApi {
 
   /** Returns the response, whatever its status. Throws `RemoteError` if there is none. */
   async send(request: ApiRequest): Promise<ApiResponse> {
-    const { method, path, query = {}, body } = request;
-    const search = new URLSearchParams(
-      Object.entries(query).flatMap(([name, values]) => [values].flat().map((value) => [name, value])),
-    );
-    // LIST is sent as GET, because proxies may reject the method LIST.
-    if (method === "LIST") search.set("list", "true");
-    const text = `${requestTarget(path)}${search.size === 0 ? "" : `?${search.toString()}`}`;
+    const { method, body } = request;
+    const text = targetOf(request);
     if (this.#connection.preview !== undefined && request.preflight !== true) {
       throw await this.#previewOf(this.#connection.preview, request, text);
     }
@@ -124,7 +121,7 @@ export class ServerApi {
 
   /** Returns the body as a stream. Throws like `call`; a response that ends early ends the stream with an error. */
   async download(request: ApiRequest): Promise<AsyncIterable<Uint8Array>> {
-    const target = requestTarget(request.path);
+    const target = targetOf(request);
     const { preview } = this.#connection;
     if (preview !== undefined) throw await this.#previewOf(preview, { ...request, preflight: true }, target);
     const response = await this.#request(request.method, target, undefined, { ...request, preflight: true });
@@ -175,7 +172,7 @@ export class ServerApi {
   async #try(method: string, path: string, body: string | undefined, own: OwnParts): Promise<IncomingMessage> {
     const { address, timeoutMs: timeout = TIMEOUT_MS } = this.#connection;
     const headers = { "User-Agent": "strongroom", ...this.#headers(method, body, own) };
-    const options = { method, headers, timeout, ...(await this.#wayThere()) };
+    const options = { method, headers, timeout, signal: own.signal, ...(await this.#wayThere()) };
     const start = address.protocol === "https:" ? httpsRequest : httpRequest;
     return new Promise((resolve, reject) => {
       let answer: IncomingMessage | undefined;
@@ -228,6 +225,15 @@ export class ServerApi {
       ...(serverName === undefined ? {} : { servername: serverName }),
     };
   }
+}
+
+function targetOf({ method, path, query = {} }: ApiRequest): string {
+  const search = new URLSearchParams(
+    Object.entries(query).flatMap(([name, values]) => [values].flat().map((value) => [name, value])),
+  );
+  // LIST is sent as GET, because proxies may reject the method LIST.
+  if (method === "LIST") search.set("list", "true");
+  return `${requestTarget(path)}${search.size === 0 ? "" : `?${search.toString()}`}`;
 }
 
 /**

@@ -1,0 +1,63 @@
+/** The output of a command that follows a stream: one line for each message, and interruptions on standard error. */
+import { utf8 } from "@strongroom/runtime";
+import { LocalError, type RemoteError } from "../errors.ts";
+import type { ReconnectOptions } from "../http/live-stream.ts";
+import type { Context } from "../input/context.ts";
+import type { Terminal } from "../input/terminal.ts";
+import { formatFrom } from "./format.ts";
+
+export const STREAM_FORMAT_FLAG = {
+  format: {
+    kind: "string",
+    value: "FORMAT",
+    values: ["table", "json"],
+    help: "Output format: table, or json with one object a line.",
+    default: "table",
+    variable: "VAULT_FORMAT",
+  },
+} as const;
+
+export function printsJson(context: Context, flag: string | undefined): boolean {
+  const format = formatFrom(context, flag);
+  if (format === "table" || format === "json") return format === "json";
+  throw new LocalError(`A stream cannot be printed as ${format}: use -format=table or -format=json.`);
+}
+
+export class StreamOutput {
+  readonly #terminal: Terminal;
+  #state: "connecting" | "connected" | "interrupted" = "connecting";
+  #untried: number;
+
+  /** `addresses`: the number of nodes to try before the first connection counts as failed. */
+  constructor(terminal: Terminal, addresses: number = 1) {
+    this.#terminal = terminal;
+    this.#untried = addresses;
+  }
+
+  /** The callbacks for a stream that reconnects. */
+  get progress(): Pick<ReconnectOptions, "onOpen" | "onRetry"> {
+    return { onOpen: () => this.#connected(), onRetry: (error) => this.#interrupted(error) };
+  }
+
+  #connected(): void {
+    if (this.#state === "interrupted") this.#terminal.error("Reconnected.\n");
+    this.#state = "connected";
+  }
+
+  /** Throws `error` if there never was a connection, since the address is then probably wrong. */
+  #interrupted(error: RemoteError): void {
+    if (this.#state === "connecting" && --this.#untried === 0) throw error;
+    if (this.#state !== "connected") return;
+    this.#state = "interrupted";
+    this.#terminal.error(`${error.message}\nReconnecting…\n`);
+  }
+
+  /** Resolves when the reader has the line. Escapes control characters, since other clients chose the text. */
+  line(text: string): Promise<void> {
+    const escaped = text.replaceAll(
+      /\p{Cc}/gu,
+      (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    );
+    return this.#terminal.outBytes(utf8(`${escaped}\n`));
+  }
+}
