@@ -13,6 +13,7 @@ import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
 import { transitBench } from "./transit.ts";
 import { vaultBench } from "./vault.ts";
+import { watchBench } from "./watch.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   cluster: clusterBench,
@@ -27,6 +28,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   raft: raftBench,
   transit: transitBench,
   vault: vaultBench,
+  watch: watchBench,
 };
 
 const [name = "", ...args] = process.argv.slice(2);

@@ -1,0 +1,135 @@
+/**
+ * Writes secrets while leaders are killed. One watcher starts on each node and moves on when its node dies. All must see
+ * every stored version once, in the same order, with the value that was acknowledged.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { type ChangeMessage, type LocalCluster, watchSecrets } from "@strongroom/cli";
+
+export interface WatchedWrites {
+  /** Versions that the cluster has: the acknowledged writes, and those whose response was lost. */
+  readonly stored: number;
+  readonly reconnects: number;
+  readonly violations: readonly string[];
+}
+
+const WRITERS = 16;
+const MOUNT = "watched";
+const LAST = "last";
+const RETRY_MS = 50;
+const LIMIT_MS = 600_000;
+
+export async function watchWrites(
+  cluster: LocalCluster,
+  { writes, kills }: { readonly writes: number; readonly kills: number },
+): Promise<WatchedWrites> {
+  const client = new RetryingClient(cluster);
+  await client.call(`sys/mounts/${MOUNT}`, { type: "kv-v2" });
+  await client.call(`${MOUNT}/config`, { max_versions: 4000 });
+  const watchers = cluster.nodes.map((_, node) => new Watcher(cluster, node));
+  await Promise.all(watchers.map(({ started, ended }) => Promise.race([started, ended])));
+  const names = Array.from({ length: Math.ceil(writes / 50) }, (_, i) => `key-${i}`);
+  /** Values by `name@version`. */
+  const acknowledged = new Map<string, number>();
+  let next = 0;
+  const writeUntil = async (end: number): Promise<void> => {
+    while (next < end) {
+      const value = next++;
+      const name = names[value % names.length];
+      const { version } = await client.call(`${MOUNT}/data/${name}`, { data: { value } });
+      acknowledged.set(`${name}@${Number(version)}`, value);
+    }
+  };
+  for (let round = 1; round <= kills; round++) {
+    const leader = await cluster.leader();
+    const writing = Promise.all(Array.from({ length: WRITERS }, () => writeUntil((writes * round) / kills)));
+    await writeUntil((writes * (round - 0.5)) / kills);
+    await cluster.kill(leader);
+    await Promise.all([writing, cluster.restart(leader).then(() => cluster.openNode(leader))]);
+    await cluster.waitUntilServing(leader);
+  }
+  await client.call(`${MOUNT}/data/${LAST}`, { data: {} });
+  await Promise.all(watchers.map(({ ended }) => ended));
+  const versions = new Map<string, number>();
+  for (const name of names)
+    versions.set(name, Number((await client.call(`${MOUNT}/metadata/${name}`))["current_version"]));
+  const violations = watchers.flatMap((watcher) => [...watcher.violations(versions, acknowledged)]);
+  const orders = new Set(watchers.map(({ changes }) => changes.map(({ revision, path }) => revision + path).join()));
+  if (orders.size > 1) violations.push("the watchers saw different orders");
+  return {
+    stored: [...versions.values()].reduce((sum, count) => sum + count, 0),
+    reconnects: watchers.reduce((sum, { connections }) => sum + connections - 1, 0),
+    violations,
+  };
+}
+
+class Watcher {
+  readonly changes: ChangeMessage[] = [];
+  readonly started: Promise<void>;
+  readonly ended: Promise<void>;
+  connections = 0;
+  #resyncs = 0;
+
+  constructor(cluster: LocalCluster, node: number) {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.started = promise;
+    this.ended = this.#watch(cluster, node, resolve);
+  }
+
+  *violations(stored: ReadonlyMap<string, number>, acknowledged: ReadonlyMap<string, number>): Generator<string> {
+    if (this.#resyncs > 0) yield `a watcher got ${this.#resyncs} resyncs`;
+    const seen = new Map<string, number>();
+    for (const [i, { revision, path, version, data }] of this.changes.entries()) {
+      const [before = 0, value] = [seen.get(path), acknowledged.get(`${path}@${version}`)];
+      if (revision <= (this.changes[i - 1]?.revision ?? "")) yield `revision ${revision} came out of order`;
+      if (version !== before + 1) yield `version ${version} of ${path} followed version ${before}`;
+      if (value !== undefined && JSON.stringify(data) !== `{"value":${value}}`)
+        yield `${path}@${version} had another value`;
+      seen.set(path, version);
+    }
+    for (const [name, version] of stored)
+      if (seen.get(name) !== version) yield `version ${version} of ${name} is missing`;
+  }
+
+  async #watch(cluster: LocalCluster, node: number, onMessage: () => void): Promise<void> {
+    const fallbacks = cluster.nodes.filter((_, i) => i !== node).map(({ apiAddress }) => new URL(apiAddress));
+    const options = {
+      path: MOUNT,
+      values: true,
+      fallbacks,
+      signal: AbortSignal.timeout(LIMIT_MS),
+      onOpen: () => void this.connections++,
+    };
+    for await (const message of watchSecrets(cluster.connection(node), options)) {
+      onMessage();
+      if (message.type === "resync") this.#resyncs++;
+      if (message.type !== "change") continue;
+      if (message.path === LAST) return;
+      this.changes.push(message);
+    }
+  }
+}
+
+/** Sends each request to one node after another until one serves it. */
+class RetryingClient {
+  readonly #cluster: LocalCluster;
+  readonly #limit = AbortSignal.timeout(LIMIT_MS);
+  #turn = 0;
+
+  constructor(cluster: LocalCluster) {
+    this.#cluster = cluster;
+  }
+
+  async call(path: string, body?: object): Promise<Readonly<Record<string, unknown>>> {
+    const request =
+      body === undefined
+        ? ({ method: "GET", path } as const)
+        : ({ method: "POST", path, body: JSON.stringify(body) } as const);
+    for (;;) {
+      const response = await this.#cluster
+        .request(this.#turn++ % this.#cluster.nodes.length, request)
+        .catch(() => undefined);
+      if (response !== undefined && response.status < 300) return response.json?.data ?? {};
+      await sleep(RETRY_MS, undefined, { signal: this.#limit });
+    }
+  }
+}
