@@ -18,6 +18,7 @@ export {
   utf8,
 } from "./bytes.ts";
 export type { Clock } from "./clock.ts";
+export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
 export type { Entropy } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
 export type { LogLevel } from "./log-level.ts";

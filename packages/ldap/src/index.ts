@@ -1,0 +1,8 @@
+/** Connections to LDAP directories, and the text formats of LDAP. */
+export type { Directory } from "./directory.ts";
+export { DirectoryError, RESULT } from "./directory-error.ts";
+export { type LdifRecord, parseLdif } from "./ldif.ts";
+export { checkAttributeName, escapeDnValue, escapeFilterValue, parseDn } from "./names.ts";
+export { type Entry, textValues } from "./responses.ts";
+export { CONNECTION_FIELDS, type ConnectionSettings, checkConnection } from "./settings.ts";
+export { withDirectory } from "./with-directory.ts";

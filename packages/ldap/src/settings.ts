@@ -1,0 +1,103 @@
+/** The settings of a connection, under the names of Vault's API. */
+import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { type ConnectionOptions, createSecureContext, type SecureVersion } from "node:tls";
+import { checkChoice, LogicalError, type SettingsOf } from "@strongroom/logical";
+
+export const CONNECTION_FIELDS = {
+  url: { type: "string", default: "ldap://127.0.0.1", description: "Servers to try in order, separated by commas." },
+  starttls: { type: "bool", default: false, description: "Upgrade ldap:// connections to TLS." },
+  insecure_tls: { type: "bool", default: false, description: "Accept any certificate of the server." },
+  certificate: { type: "string", default: "", description: "CA certificates in PEM; by default the system's." },
+  client_tls_cert: { type: "string", default: "", description: "The client certificate in PEM." },
+  client_tls_key: { type: "string", default: "", description: "The key of the client certificate in PEM." },
+  tls_min_version: { type: "string", default: "tls12", description: "tls10, tls11, tls12 or tls13." },
+  tls_max_version: { type: "string", default: "tls13", description: "tls10, tls11, tls12 or tls13." },
+  connection_timeout: { type: "duration", default: 30, description: "Timeout for connecting to one server." },
+  request_timeout: { type: "duration", default: 90, description: "Timeout for the operations on one connection." },
+  dereference_aliases: { type: "string", default: "never", description: "never, finding, searching or always." },
+  max_page_size: { type: "int", default: 0, description: "Entries in a page of search results (0: no paging)." },
+} as const;
+
+export type ConnectionSettings = SettingsOf<typeof CONNECTION_FIELDS>;
+
+export interface Server {
+  /** Scheme, host and port, for messages. */
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+  /** True for ldaps://. */
+  readonly secure: boolean;
+}
+
+export const DEREFERENCING: Readonly<Record<string, "never" | "find" | "search" | "always">> = {
+  never: "never",
+  finding: "find",
+  searching: "search",
+  always: "always",
+};
+
+const TLS_VERSIONS: Readonly<Record<string, SecureVersion>> = {
+  tls10: "TLSv1",
+  tls11: "TLSv1.1",
+  tls12: "TLSv1.2",
+  tls13: "TLSv1.3",
+};
+
+/** Throws `LogicalError` for settings that cannot work. Contacts no server. */
+export function checkConnection(settings: ConnectionSettings): void {
+  const { certificate, client_tls_cert: cert, client_tls_key: key } = settings;
+  serversOf(settings);
+  checkChoice(settings, "dereference_aliases", Object.keys(DEREFERENCING));
+  checkChoice(settings, "tls_min_version", Object.keys(TLS_VERSIONS));
+  checkChoice(settings, "tls_max_version", Object.keys(TLS_VERSIONS));
+  if (settings.tls_max_version < settings.tls_min_version) {
+    throw invalid("'tls_max_version' must be greater than or equal to 'tls_min_version'");
+  }
+  if (settings.max_page_size >= 2 ** 31) throw invalid("max_page_size must be below 2147483648");
+  if ((cert === "") !== (key === "")) throw invalid("both client_tls_cert and client_tls_key must be set");
+  if (certificate !== "" && fails(() => new X509Certificate(certificate))) {
+    throw invalid("certificate must be a certificate in PEM");
+  }
+  if (cert !== "" && fails(() => createSecureContext({ cert, key }))) {
+    throw invalid("client_tls_cert and client_tls_key must be a certificate and its key in PEM");
+  }
+}
+
+/** At least one. Throws `LogicalError`. */
+export function serversOf(settings: ConnectionSettings): readonly Server[] {
+  return settings.url.split(",").map((text) => {
+    const url = URL.parse(text.trim());
+    if (url === null || !/^ldaps?:$/.test(url.protocol) || url.hostname === "" || url.username + url.password !== "") {
+      throw invalid("url must be ldap://HOST[:PORT] or ldaps://HOST[:PORT], or several separated by commas");
+    }
+    const secure = url.protocol === "ldaps:";
+    const port = Number(url.port || (secure ? 636 : 389));
+    return { name: `${url.protocol}//${url.host}`, host: url.hostname.replace(/^\[|\]$/g, ""), port, secure };
+  });
+}
+
+export function tlsOptions(settings: ConnectionSettings, { host }: Server): ConnectionOptions {
+  return {
+    host,
+    ...(isIP(host) === 0 && { servername: host }),
+    ...(settings.certificate !== "" && { ca: settings.certificate, allowPartialTrustChain: true }),
+    ...(settings.client_tls_cert !== "" && { cert: settings.client_tls_cert, key: settings.client_tls_key }),
+    rejectUnauthorized: !settings.insecure_tls,
+    minVersion: TLS_VERSIONS[settings.tls_min_version],
+    maxVersion: TLS_VERSIONS[settings.tls_max_version],
+  };
+}
+
+function fails(parse: () => unknown): boolean {
+  try {
+    parse();
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+function invalid(message: string): LogicalError {
+  return new LogicalError("invalid_field", message);
+}

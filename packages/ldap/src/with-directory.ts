@@ -1,0 +1,41 @@
+/** Connects to the first server that answers. Connections are not shared, because a bind changes their identity. */
+import { WAIT_LIMIT_MS, type Wait } from "@strongroom/logical";
+import { asError } from "@strongroom/runtime";
+import { Channel } from "./channel.ts";
+import type { Directory } from "./directory.ts";
+import { DirectoryError } from "./directory-error.ts";
+import { type ConnectionSettings, serversOf } from "./settings.ts";
+
+/** The longest wait for a server that is not the last, so that the request has time left for the others. */
+const FAILOVER_MS = 3000;
+
+/** Runs `work` once, on an anonymous connection that is closed afterwards. Throws `DirectoryError`. */
+export async function withDirectory<T>(
+  settings: ConnectionSettings,
+  { signal }: Wait,
+  work: (directory: Directory) => Promise<T>,
+): Promise<T> {
+  const protocol = await import("./directory.ts");
+  const within = (seconds: number, limitMs: number): AbortSignal =>
+    AbortSignal.any([signal, AbortSignal.timeout(Math.min(seconds * 1000 || limitMs, limitMs))]);
+  const servers = serversOf(settings);
+  const failures: string[] = [];
+  for (const server of servers) {
+    const isLast = server === servers.at(-1);
+    const channel = new Channel(server);
+    const directory = new protocol.Directory(channel, server, settings);
+    try {
+      const limit = within(settings.connection_timeout, isLast ? WAIT_LIMIT_MS : FAILOVER_MS);
+      await channel.until(limit, () => directory.open({ probe: !isLast }));
+    } catch (error) {
+      failures.push(asError(error).message);
+      continue;
+    }
+    try {
+      return await channel.until(within(settings.request_timeout, WAIT_LIMIT_MS), () => work(directory));
+    } finally {
+      channel.close();
+    }
+  }
+  throw new DirectoryError(`cannot connect to the directory: ${failures.join("; ")}`);
+}
