@@ -1,5 +1,8 @@
 /** The auth methods, one folder each. */
 export { approleFactory } from "./approle/backend.ts";
 export { awsAuthFactory } from "./aws/backend.ts";
+export { kerberosFactory } from "./kerberos/backend.ts";
 export { kubernetesAuthFactory } from "./kubernetes/backend.ts";
+export { ldapAuthFactory } from "./ldap/backend.ts";
+export { radiusFactory } from "./radius/backend.ts";
 export { userpassFactory } from "./userpass/backend.ts";

@@ -1,15 +1,18 @@
 /** The endpoint that lists the rows of one folder, such as the roles. */
 import { definePath, listResponse, type PathDefinition } from "@strongroom/logical";
+import { segmentOf } from "./external-names.ts";
 
-/** `folder` ends in a slash. `what` is a plural, for the help. */
+/** `folder` ends in a slash. `what` is a plural, for the help. `escaped`: the rows are named by `segmentOf`. */
 export function listPath({
   pattern,
   folder,
   what,
+  escaped,
 }: {
   readonly pattern: string;
   readonly folder: string;
   readonly what: string;
+  readonly escaped?: true;
 }): PathDefinition {
   return definePath({
     pattern,
@@ -21,10 +24,10 @@ export function listPath({
       list: {
         summary: `List ${what}.`,
         handler: async ({ storage }, _request, fields) => {
-          const [after, limit] = [fields.get("after"), fields.get("limit")];
-          return listResponse(
-            await storage.list(folder, { ...(after !== "" && { after }), ...(limit > 0 && { limit }) }),
-          );
+          const after = escaped ? segmentOf(fields.get("after")) : fields.get("after");
+          const limit = fields.get("limit");
+          const rows = await storage.list(folder, { ...(after !== "" && { after }), ...(limit > 0 && { limit }) });
+          return listResponse(escaped ? rows.map(decodeURIComponent) : rows);
         },
       },
     },

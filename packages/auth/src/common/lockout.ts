@@ -1,10 +1,12 @@
 /**
  * Locks a name out for a while after too many wrong passwords, on every node alike: failures are rows of the mount,
  * written by the failing request. Failures of unknown names share a fixed number of rows, so a flood of invented names
- * fills no disk and locks out no existing user.
+ * fills no disk and locks out no existing user. Names whose existence only another system knows also share a fixed number
+ * of rows, in which the latest names each have a count of their own.
  */
 import { createHash } from "node:crypto";
 import { LogicalError, type LogicalStorage, type RequestContext, type UserLockout } from "@strongroom/logical";
+import { segmentOf } from "./external-names.ts";
 import { readRow, writeRow } from "./rows.ts";
 
 interface Failures {
@@ -15,6 +17,8 @@ interface Failures {
 
 const DEFAULTS = { thresholdCount: 5, durationSeconds: 900, counterResetSeconds: 900, disabled: false } as const;
 const UNKNOWN_ROWS = 4096;
+const NAMES_PER_ROW = 32;
+const UNCONFIRMED = "lockout/unconfirmed/";
 
 export class Lockout {
   readonly #context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "get"> };
@@ -26,11 +30,12 @@ export class Lockout {
   constructor(
     context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "get"> },
     name: string,
-    exists: boolean,
+    exists: boolean | "unconfirmed",
   ) {
     this.#context = context;
     this.#name = name;
-    this.#path = exists ? knownPath(name) : `lockout/unknown/${bucketOf(name)}`;
+    if (exists === "unconfirmed") this.#path = unconfirmedPath(context, name);
+    else this.#path = exists ? knownPath(name) : `lockout/unknown/${bucketOf(name)}`;
     this.#settings = { ...DEFAULTS, ...context.mount.config.userLockout };
   }
 
@@ -46,16 +51,26 @@ export class Lockout {
   failed(storage: LogicalStorage): void {
     if (this.#settings.disabled) return;
     const count = (this.#failures()?.count ?? 0) + 1;
-    writeRow(storage, this.#path, {
-      name: this.#name,
-      count,
-      lastMs: Math.floor(this.#context.nowMs),
-    } satisfies Failures);
+    this.#store(storage, { name: this.#name, count, lastMs: Math.floor(this.#context.nowMs) });
   }
 
   /** Records a correct password. */
   succeeded(storage: LogicalStorage): void {
-    if (readRow<Failures>(storage, this.#path) !== undefined) storage.delete(this.#path);
+    if (this.#stored() !== undefined) this.#store(storage, undefined);
+  }
+
+  #stored(): Failures | undefined {
+    const all = readFailures(this.#context.storage, this.#path);
+    return this.#path.startsWith(UNCONFIRMED) ? all.find(({ name }) => name === this.#name) : all[0];
+  }
+
+  #store(storage: LogicalStorage, failures: Failures | undefined): void {
+    if (this.#path.startsWith(UNCONFIRMED)) {
+      const names = readFailures(storage, this.#path).filter(({ name }) => name !== this.#name);
+      if (failures !== undefined) names.push(failures);
+      writeRow(storage, this.#path, { names: names.slice(-NAMES_PER_ROW) });
+    } else if (failures === undefined) storage.delete(this.#path);
+    else writeRow(storage, this.#path, failures);
   }
 
   /**
@@ -63,7 +78,7 @@ export class Lockout {
    * time.
    */
   #failures(): Failures | undefined {
-    const failures = readRow<Failures>(this.#context.storage, this.#path);
+    const failures = this.#stored();
     if (failures === undefined) return undefined;
     const { thresholdCount, durationSeconds, counterResetSeconds } = this.#settings;
     const seconds = failures.count >= thresholdCount ? durationSeconds : counterResetSeconds;
@@ -71,17 +86,18 @@ export class Lockout {
   }
 }
 
-/** Existing names that are locked out, ascending. */
+/** Existing and unconfirmed names that are locked out, ascending. */
 export async function lockedNames(
   context: Pick<RequestContext, "storage" | "nowMs" | "mount">,
 ): Promise<readonly string[]> {
   const { thresholdCount, durationSeconds, disabled } = { ...DEFAULTS, ...context.mount.config.userLockout };
   if (disabled) return [];
   const locked: string[] = [];
-  for (const child of await context.storage.list("lockout/known/")) {
-    const failures = readRow<Failures>(context.storage, `lockout/known/${child}`);
-    if (failures === undefined || failures.count < thresholdCount) continue;
-    if (context.nowMs - failures.lastMs < durationSeconds * 1000) locked.push(failures.name);
+  for (const folder of ["lockout/known/", UNCONFIRMED]) {
+    const rows = await context.storage.list(folder);
+    for (const { name, count, lastMs } of rows.flatMap((row) => readFailures(context.storage, folder + row))) {
+      if (count >= thresholdCount && context.nowMs - lastMs < durationSeconds * 1000) locked.push(name);
+    }
   }
   return locked.sort();
 }
@@ -90,8 +106,22 @@ export function unlock(storage: LogicalStorage, name: string): void {
   storage.delete(knownPath(name));
 }
 
+export function unlockUnconfirmed(context: RequestContext, name: string): void {
+  new Lockout(context, name, "unconfirmed").succeeded(context.storage);
+}
+
+function readFailures(storage: Pick<LogicalStorage, "get">, path: string): readonly Failures[] {
+  const row = readRow<Failures | { readonly names: readonly Failures[] }>(storage, path) ?? { names: [] };
+  return "names" in row ? row.names : [row];
+}
+
+/** Salted, so that a client cannot compute names that push another one out of its row. */
+function unconfirmedPath({ mount }: Pick<RequestContext, "mount">, name: string): string {
+  return UNCONFIRMED + bucketOf(mount.uuid + name);
+}
+
 function knownPath(name: string): string {
-  return `lockout/known/${name}`;
+  return `lockout/known/${segmentOf(name)}`;
 }
 
 function bucketOf(name: string): number {

@@ -156,7 +156,7 @@ function policyNames(given: readonly string[] | undefined): readonly string[] | 
  * True if a token with the policies `held` has those of `settings`. "default", which tokens get automatically, does not
  * count.
  */
-export function hasPolicies(held: readonly string[], settings: TokenSettings): boolean {
+export function hasPolicies(held: readonly string[], settings: Pick<TokenSettings, "policies">): boolean {
   const canonical = (names: readonly string[]): string =>
     JSON.stringify([...new Set(names.map(canonicalPolicyName))].filter((name) => name !== "default").sort());
   return canonical(held) === canonical(settings.policies);
@@ -213,6 +213,19 @@ export function boundCidrs(
   cidrs: readonly string[],
 ): readonly string[] {
   return strictlyBindIp === true && Networks.parse(cidrs)?.admit(remoteAddress) === true ? [remoteAddress] : cidrs;
+}
+
+/** The settings for one user: with the user's own policies, and for a login with the networks of `boundCidrs`. */
+export function loginSettings(
+  settings: TokenSettings,
+  policies: readonly string[],
+  remoteAddress?: string,
+): TokenSettings {
+  return {
+    ...settings,
+    policies: [...settings.policies, ...policies],
+    ...(remoteAddress !== undefined && { boundCidrs: boundCidrs(settings, remoteAddress, settings.boundCidrs) }),
+  };
 }
 
 function tokenType(given: string | undefined): TokenType | undefined {

@@ -1,0 +1,30 @@
+/** Names of users and groups that another system defines. They may contain any printable character. */
+import { LogicalError } from "@strongroom/logical";
+
+const MAX_LENGTH = 256;
+
+/**
+ * The name without the differences that directories ignore, except for case (RFC 4518). Otherwise each spelling would have
+ * a lockout and an entity of its own (CVE-2025-6013). Throws `LogicalError`.
+ */
+export function normalUsername(given: string | undefined): string {
+  const visible = checkExternalName(given, "username").replace(/[\p{DI}\p{Cf}\u1806\ufffc]/gu, "");
+  return checkExternalName(visible.normalize("NFKC").replace(/\s+/g, " ").trim(), "username");
+}
+
+/** Throws `LogicalError`. */
+export function checkExternalName(name: string | undefined, what: string): string {
+  if (name === undefined || name === "") throw new LogicalError("invalid_request", `missing ${what}`);
+  if (name.length <= MAX_LENGTH && !/[\p{Cc}\p{Cs}]/u.test(name)) return name;
+  throw new LogicalError("invalid_field", `a ${what} has at most ${MAX_LENGTH} characters, and no control characters`);
+}
+
+/** The name as one segment of a row's path. `decodeURIComponent` restores it. */
+export function segmentOf(name: string): string {
+  return name.replace(/[%/\\\p{Cc}]/gu, encodeURIComponent).replace(/^\./, "%2E");
+}
+
+/** An alias of an external group may be spelled as the other system does, or in lower case. */
+export function groupAliasesOf(groups: readonly string[]): readonly string[] {
+  return [...new Set(groups.flatMap((name) => [name, name.toLowerCase()]))].filter((name) => name !== "");
+}

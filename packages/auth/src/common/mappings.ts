@@ -1,0 +1,108 @@
+/** `users/NAME` and `groups/NAME`: policies and further groups for the users and groups of another system. */
+import {
+  canonicalPolicyName,
+  definePath,
+  LogicalError,
+  type LogicalStorage,
+  type OperationDefinition,
+  type PathDefinition,
+} from "@strongroom/logical";
+import { checkExternalName, segmentOf } from "./external-names.ts";
+import { listPath } from "./list-path.ts";
+import { readRow, writeRow } from "./rows.ts";
+
+type Reading = Pick<LogicalStorage, "get">;
+
+export interface MappingKind {
+  readonly noun: "user" | "group";
+  /** Whether a mapping has the field `groups`. */
+  readonly hasGroups?: true;
+  /** Whether a new mapping takes the capability `create` instead of `update`. Vault's methods differ in this. */
+  readonly creates?: true;
+  isCaseSensitive(storage: Reading): boolean;
+}
+
+interface Mapping {
+  readonly policies: readonly string[];
+  readonly groups: readonly string[];
+}
+
+const FIELDS = {
+  name: { type: "string", description: "The name in the other system." },
+  policies: { type: "comma-string-slice", description: "Policies of the tokens." },
+} as const;
+
+const GROUPS_FIELD = { type: "comma-string-slice", description: "Further groups of the user." } as const;
+
+type Schemas = typeof FIELDS & { readonly groups: typeof GROUPS_FIELD };
+
+/** The mappings of those `names` that have one. */
+export function readMappings(storage: Reading, kind: MappingKind, names: readonly string[]): readonly Mapping[] {
+  const pathOf = rowPaths(storage, kind);
+  return names.flatMap((name) => readRow<Mapping>(storage, pathOf(name)) ?? []);
+}
+
+export function mappingPaths(kind: MappingKind): readonly PathDefinition[] {
+  const { noun } = kind;
+  return [
+    listPath({ pattern: `${noun}s`, folder: `${noun}/`, what: `mapped ${noun}s`, escaped: true }),
+    pathMapping(kind),
+  ];
+}
+
+function pathMapping(kind: MappingKind): PathDefinition {
+  const { noun, hasGroups, creates } = kind;
+  const pathOf = (storage: Reading, name: string | undefined): string =>
+    rowPaths(storage, kind)(checkExternalName(name, "name"));
+  const write: OperationDefinition<Schemas> = {
+    summary: `Create or replace the mapping of a ${noun}.`,
+    handler: ({ storage }, _request, fields) => {
+      const policies = distinct((fields.get("policies") ?? []).map(canonicalPolicyName));
+      if (policies.includes("root")) {
+        throw new LogicalError("invalid_field", "root policy cannot be granted by an auth method");
+      }
+      const groups = distinct(fields.get("groups") ?? []).map((name) => checkExternalName(name, "group"));
+      writeRow(storage, pathOf(storage, fields.get("name")), { policies, groups } satisfies Mapping);
+      return { kind: "empty" };
+    },
+  };
+  return definePath<Schemas>({
+    pattern: `${noun}s/*name`,
+    caseless: true,
+    fields: { ...FIELDS, ...(hasGroups && { groups: GROUPS_FIELD }) } as Schemas,
+    operations: {
+      read: {
+        summary: `Show the mapping of a ${noun}.`,
+        handler: ({ storage }, _request, fields) => {
+          const mapping = readRow<Mapping>(storage, pathOf(storage, fields.get("name")));
+          if (mapping === undefined) return { kind: "not-found" };
+          const { policies, groups } = mapping;
+          return { kind: "data", data: { ...(hasGroups && { groups: groups.join(",") }), policies } };
+        },
+      },
+      ...(creates && { create: write }),
+      update: write,
+      delete: {
+        summary: `Delete the mapping of a ${noun}.`,
+        handler: ({ storage }, _request, fields) => {
+          storage.delete(pathOf(storage, fields.get("name")));
+          return { kind: "empty" };
+        },
+      },
+    },
+    ...(creates && {
+      existence: ({ storage }, _request, fields) => storage.get(pathOf(storage, fields.get("name"))) !== undefined,
+    }),
+    synopsis: `Maps a ${noun} to policies.`,
+    description: "Existing tokens keep their policies, and cannot be renewed after a change.",
+  });
+}
+
+function rowPaths(storage: Reading, kind: MappingKind): (name: string) => string {
+  const keepsCase = kind.isCaseSensitive(storage);
+  return (name) => `${kind.noun}/${segmentOf(keepsCase ? name : name.toLowerCase())}`;
+}
+
+function distinct(names: readonly string[]): readonly string[] {
+  return [...new Set(names)].filter((name) => name !== "").sort();
+}

@@ -1,0 +1,17 @@
+/** The kerberos auth method: a ticket proves the user's name, and a directory has the user's groups. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { mappingPaths } from "../common/mappings.ts";
+import { pathLdapConfig } from "../ldap/path-config.ts";
+import { pathConfig } from "./path-config.ts";
+import { pathLogin } from "./path-login.ts";
+import { sweepReplayCache } from "./replay-cache.ts";
+import { GROUPS, LDAP_CONFIG } from "./rows.ts";
+
+const kerberos: Backend = defineBackend({
+  type: "kerberos",
+  help: 'The "kerberos" method lets users and services log in with a Kerberos ticket.',
+  paths: [pathConfig, pathLdapConfig(LDAP_CONFIG), ...mappingPaths(GROUPS), pathLogin],
+  periodic: { everyMs: 60_000, run: sweepReplayCache },
+});
+
+export const kerberosFactory: BackendFactory = { type: "kerberos", category: "auth", create: () => kerberos };

@@ -1,0 +1,68 @@
+/** Reads the keys of a service from a keytab in MIT's format 0x502, which ktutil, kadmin and ktpass write. */
+import { LogicalError } from "@strongroom/logical";
+import { isSupported, type Key } from "./encryption.ts";
+import type { KerberosSettings } from "./rows.ts";
+
+export interface ServiceKey extends Key {
+  readonly realm: string;
+  /** Such as HTTP and a host. */
+  readonly name: readonly string[];
+}
+
+const FORMAT = 0x502;
+/** Type of the name, time of creation, version of the key. */
+const SKIPPED_BYTES = 4 + 4 + 1;
+
+/** All versions of the AES keys of `service_account`. Throws `LogicalError` if there are none. */
+export function serviceKeys(settings: KerberosSettings): readonly ServiceKey[] {
+  const { keytab, service_account: account, remove_instance_name: removesInstance } = settings;
+  const keys = parseKeytab(Buffer.from(keytab, "base64")).filter(({ name, realm }) => {
+    const spellings = removesInstance ? [name.join("/"), name[0]] : [name.join("/")];
+    return spellings.some((spelling) => account === spelling || account === `${spelling}@${realm}`);
+  });
+  if (keys.some(isSupported)) return keys.filter(isSupported);
+  const reason = keys.length === 0 ? "no key" : "no AES key (RC4 and DES are not supported)";
+  throw new LogicalError(
+    "invalid_field",
+    `invalid keytab: it has ${reason} for service_account ${JSON.stringify(account)}`,
+  );
+}
+
+function parseKeytab(bytes: Buffer): readonly ServiceKey[] {
+  const keys: ServiceKey[] = [];
+  try {
+    const take = cursor(bytes);
+    if (take(2).readUInt16BE() !== FORMAT) throw new RangeError("unknown format");
+    for (let left = bytes.length - 2; left > 0; ) {
+      const size = take(4).readInt32BE();
+      if (size === 0) break;
+      // A negative size marks a deleted entry.
+      const entry = take(Math.abs(size));
+      if (size > 0) keys.push(parseEntry(entry));
+      left -= 4 + entry.length;
+    }
+  } catch (cause) {
+    throw new LogicalError("invalid_field", "invalid keytab: expected a keytab file in base64", { cause });
+  }
+  return keys;
+}
+
+function parseEntry(entry: Buffer): ServiceKey {
+  const take = cursor(entry);
+  const number = (): number => take(2).readUInt16BE();
+  const components = number();
+  const realm = take(number()).toString();
+  const name = Array.from({ length: components }, () => take(number()).toString());
+  take(SKIPPED_BYTES);
+  return { realm, name, type: number(), bytes: take(number()) };
+}
+
+/** A function that returns the next bytes, and throws `RangeError` past the end. */
+function cursor(bytes: Buffer): (count: number) => Buffer {
+  let at = 0;
+  return (count) => {
+    at += count;
+    if (at > bytes.length) throw new RangeError("the keytab is cut off");
+    return bytes.subarray(at - count, at);
+  };
+}

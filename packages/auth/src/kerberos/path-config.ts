@@ -1,0 +1,35 @@
+/** `config`: the keys of the service. */
+import { definePath, LogicalError, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import { serviceKeys } from "./keytab.ts";
+import { CONFIG, KERBEROS_FIELDS } from "./rows.ts";
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: CONFIG.path,
+  fields: KERBEROS_FIELDS,
+  operations: {
+    read: {
+      summary: "Show the settings, without the keytab.",
+      handler: ({ storage }) => {
+        const settings = CONFIG.read(storage);
+        if (settings === undefined) return { kind: "not-found" };
+        const { keytab: _keytab, ...data } = settings;
+        return { kind: "data", data };
+      },
+    },
+    update: {
+      summary: "Change the settings; omitted ones are kept.",
+      handler: ({ storage }, _request, fields) => {
+        const settings = updatedSettings(KERBEROS_FIELDS, CONFIG.read(storage), fields);
+        const missing = (["service_account", "keytab"] as const).find((name) => settings[name] === "");
+        if (missing !== undefined) {
+          throw new LogicalError("invalid_request", `data does not contain ${missing}`, { fromState: true });
+        }
+        serviceKeys(settings);
+        CONFIG.write(storage, settings);
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Configures the keytab.",
+  description: "Tickets are accepted for every version of the service account's AES keys in the keytab.",
+});

@@ -1,0 +1,18 @@
+/** The ldap auth method: users log in with their password in a directory, whose groups give them policies. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { LOCKOUT_HOOKS } from "../common/external-password.ts";
+import { mappingPaths } from "../common/mappings.ts";
+import { pathLdapConfig } from "./path-config.ts";
+import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { CONFIG, GROUPS, USERS } from "./rows.ts";
+
+const ldap: Backend = defineBackend({
+  type: "ldap",
+  help: 'The "ldap" method lets users log in with their password in an LDAP directory.',
+  paths: [pathLdapConfig(CONFIG), ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
+  prepareRenewal,
+  renewLogin,
+  ...LOCKOUT_HOOKS,
+});
+
+export const ldapAuthFactory: BackendFactory = { type: "ldap", category: "auth", create: () => ldap };

@@ -1,0 +1,44 @@
+/** `config` of the ldap method, and `config/ldap` of the kerberos method. */
+import { defaultSettings, definePath, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import type { ConfigRow } from "../common/config-row.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { checkLdapSettings, LDAP_FIELDS, type LdapConfig, type LdapSettings } from "./settings.ts";
+
+const DEFAULTS: LdapConfig = { settings: defaultSettings(LDAP_FIELDS), token: DEFAULT_TOKEN_SETTINGS };
+
+export function pathLdapConfig(row: ConfigRow<LdapConfig>): PathDefinition {
+  return definePath({
+    pattern: row.path,
+    fields: { ...LDAP_FIELDS, ...TOKEN_FIELDS },
+    operations: {
+      read: {
+        summary: "Show the settings, without bindpass and client_tls_key.",
+        handler: ({ storage }) => {
+          const { settings, token } = row.read(storage) ?? DEFAULTS;
+          const { bindpass: _password, client_tls_key: _key, ...shown } = settings;
+          return { kind: "data", data: { ...shown, ...settingsBody(token) } };
+        },
+      },
+      update: {
+        summary: "Change the settings; omitted ones are kept.",
+        handler: ({ storage }, _request, fields) => {
+          const before = row.read(storage) ?? DEFAULTS;
+          const settings = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
+          checkLdapSettings(settings);
+          row.write(storage, { settings, token: changedSettings(before.token, fields) });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Configures the directory and the tokens of its users.",
+    description: "The directory is first contacted by a login.",
+  });
+}
+
+/** An empty string restores the default of a setting that needs a value. */
+function withoutBlanks(settings: LdapSettings): LdapSettings {
+  const blank = (["userattr", "userfilter", "groupattr", "dereference_aliases"] as const).filter(
+    (name) => settings[name] === "",
+  );
+  return { ...settings, ...Object.fromEntries(blank.map((name) => [name, DEFAULTS.settings[name]])) };
+}

@@ -1,0 +1,78 @@
+/** The settings of a directory with users and groups, for the methods ldap and kerberos. */
+import { CONNECTION_FIELDS, checkAttributeName, checkConnection, escapeFilterValue } from "@strongroom/ldap";
+import { LogicalError, type SettingsOf } from "@strongroom/logical";
+import type { TokenSettings } from "../common/token-settings.ts";
+
+const SEARCH_FIELDS = {
+  binddn: { type: "string", default: "", description: "The account that searches for users and groups." },
+  bindpass: { type: "string", default: "", description: "The password of binddn." },
+  discoverdn: { type: "bool", default: false, description: "Search for users anonymously." },
+  userdn: { type: "string", default: "", description: "The entry that contains the users." },
+  userattr: { type: "string", default: "cn", description: "The attribute with a user's unique name." },
+  userfilter: {
+    type: "string",
+    default: "({{.UserAttr}}={{.Username}})",
+    description: "The filter that finds a user, with {{.UserAttr}} and {{.Username}}.",
+  },
+  upndomain: { type: "string", default: "", description: "Users are known to Active Directory as NAME@upndomain." },
+  enable_samaccountname_login: {
+    type: "bool",
+    default: false,
+    description: "With upndomain, also find users by sAMAccountName.",
+  },
+  groupdn: { type: "string", default: "", description: "The entry that contains the groups." },
+  groupattr: { type: "string", default: "cn", description: "The attribute with the names of groups." },
+  groupfilter: {
+    type: "string",
+    default: "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))",
+    description: "The filter that finds a user's groups, with {{.UserDN}} and {{.Username}}.",
+  },
+  anonymous_group_search: { type: "bool", default: false, description: "Search for groups anonymously." },
+  use_token_groups: { type: "bool", default: false, description: "Read groups from tokenGroups of Active Directory." },
+  use_pre111_group_cn_behavior: {
+    type: "bool",
+    default: false,
+    description: "Shorten a group's DN to its CN only if CN is in upper case.",
+  },
+  username_as_alias: { type: "bool", default: false, description: "Name aliases by the login, not by userattr." },
+  case_sensitive_names: { type: "bool", default: false, description: "Names in users/ and groups/ keep their case." },
+  deny_null_bind: { type: "bool", default: true, description: "Has no effect: empty passwords are always refused." },
+} as const;
+
+export const LDAP_FIELDS: typeof CONNECTION_FIELDS & typeof SEARCH_FIELDS = { ...CONNECTION_FIELDS, ...SEARCH_FIELDS };
+
+export type LdapSettings = SettingsOf<typeof LDAP_FIELDS>;
+
+export interface LdapConfig {
+  readonly settings: LdapSettings;
+  readonly token: TokenSettings;
+}
+
+interface FilterValues {
+  readonly userfilter: { readonly UserAttr: string; readonly Username: string };
+  readonly groupfilter: { readonly UserDN: string; readonly Username: string };
+}
+
+/** Throws `LogicalError`. */
+export function checkLdapSettings(settings: LdapSettings): void {
+  checkConnection(settings);
+  checkAttributeName(settings, "userattr");
+  checkAttributeName(settings, "groupattr");
+  renderFilter(settings, "userfilter", { UserAttr: "", Username: "" });
+  renderFilter(settings, "groupfilter", { UserDN: "", Username: "" });
+}
+
+/** The filter with its placeholders replaced by escaped values. Throws `LogicalError` for other placeholders. */
+export function renderFilter<K extends keyof FilterValues>(
+  settings: LdapSettings,
+  name: K,
+  values: FilterValues[K],
+): string {
+  const known = new Map<string, string>(Object.entries(values));
+  return settings[name].replace(/\{\{(?:\s*\.(\w+)\s*\}\})?/g, (_placeholder, field: string = "") => {
+    const value = known.get(field);
+    if (value !== undefined) return escapeFilterValue(value);
+    const placeholders = [...known.keys()].map((key) => `{{.${key}}}`).join(" and ");
+    throw new LogicalError("invalid_field", `invalid ${name}: its placeholders are ${placeholders}`);
+  });
+}

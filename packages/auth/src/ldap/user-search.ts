@@ -1,0 +1,36 @@
+/** Finds the entry of a user. */
+import { type Directory, type Entry, escapeDnValue } from "@strongroom/ldap";
+import { type LdapSettings, renderFilter } from "./settings.ts";
+
+export function hasSearchAccount({ binddn, bindpass }: LdapSettings): boolean {
+  return binddn !== "" && bindpass !== "";
+}
+
+/** Without a search account the connection keeps its identity. */
+export async function bindSearchAccount(directory: Directory, settings: LdapSettings): Promise<void> {
+  if (hasSearchAccount(settings)) await directory.bind({ dn: settings.binddn, password: settings.bindpass });
+}
+
+/** The name to bind with if users are not searched for first. */
+export function bindNameOf({ upndomain, userattr, userdn }: LdapSettings, username: string): string {
+  return upndomain === "" ? `${userattr}=${escapeDnValue(username)},${userdn}` : `${username}@${upndomain}`;
+}
+
+/** Undefined unless exactly one entry matches `userfilter`. */
+export async function findUser(
+  directory: Directory,
+  settings: LdapSettings,
+  username: string,
+): Promise<Entry | undefined> {
+  const filter = userFilter(settings, username);
+  const entries = await directory.search({ base: settings.userdn, filter, attributes: [settings.userattr] });
+  return entries.length === 1 ? entries[0] : undefined;
+}
+
+function userFilter(settings: LdapSettings, username: string): string {
+  const by = (attribute: string, value: string): string =>
+    renderFilter(settings, "userfilter", { UserAttr: attribute, Username: value });
+  if (settings.upndomain === "") return by(settings.userattr, username);
+  const byPrincipal = by("userPrincipalName", bindNameOf(settings, username));
+  return settings.enable_samaccountname_login ? `(|${byPrincipal}${by("sAMAccountName", username)})` : byPrincipal;
+}
