@@ -5,6 +5,7 @@ export { cubbyholeFactory } from "./cubbyhole/backend.ts";
 export { databaseFactory } from "./database/backend.ts";
 export { kubernetesFactory } from "./kubernetes/backend.ts";
 export { kvFactory } from "./kv/backend.ts";
+export { ldapFactory } from "./ldap/backend.ts";
 export { pkiFactory } from "./pki/backend.ts";
 export { rabbitmqFactory } from "./rabbitmq/backend.ts";
 export { sshFactory } from "./ssh/backend.ts";

@@ -30,8 +30,8 @@ const MAX_LENGTH = 4096;
 const MAX_DEPTH = 16;
 
 /** The parts in order. Throws `LogicalError` for a template that Go, or this program, would not run. */
-export function parseTemplate(template: string): readonly Part[] {
-  if (template.length > MAX_LENGTH) throw invalid(`it is longer than ${MAX_LENGTH} characters`);
+export function parseTemplate(template: string, maxLength: number = MAX_LENGTH): readonly Part[] {
+  if (template.length > maxLength) throw invalid(`it is longer than ${maxLength} characters`);
   const tree = new PartTree();
   let at = 0;
   let trims = false;
@@ -51,8 +51,18 @@ export function parseTemplate(template: string): readonly Part[] {
   return tree.finish();
 }
 
-export function invalid(reason: string): LogicalError {
-  return new LogicalError("invalid_field", `the username_template is invalid: ${reason}`);
+export class TemplateError extends LogicalError {
+  /** For the message about a template in another field. */
+  readonly reason: string;
+
+  constructor(reason: string) {
+    super("invalid_field", `the username_template is invalid: ${reason}`);
+    this.reason = reason;
+  }
+}
+
+export function invalid(reason: string): TemplateError {
+  return new TemplateError(reason);
 }
 
 /** Puts each part into the branch that is open. */

@@ -15,7 +15,8 @@ export interface UsernameInput {
   readonly entropy: Entropy;
 }
 
-type Value = string | number | boolean;
+/** Bytes come from `utf16le` and are for `base64`. */
+type Value = string | number | boolean | Buffer;
 
 const MAX_RANDOM = 1024;
 
@@ -24,6 +25,11 @@ export function makeUsername(template: string, input: UsernameInput): string {
   const name = render(parseTemplate(template), input);
   if (name === "") throw invalid("the name is empty");
   return name;
+}
+
+/** Any text by a template of at most `maxLength` characters. Throws `TemplateError`. */
+export function renderTemplate(template: string, input: UsernameInput, maxLength: number): string {
+  return render(parseTemplate(template, maxLength), input);
 }
 
 function render(parts: readonly Part[], input: UsernameInput): string {
@@ -70,6 +76,7 @@ function fieldValue(name: string, { displayName, roleName, fields }: UsernameInp
 
 function call(name: string, given: readonly Value[], input: UsernameInput): Value {
   if (name === "printf") return format(given);
+  if (name === "base64" && given.length === 1 && Buffer.isBuffer(given[0])) return given[0].toString("base64");
   const signature = Object.hasOwn(FUNCTIONS, name) ? FUNCTIONS[name] : undefined;
   if (signature === undefined) throw invalid(`there is no function "${name}"`);
   const { types } = signature;
@@ -101,6 +108,7 @@ const FUNCTIONS: Readonly<Record<string, Signature>> = {
   },
   sha256: { types: ["string"], run: ([text]) => sha256(String(text)) },
   base64: { types: ["string"], run: ([text]) => Buffer.from(String(text)).toString("base64") },
+  utf16le: { types: ["string"], run: ([text]) => Buffer.from(String(text), "utf16le") },
   unix_time: { types: [], run: (_given, { nowMs }) => String(Math.floor(nowMs / 1000)) },
   unix_time_millis: { types: [], run: (_given, { nowMs }) => String(Math.floor(nowMs)) },
   timestamp: { types: ["string"], run: ([layout], { nowMs }) => formatGoLayout(nowMs, String(layout)) },
@@ -142,13 +150,14 @@ function randomUuid(entropy: Entropy): string {
   return toUuid(bytes);
 }
 
-/** `%s`, `%v` and `%d` with Go's width and precision, and `%%`. */
+/** `%s`, `%v` and `%d` with Go's width and precision, `%q` and `%%`. */
 function format([layout, ...values]: readonly Value[]): string {
   if (typeof layout !== "string") throw invalid('"printf" begins with a text');
   let used = 0;
   const text = layout.replace(/%([-0]?)(\d{0,3})(?:\.(\d{0,3}))?(.?)/gs, (_all, flag, width, precision, verb) => {
     if (verb === "%") return "%";
     const value = values[used++];
+    if (verb === "q" && typeof value === "string") return JSON.stringify(value);
     const fits =
       verb === "v" || (verb === "s" && typeof value === "string") || (verb === "d" && typeof value === "number");
     if (value === undefined || !fits) throw invalid('the verbs of "printf" do not fit its values');

@@ -76,6 +76,16 @@ export class EffectMount extends TestMount {
     await this.backend.periodic?.run(this.#transactions());
   }
 
+  /** Also registers the lease of a response without an effect. */
+  override async respond(...request: Parameters<TestMount["respond"]>): Promise<LogicalResponse> {
+    const response = await super.respond(...request);
+    if (response.kind === "data" && response.lease !== undefined) {
+      const lease = this.#register(response.lease, request[0].replace(/^\S+ /, ""));
+      this.leases.set(lease.leaseId, { ...lease, live: true });
+    }
+    return response;
+  }
+
   protected override async runEffect(effect: EffectResponse, request: LogicalRequest): Promise<LogicalResponse> {
     const lease = effect.lease === undefined ? undefined : this.#register(effect.lease, request.path);
     await this.beforeEffect();

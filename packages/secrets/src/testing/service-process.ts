@@ -15,6 +15,7 @@ const PROBE_MS = 50;
 export interface RunningService {
   /** On 127.0.0.1. */
   readonly port: number;
+  readonly folder: string;
   stop(): Promise<void>;
 }
 
@@ -50,7 +51,7 @@ export async function startService(
     await stop();
     throw error;
   }
-  return { port, stop };
+  return { port, folder, stop };
 }
 
 async function untilReady(script: string, child: ChildProcess, probe: () => Promise<unknown>): Promise<void> {

@@ -8,6 +8,8 @@ export const SERVICE_PASSWORD = "parts";
 export class Service {
   /** On 127.0.0.1. 0 until the service has started. */
   port = 0;
+  /** Has the files of the service, once it has started. */
+  folder = "";
 
   /**
    * Runs `test/services/SCRIPT.sh` from before the first test, which waits until `probe` resolves, to the end of the last.
@@ -23,6 +25,7 @@ export class Service {
     beforeAll(async () => {
       running = await startService(script, probe, files);
       this.port = running.port;
+      this.folder = running.folder;
     }, SERVICE_START_MS + 10_000);
     afterAll(() => running?.stop());
   }

@@ -1,6 +1,7 @@
 /** An in-memory mount of an engine that takes requests as over HTTP. `EffectMount` is for engines that change other systems. */
 import {
   type Backend,
+  type Caller,
   callOf,
   dispatch,
   type EffectResponse,
@@ -42,6 +43,8 @@ export class TestMount {
   generatePassword: (policy: string) => string = (policy) => `by-policy-${policy}`;
   /** Stands for the identity of the request's token; none by default. */
   renderIdentity: (text: string) => string | undefined = () => undefined;
+  /** The owner of the requests' token; none by default. */
+  caller: Caller | undefined;
   protected options: ReadonlyMap<string, string>;
   protected backend: Backend;
 
@@ -86,7 +89,11 @@ export class TestMount {
       generatePassword: this.generatePassword,
       renderIdentity: this.renderIdentity,
     };
-    const request = testRequest({ operation: OPERATIONS[verb] ?? "read", ...parts });
+    const request = testRequest({
+      operation: OPERATIONS[verb] ?? "read",
+      ...(this.caller && { caller: this.caller }),
+      ...parts,
+    });
     const operation = resolveOperation(this.backend.route(request.path), context, request);
     const resolved = { ...request, operation };
     const response = await this.#attempt(context, resolved);

@@ -1,0 +1,100 @@
+/**
+ * `accounts/ID`: an entry of the directory whose password the engine owns. Static roles, library sets and the engine's own
+ * bind account all use this row, and so share one way to rotate.
+ */
+import { createHash } from "node:crypto";
+import { LogicalError, type LogicalStorage, type RequestContext } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+import { refused } from "../common/refused.ts";
+import type { Reading } from "./config-row.ts";
+
+export const ACCOUNTS = "accounts/";
+/** The id of `binddn`. */
+export const ROOT = "root";
+
+export interface AccountName {
+  readonly username: string;
+  /** If empty, the entry is searched for by `username` at each rotation, so that it may move. */
+  readonly dn: string;
+}
+
+export interface AccountRow extends AccountName {
+  /** The path of the role, set or configuration that manages the account. */
+  readonly owner: string;
+  /** Empty until the first rotation. */
+  readonly password: string;
+  readonly lastPassword: string;
+  readonly rotatedMs?: number;
+  /** Absent if the account has no schedule. */
+  readonly periodSeconds?: number;
+  /** When the leader rotates the password. */
+  readonly dueMs?: number;
+  /** A password that the directory may have received. Until `busyUntilMs` a node may still be sending it. */
+  readonly pending?: { readonly password: string; readonly busyUntilMs: number };
+  /** Present while an account of a library is checked out. A rotation ends it. */
+  readonly loan?: Loan;
+}
+
+export interface Loan {
+  /** Tells the lease of this check-out from those of earlier ones. */
+  readonly id: string;
+  readonly entityId: string;
+  readonly tokenDigest: string;
+  /** For the end of the lease, where no password policy is available. */
+  readonly nextPassword: string;
+}
+
+/** From the name that the directory returned, so that two spellings of an entry have one id. */
+export function accountId(dn: string): string {
+  return createHash("sha256").update(dn.toLowerCase()).digest("hex");
+}
+
+export function readAccount(storage: Reading, id: string): AccountRow | undefined {
+  return storage.decoded(ACCOUNTS + id, decodeRow<AccountRow>);
+}
+
+/** Throws `LogicalError`. */
+export function requireAccount(storage: Reading, id: string): AccountRow {
+  const account = readAccount(storage, id);
+  if (account === undefined) throw refused("the account is no longer managed");
+  return account;
+}
+
+export function writeAccount(storage: LogicalStorage, id: string, account: AccountRow): void {
+  storage.put(ACCOUNTS + id, encodeRow(account));
+}
+
+/** Throws `LogicalError` if the entry has an owner already: two would overwrite each other's passwords. */
+export function addAccount(
+  storage: LogicalStorage,
+  id: string,
+  account: Omit<AccountRow, "password" | "lastPassword">,
+): void {
+  const owner = readAccount(storage, id)?.owner;
+  if (owner !== undefined) throw refused(`${JSON.stringify(account.username)} is already managed by ${owner}`);
+  writeAccount(storage, id, { ...account, password: "", lastPassword: "" });
+}
+
+/** The entry keeps its password. Throws `LogicalError` while the account is checked out or being rotated. */
+export function removeAccount({ storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">, id: string): void {
+  const account = readAccount(storage, id);
+  if (account === undefined) return;
+  if (account.loan !== undefined) {
+    throw refused(`${JSON.stringify(account.username)} can't be deleted because it is currently checked out`);
+  }
+  if (isBusy(account, nowMs)) throw busyError();
+  storage.delete(ACCOUNTS + id);
+}
+
+/** True if the directory has received no password from the engine. */
+export function isUntouched(account: AccountRow | undefined): boolean {
+  return account?.password === "" && account.pending === undefined;
+}
+
+export function isBusy({ pending }: AccountRow, nowMs: number): boolean {
+  return pending !== undefined && pending.busyUntilMs > nowMs;
+}
+
+export function busyError(): LogicalError {
+  return new LogicalError("overloaded", "the password is being rotated: try again in a minute", { fromState: true });
+}

@@ -1,0 +1,51 @@
+/** Accounts of an LDAP directory: created on demand, rotated on schedule, or lent. The API is that of Vault's LDAP engine. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { revokeUser, type UserLease, userGrant } from "./dynamic/leased-user.ts";
+import { pathCreds } from "./dynamic/path-creds.ts";
+import { pathRole } from "./dynamic/path-role.ts";
+import { type LoanLease, loanGrant, revokeLoan } from "./library/loan.ts";
+import { pathCheckIn } from "./library/path-check-in.ts";
+import { pathCheckOut } from "./library/path-check-out.ts";
+import { pathSet } from "./library/path-set.ts";
+import { pathStatus } from "./library/path-status.ts";
+import { pathConfig, pathRotateRoot } from "./path-config.ts";
+import { periodicWork } from "./periodic-work.ts";
+import { pathRotateRole, pathStaticCred } from "./static/path-cred.ts";
+import { pathStaticRole } from "./static/path-role.ts";
+
+export const ldapFactory: BackendFactory = {
+  type: "ldap",
+  category: "secret",
+  aliases: new Map([["openldap", new Map()]]),
+  create: createBackend,
+};
+
+function createBackend(): Backend {
+  return defineBackend({
+    type: "ldap",
+    help: "This backend creates users in an LDAP directory, rotates the passwords of existing ones, and lends accounts.",
+    paths: [
+      pathConfig,
+      pathRotateRoot,
+      pathRole,
+      pathCreds,
+      pathStaticRole,
+      pathStaticCred,
+      pathRotateRole,
+      pathSet,
+      pathStatus,
+      pathCheckOut,
+      pathCheckIn({ forced: false }),
+      pathCheckIn({ forced: true }),
+    ],
+    renew: ({ storage }, { internal }) => {
+      const lease = internal as UserLease | LoanLease;
+      return lease.kind === "user" ? userGrant(storage, lease) : loanGrant(storage, lease);
+    },
+    revoke: (context, { internal }) => {
+      const lease = internal as UserLease | LoanLease;
+      return lease.kind === "user" ? revokeUser(context, lease) : revokeLoan(context, lease);
+    },
+    periodic: periodicWork(),
+  });
+}

@@ -1,0 +1,52 @@
+/** The row `config`. The password of `binddn` is in the root account, where it is rotated like any other. */
+import { CONNECTION_FIELDS } from "@strongroom/ldap";
+import type { LogicalStorage, SettingsOf } from "@strongroom/logical";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+import { refused } from "../common/refused.ts";
+
+const ENGINE_FIELDS = {
+  binddn: { type: "string", default: "", description: "The account that manages the others." },
+  upndomain: { type: "string", default: "", description: "Bind as binddn@upndomain if binddn is a plain name." },
+  userdn: { type: "string", default: "", description: "The entry below which accounts are searched for." },
+  userattr: {
+    type: "string",
+    default: "",
+    description: "The attribute with an account's name; by default the schema's.",
+  },
+  schema: { type: "string", default: "openldap", description: "How passwords are set: openldap or ad." },
+  password_policy: { type: "string", default: "", description: "The policy for new passwords." },
+  length: { type: "int", default: 0, description: "The length of new passwords without a policy (0: 64)." },
+  skip_static_role_import_rotation: {
+    type: "bool",
+    default: false,
+    description: "The default of skip_import_rotation.",
+  },
+} as const;
+
+export const CONFIG_FIELDS: typeof CONNECTION_FIELDS & typeof ENGINE_FIELDS = {
+  ...CONNECTION_FIELDS,
+  ...ENGINE_FIELDS,
+};
+
+export type ConfigRow = SettingsOf<typeof CONFIG_FIELDS>;
+
+export type Reading = Pick<LogicalStorage, "decoded">;
+
+export function readConfig(storage: Reading): ConfigRow | undefined {
+  return storage.decoded("config", decodeRow<ConfigRow>);
+}
+
+/** Throws `LogicalError`. */
+export function requireConfig(storage: Reading): ConfigRow {
+  const config = readConfig(storage);
+  if (config === undefined) throw refused("missing LDAP configuration: write config first");
+  return config;
+}
+
+export function writeConfig(storage: LogicalStorage, config: ConfigRow): void {
+  storage.put("config", encodeRow(config));
+}
+
+export function userAttribute({ userattr, schema }: ConfigRow): string {
+  return userattr || (schema === "ad" ? "userPrincipalName" : "cn");
+}

@@ -1,0 +1,73 @@
+/** Creates the entries of a dynamic user, and deletes them with its lease. */
+import { type Directory, DirectoryError, parseLdif, RESULT } from "@strongroom/ldap";
+import {
+  boundedWait,
+  type EffectContext,
+  type LeaseGrant,
+  LogicalError,
+  NoEffectError,
+  type RevokeContext,
+} from "@strongroom/logical";
+import type { Reading } from "../config-row.ts";
+import { asRoot } from "../root-session.ts";
+import { ROLES } from "./role-row.ts";
+import type { UserPlan } from "./user-plan.ts";
+
+/** `deletion` is LDIF, so the user is deleted even if the role has changed or is gone. */
+export type UserLease = { readonly kind: "user"; readonly role: string; readonly deletion: string };
+
+/** Active Directory's explanation for removing a member that a group does not have. */
+const NOT_A_MEMBER = /\b00000561:/;
+
+/** For a new user and for its renewal. Throws `LogicalError` if the role was deleted. */
+export function userGrant(storage: Reading, lease: UserLease): LeaseGrant {
+  const role = ROLES.require(storage, lease.role);
+  return { ttlSeconds: role.default_ttl, maxTtlSeconds: role.max_ttl, renewable: true, internal: lease };
+}
+
+/**
+ * Returns the names of the changed entries. Throws `NoEffectError` if nothing is left to delete: an entry that existed
+ * before must not be deleted because its name was taken.
+ */
+export async function createUser(
+  effect: EffectContext,
+  { creation, rollback, password }: UserPlan,
+): Promise<readonly string[]> {
+  const changed: string[] = [];
+  try {
+    await asRoot(effect, boundedWait(effect.signal), async ({ directory }) => {
+      try {
+        for (const record of parseLdif(creation)) {
+          await directory.change(record, password);
+          changed.push(record.dn);
+        }
+      } catch (error) {
+        if (changed.length > 0 && rollback !== "" && (await undo(directory, rollback)).length === 0) changed.length = 0;
+        throw error;
+      }
+    });
+    return changed;
+  } catch (error) {
+    const mayRemain = changed.length > 0 || (error instanceof DirectoryError && error.uncertain);
+    throw error instanceof LogicalError && !mayRemain ? new NoEffectError(error) : error;
+  }
+}
+
+export async function revokeUser(context: RevokeContext, { deletion }: UserLease): Promise<void> {
+  const failures = await asRoot(context, boundedWait(context.signal), ({ directory }) => undo(directory, deletion));
+  if (failures.length > 0) throw failures[0];
+}
+
+/** Applies every record that it can, and returns the errors of the others. */
+async function undo(directory: Directory, ldif: string): Promise<readonly unknown[]> {
+  const failures: unknown[] = [];
+  for (const record of parseLdif(ldif)) await directory.change(record).catch((error) => failures.push(error));
+  return failures.filter((error) => !isAlreadyUndone(error));
+}
+
+function isAlreadyUndone(error: unknown): boolean {
+  const { noSuchObject, noSuchAttribute, attributeOrValueExists, entryAlreadyExists } = RESULT;
+  if (DirectoryError.hasResult(error, noSuchObject, noSuchAttribute, attributeOrValueExists, entryAlreadyExists))
+    return true;
+  return error instanceof DirectoryError && NOT_A_MEMBER.test(error.message);
+}

@@ -1,0 +1,44 @@
+/** `creds/NAME`: creates a user for the role, with a lease that ends with it. */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { requireConfig } from "../config-row.ts";
+import { NAME_FIELD, nameOf } from "../named-rows.ts";
+import { newPassword } from "../passwords.ts";
+import { createUser, userGrant } from "./leased-user.ts";
+import { ROLES } from "./role-row.ts";
+import { planUser } from "./user-plan.ts";
+
+export const pathCreds: PathDefinition = definePath({
+  pattern: "creds/*name",
+  caseless: true,
+  fields: NAME_FIELD,
+  operations: { read: { summary: "Create a user in the directory.", writes: true, handler: create } },
+  synopsis: "Creates users in the directory.",
+  description: "The user is deleted when its lease ends.",
+});
+
+function create(
+  context: RequestContext,
+  { caller }: LogicalRequest,
+  fields: Fields<typeof NAME_FIELD>,
+): LogicalResponse {
+  const { storage } = context;
+  const roleName = nameOf(fields);
+  const role = ROLES.require(storage, roleName);
+  const password = newPassword(context, requireConfig(storage));
+  const plan = planUser(context, role, { roleName, displayName: caller?.displayName ?? "", password });
+  return {
+    kind: "effect",
+    lease: userGrant(storage, { kind: "user", role: roleName, deletion: plan.deletion }),
+    run: async (effect) => ({
+      kind: "data",
+      data: { distinguished_names: await createUser(effect, plan), password, username: plan.username },
+    }),
+  };
+}

@@ -1,0 +1,65 @@
+/** Fills in the templates of a role for one user. */
+import { parseLdif } from "@strongroom/ldap";
+import { formatTimestamp, LogicalError, type RequestContext } from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import { TemplateError } from "../../common/template-parser.ts";
+import { makeUsername, renderTemplate, type UsernameInput } from "../../common/username-template.ts";
+import type { RoleRow } from "./role-row.ts";
+
+const DEFAULT_USERNAME = "v_{{.DisplayName}}_{{.RoleName}}_{{random 10}}_{{unix_time}}";
+const MAX_LDIF_LENGTH = 65_536;
+
+/** The changes are valid LDIF. `rollback` may be empty. */
+export interface UserPlan {
+  readonly username: string;
+  readonly password: string;
+  readonly creation: string;
+  readonly deletion: string;
+  readonly rollback: string;
+}
+
+interface Values {
+  readonly roleName: string;
+  readonly displayName: string;
+  readonly password: string;
+}
+
+/** Throws `LogicalError`. */
+export function planUser({ nowMs, entropy, mount }: RequestContext, role: RoleRow, values: Values): UserPlan {
+  const { roleName, password } = values;
+  if (/^ |\p{Cc}/u.test(password)) throw refused("a password for LDIF has no leading space and no control characters");
+  // Clients can choose their display name. It must add no line to the LDIF and no component to a DN.
+  const displayName = values.displayName.replace(/[^\w.@-]/g, "-");
+  const input = { roleName, displayName, nowMs, entropy };
+  const username = makeUsername(role.username_template || DEFAULT_USERNAME, input);
+  const { defaultLeaseTtlSeconds, maxLeaseTtlSeconds } = mount.config;
+  const issued = Math.floor(nowMs / 1000);
+  const expires =
+    issued + Math.min(role.default_ttl || defaultLeaseTtlSeconds, role.max_ttl || Infinity, maxLeaseTtlSeconds);
+  const fields = {
+    Username: username,
+    Password: password,
+    IssueTime: formatTimestamp(issued * 1000),
+    IssueTimeSeconds: String(issued),
+    ExpirationTime: formatTimestamp(expires * 1000),
+    ExpirationTimeSeconds: String(expires),
+  };
+  return {
+    username,
+    password,
+    creation: renderLdif(role, "creation_ldif", { ...input, fields }),
+    deletion: renderLdif(role, "deletion_ldif", { ...input, fields }),
+    rollback: role.rollback_ldif && renderLdif(role, "rollback_ldif", { ...input, fields }),
+  };
+}
+
+function renderLdif(role: RoleRow, name: keyof RoleRow & `${string}_ldif`, input: UsernameInput): string {
+  try {
+    const ldif = renderTemplate(role[name], input, MAX_LDIF_LENGTH);
+    if (parseLdif(ldif).length > 0) return ldif;
+  } catch (error) {
+    if (!(error instanceof LogicalError)) throw error;
+    throw refused(`invalid ${name}: ${error instanceof TemplateError ? error.reason : error.message}`);
+  }
+  throw refused(`missing ${name}`);
+}

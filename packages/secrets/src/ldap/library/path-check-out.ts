@@ -1,0 +1,47 @@
+/** `library/NAME/check-out`: lends an account. Loan and lease are one transaction, and the directory is not contacted. */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import { refused } from "../../common/refused.ts";
+import { writeAccount } from "../account-row.ts";
+import { requireConfig } from "../config-row.ts";
+import { NAME_FIELD, nameOf } from "../named-rows.ts";
+import { newPassword } from "../passwords.ts";
+import { borrowerOf, loanGrant } from "./loan.ts";
+import { isAvailable, membersOf, SETS } from "./set-row.ts";
+
+const FIELDS = {
+  ...NAME_FIELD,
+  ttl: { type: "duration", default: 0, description: "Duration of the check-out, at most the set's ttl." },
+} as const;
+
+export const pathCheckOut: PathDefinition = definePath({
+  pattern: "library/*name/check-out",
+  caseless: true,
+  fields: FIELDS,
+  operations: { update: { summary: "Check out an available account.", handler: checkOut } },
+  synopsis: "Lends an account of a set.",
+  description: "The account is checked in when its lease ends.",
+});
+
+function checkOut(context: RequestContext, request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
+  const { storage, entropy } = context;
+  const set = nameOf(fields);
+  const member = membersOf(storage, SETS.require(storage, set)).find(isAvailable);
+  if (member === undefined) throw refused("No service accounts available for check-out.");
+  const { id: accountId, account } = member;
+  const nextPassword = newPassword(context, requireConfig(storage));
+  const loan = { id: toHex(entropy.bytes(16)), ...borrowerOf(request), nextPassword };
+  writeAccount(storage, accountId, { ...account, loan });
+  return {
+    kind: "data",
+    data: { password: account.password, service_account_name: account.username },
+    lease: loanGrant(storage, { kind: "loan", set, accountId, loanId: loan.id, ttlSeconds: fields.get("ttl") }),
+  };
+}

@@ -1,0 +1,127 @@
+/** `library/NAME`: creates, shows and deletes sets of accounts. */
+import {
+  definePath,
+  type EffectContext,
+  type EffectResult,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type PrepareContext,
+  PreparedStaleError,
+  type RequestContext,
+  updatedSettings,
+} from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import { addAccount, isUntouched, readAccount, removeAccount } from "../account-row.ts";
+import type { Reading } from "../config-row.ts";
+import { NAME_FIELD, nameOf } from "../named-rows.ts";
+import { identifyAccounts } from "../root-session.ts";
+import { rotate } from "../rotation.ts";
+import { membersOf, SET_FIELDS, SETS } from "./set-row.ts";
+
+const FIELDS = {
+  ...NAME_FIELD,
+  service_account_names: { type: "comma-string-slice", description: "Existing accounts, by their userattr." },
+  ...SET_FIELDS,
+} as const;
+
+type SetFields = Fields<typeof FIELDS>;
+
+/** A check-out reads all accounts of its set. */
+const MAX_ACCOUNTS = 256;
+
+export const pathSet: PathDefinition = definePath<typeof FIELDS>({
+  pattern: "library/*name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    list: SETS.listOperation(),
+    read: {
+      summary: "Show a set.",
+      handler: ({ storage }, _request, fields) => {
+        const set = SETS.read(storage, nameOf(fields));
+        if (set === undefined) return { kind: "not-found" };
+        const names = membersOf(storage, set).map(({ account }) => account.username);
+        return { kind: "data", data: { ...set.settings, service_account_names: names } };
+      },
+    },
+    create: { summary: "Create a set and rotate its passwords.", prepare, handler: write },
+    update: { summary: "Change a set; omitted settings are kept.", prepare, handler: write },
+    delete: {
+      summary: "Delete a set whose accounts are all checked in.",
+      handler: (context, _request, fields) => {
+        removeMembers(context, nameOf(fields), () => true);
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => SETS.read(storage, nameOf(fields)) !== undefined,
+  synopsis: "Manages sets of accounts that clients check out.",
+  description: "An entry belongs to one static role or library set at most.",
+});
+
+/** The usernames after the request, each with its id if it is a member already. */
+function wantedMembers(storage: Reading, fields: SetFields): ReadonlyMap<string, string | undefined> {
+  const name = nameOf(fields);
+  if (name.startsWith("manage/")) throw refused('the folder "manage" is reserved');
+  const ids = new Map(membersOf(storage, SETS.read(storage, name)).map(({ id, account }) => [account.username, id]));
+  const usernames = fields.get("service_account_names") ?? [...ids.keys()];
+  if (usernames.length === 0) throw refused('"service_account_names" must be provided');
+  if (usernames.length > MAX_ACCOUNTS) throw refused(`a set has at most ${MAX_ACCOUNTS} accounts`);
+  return new Map(usernames.map((username) => [username, ids.get(username)]));
+}
+
+function prepare(context: PrepareContext, _request: LogicalRequest, fields: SetFields): Promise<unknown> {
+  const wanted = [...wantedMembers(context.storage, fields)];
+  const added = wanted.flatMap(([username, id]) => (id === undefined ? [{ username, dn: "" }] : []));
+  return identifyAccounts(context, added);
+}
+
+function write(context: RequestContext, _request: LogicalRequest, fields: SetFields): LogicalResponse {
+  const { storage, nowMs } = context;
+  const name = nameOf(fields);
+  const settings = updatedSettings(SET_FIELDS, SETS.read(storage, name)?.settings, fields);
+  if (settings.max_ttl !== 0 && settings.ttl > settings.max_ttl) throw refused("max_ttl may not be less than ttl");
+  const wanted = wantedMembers(storage, fields);
+  const kept = new Set(wanted.values());
+  removeMembers(context, name, (id) => !kept.has(id));
+  const accountIds = [...wanted].map(([username, known]) => {
+    const id = known ?? (context.prepared as ReadonlyMap<string, string>).get(username);
+    if (id === undefined) throw new PreparedStaleError();
+    if (known === undefined) addAccount(storage, id, { username, dn: "", owner: SETS.path(name), dueMs: nowMs });
+    return id;
+  });
+  SETS.write(storage, name, { settings, accountIds });
+  const added = accountIds.filter((id) => !kept.has(id));
+  return { kind: "effect", run: (effect) => rotateAdded(effect, name, added) };
+}
+
+/** After a failure the set keeps those new accounts whose password has changed, since it has the only copy. */
+async function rotateAdded(effect: EffectContext, name: string, ids: readonly string[]): Promise<EffectResult> {
+  try {
+    for (const id of ids) await rotate(effect, id, ({ password }) => password === "");
+    return { kind: "empty" };
+  } catch (error) {
+    await effect.write((storage) => {
+      const isLeft = (id: string): boolean => ids.includes(id) && isUntouched(readAccount(storage, id));
+      removeMembers({ storage, nowMs: effect.nowMs() }, name, isLeft);
+    });
+    throw error;
+  }
+}
+
+/** A set without accounts is deleted. */
+function removeMembers(
+  context: Pick<RequestContext, "storage" | "nowMs">,
+  name: string,
+  leaves: (id: string) => boolean,
+): void {
+  const { storage } = context;
+  const set = SETS.read(storage, name);
+  if (set === undefined) return;
+  const { leaving = [], staying } = Object.groupBy(set.accountIds, (id) => (leaves(id) ? "leaving" : "staying"));
+  for (const id of leaving) removeAccount(context, id);
+  if (staying === undefined) storage.delete(SETS.path(name));
+  else SETS.write(storage, name, { ...set, accountIds: staying });
+}

@@ -1,0 +1,91 @@
+/** `config` and `rotate-root`: the directory, and the account with which the engine manages it. */
+import { checkAttributeName, checkConnection } from "@strongroom/ldap";
+import {
+  checkChoice,
+  definePath,
+  type Fields,
+  formatTimestamp,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+  updatedSettings,
+} from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
+import { ROOT, readAccount, removeAccount, requireAccount, writeAccount } from "./account-row.ts";
+import { CONFIG_FIELDS, type ConfigRow, readConfig, userAttribute, writeConfig } from "./config-row.ts";
+import { rotate } from "./rotation.ts";
+
+const FIELDS = { ...CONFIG_FIELDS, bindpass: { type: "string", description: "The password of binddn." } } as const;
+const LENGTH = { min: 8, max: 256 } as const;
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: "config",
+  fields: FIELDS,
+  operations: {
+    read: { summary: "Show the settings, without bindpass and client_tls_key.", handler: read },
+    create: { summary: "Configure the directory.", handler: write },
+    update: { summary: "Change the settings; omitted ones are kept.", handler: write },
+    delete: {
+      summary: "Delete the settings. Rotations and revocations fail until there are new ones.",
+      handler: (context) => {
+        removeAccount(context, ROOT);
+        context.storage.delete("config");
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }) => readConfig(storage) !== undefined,
+  synopsis: "Configures the directory.",
+  description: "The directory is first contacted for a role, a set or a rotation.",
+});
+
+export const pathRotateRoot: PathDefinition = definePath({
+  pattern: "rotate-root",
+  fields: {},
+  operations: {
+    update: {
+      summary: "Rotate the password of binddn. The new one cannot be read.",
+      handler: () => ({ kind: "effect", run: (effect) => rotate(effect, ROOT).then(() => ({ kind: "empty" })) }),
+    },
+  },
+  synopsis: "Rotates the password that the engine binds with.",
+  description: "Give each mount an account of its own: the old password stops working everywhere.",
+});
+
+function read({ storage }: RequestContext): LogicalResponse {
+  const config = readConfig(storage);
+  if (config === undefined) return { kind: "not-found" };
+  const { client_tls_key: _key, ...shown } = config;
+  const { rotatedMs } = requireAccount(storage, ROOT);
+  const rotation = rotatedMs !== undefined && { last_bind_password_rotation: formatTimestamp(rotatedMs) };
+  return { kind: "data", data: { ...shown, userattr: userAttribute(config), ...rotation } };
+}
+
+function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
+  const { storage } = context;
+  const config = updatedSettings(CONFIG_FIELDS, readConfig(storage), fields);
+  check(config);
+  const root = readAccount(storage, ROOT);
+  const current = root?.username === config.binddn ? root.password : "";
+  const password = fields.get("bindpass") || current;
+  if (password === "") throw refused("bindpass is required");
+  // Repeating the current password must not drop a pending one.
+  if (password !== current) {
+    removeAccount(context, ROOT);
+    writeAccount(storage, ROOT, { owner: "config", username: config.binddn, dn: "", password, lastPassword: "" });
+  }
+  writeConfig(storage, config);
+  return { kind: "empty" };
+}
+
+function check(config: ConfigRow): void {
+  const { binddn, userattr, length, password_policy: policy } = config;
+  if (binddn === "") throw refused("binddn is required");
+  checkConnection(config);
+  checkChoice(config, "schema", ["openldap", "ad"]);
+  if (userattr !== "") checkAttributeName(config, "userattr");
+  if (length === 0) return;
+  if (policy !== "") throw refused("cannot set both 'password_policy' and 'length'");
+  if (length < LENGTH.min || length > LENGTH.max) throw refused(`length must be from ${LENGTH.min} to ${LENGTH.max}`);
+}

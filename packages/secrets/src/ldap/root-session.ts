@@ -1,0 +1,91 @@
+/** A connection as `binddn`, and the entries that it finds. All functions throw `LogicalError`. */
+import { type Directory, DirectoryError, escapeFilterValue, parseDn, withDirectory } from "@strongroom/ldap";
+import { boundedWait, type PrepareContext, type Wait } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
+import { type AccountName, accountId, ROOT, requireAccount } from "./account-row.ts";
+import { type ConfigRow, type Reading, requireConfig, userAttribute } from "./config-row.ts";
+
+export interface RootSession {
+  readonly directory: Directory;
+  readonly config: ConfigRow;
+}
+
+interface State {
+  read<T>(body: (storage: Reading) => T): Promise<T>;
+}
+
+/** Works during a rotation of the root password too, and after one that was interrupted. */
+export async function asRoot<T>(state: State, wait: Wait, work: (session: RootSession) => Promise<T>): Promise<T> {
+  const { config, passwords } = await state.read(readRoot);
+  return withDirectory(config, wait, async (directory) => {
+    const tried = new Set<string>();
+    let [password] = passwords;
+    while (password !== undefined) {
+      if (await directory.accepts({ dn: bindName(config), password })) return work({ directory, config });
+      tried.add(password);
+      const latest = await state.read(readRoot);
+      // The password of another directory must not be sent to this one.
+      password = latest.config.url === config.url ? latest.passwords.find((other) => !tried.has(other)) : undefined;
+    }
+    throw new DirectoryError(`the directory rejects binddn "${config.binddn}" with its bindpass`);
+  });
+}
+
+/** The ids of the entries that a role or set is about to manage, by username. */
+export async function identifyAccounts(
+  { storage, signal }: PrepareContext,
+  names: readonly AccountName[],
+): Promise<ReadonlyMap<string, string>> {
+  const ids = new Map<string, string>();
+  if (names.length === 0) return ids;
+  await asRoot({ read: async (body) => body(storage) }, boundedWait(signal), async (session) => {
+    const rootDn = await findRootDn(session);
+    for (const name of names) {
+      const dn = await requireDn(session, name);
+      if (dn === rootDn) throw refused(`${JSON.stringify(name.username)} is the engine's own account: use rotate-root`);
+      ids.set(name.username, accountId(dn));
+    }
+  });
+  return ids;
+}
+
+export async function requireDn(session: RootSession, { dn, username }: AccountName): Promise<string> {
+  const { directory, config } = session;
+  const attribute = userAttribute(config);
+  const found = dn === "" ? await searchDn(session, { attribute, value: username }) : (await directory.read(dn))?.dn;
+  if (found !== undefined) return found;
+  throw refused(
+    `the directory has no single entry ${dn || `with ${attribute}=${username} below userdn "${config.userdn}"`}`,
+  );
+}
+
+export async function requireRootDn(session: RootSession): Promise<string> {
+  const dn = await findRootDn(session);
+  if (dn !== undefined) return dn;
+  throw refused(`unable to rotate root credentials: the directory has no entry for "${session.config.binddn}"`);
+}
+
+async function findRootDn(session: RootSession): Promise<string | undefined> {
+  const name = bindName(session.config);
+  if (parseDn(name) !== undefined) return (await session.directory.read(name))?.dn;
+  return searchDn(session, { attribute: "userPrincipalName", value: name });
+}
+
+async function searchDn(
+  { directory, config }: RootSession,
+  { attribute, value }: { readonly attribute: string; readonly value: string },
+): Promise<string | undefined> {
+  if (config.userdn === "") return undefined;
+  const entries = await directory.search({ base: config.userdn, filter: `(${attribute}=${escapeFilterValue(value)})` });
+  return entries.length === 1 ? entries[0]?.dn : undefined;
+}
+
+function bindName({ binddn, upndomain }: ConfigRow): string {
+  return upndomain === "" || /[=@]/.test(binddn) ? binddn : `${binddn}@${upndomain}`;
+}
+
+function readRoot(storage: Reading): { readonly config: ConfigRow; readonly passwords: readonly string[] } {
+  const config = requireConfig(storage);
+  const { password, pending } = requireAccount(storage, ROOT);
+  return { config, passwords: pending === undefined ? [password] : [password, pending.password] };
+}

@@ -1,0 +1,45 @@
+/** `static-cred/NAME` and `rotate-role/NAME`: the password of a static role. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { requireAccount } from "../account-row.ts";
+import { NAME_FIELD, nameOf } from "../named-rows.ts";
+import { rotate } from "../rotation.ts";
+import { roleBody, STATIC_ROLES } from "./role-row.ts";
+
+const ROTATING = "the password is being rotated: read it again if the directory rejects it";
+
+export const pathStaticCred: PathDefinition = definePath({
+  pattern: "static-cred/*name",
+  caseless: true,
+  fields: NAME_FIELD,
+  operations: {
+    read: {
+      summary: "Show the current and the previous password.",
+      handler: ({ storage, nowMs }, _request, fields) => {
+        const account = requireAccount(storage, STATIC_ROLES.require(storage, nameOf(fields)).accountId);
+        const { password, lastPassword, pending, dueMs = nowMs } = account;
+        const ttl = pending === undefined ? Math.max(0, Math.floor((dueMs - nowMs) / 1000)) : 0;
+        const data = { ...roleBody(account), last_password: lastPassword, password, ttl };
+        return { kind: "data", data, ...(pending && { warnings: [ROTATING] }) };
+      },
+    },
+  },
+  synopsis: "Shows the password of a static role.",
+  description: "ttl is the time until the next rotation, in seconds.",
+});
+
+export const pathRotateRole: PathDefinition = definePath({
+  pattern: "rotate-role/*name",
+  caseless: true,
+  fields: NAME_FIELD,
+  operations: {
+    update: {
+      summary: "Rotate the password now.",
+      handler: ({ storage }, _request, fields) => {
+        const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
+        return { kind: "effect", run: (effect) => rotate(effect, accountId).then(() => ({ kind: "empty" })) };
+      },
+    },
+  },
+  synopsis: "Rotates the password of a static role.",
+  description: "The next period begins with this rotation.",
+});

@@ -1,0 +1,139 @@
+/** `static-role/NAME`: an existing entry whose password is rotated on schedule. */
+import {
+  definePath,
+  type EffectContext,
+  type EffectResult,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  PreparedStaleError,
+  type RequestContext,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { refused } from "../../common/refused.ts";
+import {
+  type AccountName,
+  addAccount,
+  isUntouched,
+  readAccount,
+  removeAccount,
+  requireAccount,
+  writeAccount,
+} from "../account-row.ts";
+import { requireConfig } from "../config-row.ts";
+import { NAME_FIELD, nameOf } from "../named-rows.ts";
+import { identifyAccounts } from "../root-session.ts";
+import { rotate } from "../rotation.ts";
+import { roleBody, STATIC_ROLES } from "./role-row.ts";
+
+const FIELDS = {
+  ...NAME_FIELD,
+  username: { type: "string", description: "The account's name. Cannot be changed." },
+  dn: { type: "string", description: "The account's entry; by default found by username. Cannot be changed." },
+  rotation_period: { type: "duration", description: "Time between rotations, at least 5s." },
+  skip_import_rotation: { type: "bool", description: "Keep the existing password for the first period." },
+} as const;
+
+type RoleFields = Fields<typeof FIELDS>;
+
+const MIN_PERIOD_SECONDS = 5;
+
+export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
+  pattern: "static-role/*name",
+  caseless: true,
+  emptyIsAbsent: true,
+  fields: FIELDS,
+  operations: {
+    list: STATIC_ROLES.listOperation(),
+    read: {
+      summary: "Show a static role.",
+      handler: ({ storage }, _request, fields) => {
+        const role = STATIC_ROLES.read(storage, nameOf(fields));
+        if (role === undefined) return { kind: "not-found" };
+        return { kind: "data", data: roleBody(requireAccount(storage, role.accountId)) };
+      },
+    },
+    create: {
+      summary: "Create a static role and rotate its password.",
+      prepare: (context, _request, fields) => identifyAccounts(context, [accountOf(fields)]),
+      handler: create,
+    },
+    update: { summary: "Change the rotation period.", handler: update },
+    delete: {
+      summary: "Delete a static role. The entry keeps its password.",
+      handler: (context, _request, fields) => {
+        remove(context, nameOf(fields));
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => STATIC_ROLES.read(storage, nameOf(fields)) !== undefined,
+  synopsis: "Manages the passwords of existing entries.",
+  description: "An entry belongs to one static role or library set at most.",
+});
+
+function create(
+  { storage, nowMs, prepared }: RequestContext,
+  _request: LogicalRequest,
+  fields: RoleFields,
+): LogicalResponse {
+  const name = nameOf(fields);
+  const account = accountOf(fields);
+  const accountId = (prepared as ReadonlyMap<string, string> | undefined)?.get(account.username);
+  if (accountId === undefined) throw new PreparedStaleError();
+  const skips = fields.get("skip_import_rotation") ?? requireConfig(storage).skip_static_role_import_rotation;
+  const dueMs = skips ? nowMs + account.periodSeconds * 1000 : nowMs;
+  addAccount(storage, accountId, { ...account, owner: STATIC_ROLES.path(name), dueMs });
+  STATIC_ROLES.write(storage, name, { accountId });
+  return skips ? { kind: "empty" } : { kind: "effect", run: (effect) => rotateFirst(effect, { name, accountId }) };
+}
+
+/** Takes the role back if the directory rejects the password. */
+async function rotateFirst(
+  effect: EffectContext,
+  { name, accountId }: { readonly name: string; readonly accountId: string },
+): Promise<EffectResult> {
+  try {
+    await rotate(effect, accountId, ({ password }) => password === "");
+    return { kind: "empty" };
+  } catch (error) {
+    await effect.write((storage) => {
+      const isSameRole = STATIC_ROLES.read(storage, name)?.accountId === accountId;
+      if (isSameRole && isUntouched(readAccount(storage, accountId))) remove({ storage, nowMs: effect.nowMs() }, name);
+    });
+    throw error;
+  }
+}
+
+function update({ storage }: RequestContext, _request: LogicalRequest, fields: RoleFields): LogicalResponse {
+  const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
+  const account = requireAccount(storage, accountId);
+  for (const fixed of ["username", "dn"] as const) {
+    if (fields.has(fixed) && fields.get(fixed) !== account[fixed])
+      throw refused(`cannot update static account ${fixed}`);
+  }
+  const before = present(account.periodSeconds, "a static role has a period");
+  const periodSeconds = checkPeriod(fields.get("rotation_period") ?? before);
+  const dueMs = present(account.dueMs, "a static role has a next rotation") + (periodSeconds - before) * 1000;
+  writeAccount(storage, accountId, { ...account, periodSeconds, dueMs });
+  return { kind: "empty" };
+}
+
+function remove(context: Pick<RequestContext, "storage" | "nowMs">, name: string): void {
+  const role = STATIC_ROLES.read(context.storage, name);
+  if (role === undefined) return;
+  removeAccount(context, role.accountId);
+  context.storage.delete(STATIC_ROLES.path(name));
+}
+
+function accountOf(fields: RoleFields): AccountName & { readonly periodSeconds: number } {
+  const username = fields.get("username");
+  if (username === undefined) throw refused("username is a required field to manage a static account");
+  return { username, dn: fields.get("dn") ?? "", periodSeconds: checkPeriod(fields.get("rotation_period") ?? 0) };
+}
+
+function checkPeriod(seconds: number): number {
+  if (seconds < MIN_PERIOD_SECONDS) throw refused(`rotation_period must be ${MIN_PERIOD_SECONDS} seconds or more`);
+  return seconds;
+}

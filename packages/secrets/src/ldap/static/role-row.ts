@@ -1,0 +1,14 @@
+/** `static-role/NAME`: names an account, which has the password and its schedule. */
+import { formatTimestamp, type JsonValue } from "@strongroom/logical";
+import type { AccountRow } from "../account-row.ts";
+import { NamedRows } from "../named-rows.ts";
+
+export const STATIC_ROLES: NamedRows<{ readonly accountId: string }> = new NamedRows({
+  folder: "static-role",
+  noun: "role",
+});
+
+export function roleBody({ dn, username, periodSeconds = 0, rotatedMs }: AccountRow): Record<string, JsonValue> {
+  const rotation = rotatedMs === undefined ? "0001-01-01T00:00:00Z" : formatTimestamp(rotatedMs);
+  return { dn, last_vault_rotation: rotation, rotation_period: periodSeconds, username };
+}
