@@ -1,5 +1,13 @@
 /** The secrets engines and auth methods that can be mounted. Register new ones here. */
-import { approleFactory, awsAuthFactory, kubernetesAuthFactory, userpassFactory } from "@strongroom/auth";
+import {
+  approleFactory,
+  awsAuthFactory,
+  kerberosFactory,
+  kubernetesAuthFactory,
+  ldapAuthFactory,
+  radiusFactory,
+  userpassFactory,
+} from "@strongroom/auth";
 import type { BackendFactory } from "@strongroom/logical";
 import {
   awsFactory,
@@ -7,6 +15,7 @@ import {
   databaseFactory,
   kubernetesFactory,
   kvFactory,
+  ldapFactory,
   pkiFactory,
   rabbitmqFactory,
   sshFactory,
@@ -23,10 +32,14 @@ export const BACKENDS: readonly BackendFactory[] = [
   rabbitmqFactory,
   awsFactory,
   kubernetesFactory,
+  ldapFactory,
   totpFactory,
   sshFactory,
   userpassFactory,
   awsAuthFactory,
   kubernetesAuthFactory,
   approleFactory,
+  ldapAuthFactory,
+  kerberosFactory,
+  radiusFactory,
 ];

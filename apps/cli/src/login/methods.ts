@@ -20,6 +20,14 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
     usage: "role=NAME [token_path=FILE | jwt=-]",
     load: async () => (await import("./kubernetes.ts")).kubernetesLogin,
   },
+  ldap: {
+    usage: "username=NAME [password=-]",
+    load: async () => (await import("./password.ts")).passwordLogin,
+  },
+  radius: {
+    usage: "username=NAME [password=-]",
+    load: async () => (await import("./password.ts")).passwordLogin,
+  },
   userpass: {
     usage: "username=NAME [password=-]",
     load: async () => (await import("./password.ts")).passwordLogin,

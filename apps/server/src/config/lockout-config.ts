@@ -6,15 +6,15 @@ import { ObjectReader } from "./reader.ts";
 /** By the type of the auth mount. */
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
-/** Vault supports these besides `all`; there is no LDAP auth method here. */
-const TYPES = ["approle", "userpass"] as const;
+/** The auth methods that count failed logins. */
+const TYPES = ["approle", "ldap", "radius", "userpass"] as const;
 
 /** `user_lockout "all"` applies to each type without a block of its own. Throws `ConfigError`. */
 export function readUserLockout(reader: ObjectReader, warnings: string[]): LockoutDefaults {
   const byLabel = new Map<string, UserLockout>();
   for (const { label, body, at } of reader.blocks("user_lockout")) {
     const type = label.toLowerCase();
-    if (!["all", "ldap", ...TYPES].includes(type))
+    if (!["all", ...TYPES].includes(type))
       throw new ConfigError(`user_lockout ${JSON.stringify(label)} is not known: it is all, ${TYPES.join(", ")}`, at);
     if (byLabel.has(type)) throw new ConfigError(`user_lockout ${JSON.stringify(label)} is given twice`, at);
     byLabel.set(type, readLockout(new ObjectReader(body, `user_lockout ${JSON.stringify(label)}`, warnings)));

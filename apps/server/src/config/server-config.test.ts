@@ -200,6 +200,8 @@ describe("configurations of Vault and OpenBao", () => {
       user_lockout "userpass" { lockout_threshold = 25 disable_lockout = false }`);
     expect(userLockout).toEqual({
       approle: { thresholdCount: 3, durationSeconds: 600 },
+      ldap: { thresholdCount: 3, durationSeconds: 600 },
+      radius: { thresholdCount: 3, durationSeconds: 600 },
       userpass: { thresholdCount: 25, durationSeconds: 600, disabled: false },
     });
     const zeros = `${MINIMAL}user_lockout "all" { lockout_threshold = 0 lockout_duration = "0s" }`;

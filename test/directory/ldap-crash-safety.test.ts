@@ -1,0 +1,85 @@
+import { beforeAll, describe, expect, it } from "vitest";
+import { ldapFactory } from "../../packages/secrets/src/ldap/backend.ts";
+import { EffectMount } from "../../packages/secrets/src/testing/effect-mount.ts";
+import { MortalNode } from "../../packages/secrets/src/testing/mortal-node.ts";
+import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
+
+/** Longer than a claim lasts. */
+const LATER_MS = 60_000;
+
+const slapd = new Slapd([person("app"), person("lent")]);
+// Every LDAP message begins with the byte of "0".
+const node = new MortalNode(slapd, /^0/);
+const mount = new EffectMount(ldapFactory);
+mount.beforeCommit = node.step;
+mount.caller = {
+  accessor: "",
+  displayName: "ada",
+  policies: [],
+  entityId: "",
+  metadata: new Map(),
+  tokenHash: new Uint8Array(32),
+};
+
+const passwordOf = async (request: string) => ((await mount.data(request)) as { password: string }).password;
+
+beforeAll(async () => {
+  await mount.ask("POST config", { ...slapd.engineConfig, url: `ldap://127.0.0.1:${await node.listen()}` });
+  await mount.ask("POST role/web", DYNAMIC_ROLE);
+  await mount.ask("POST static-role/app", { username: "app", rotation_period: "30d" });
+  await mount.ask("POST library/pool", { service_account_names: "lent" });
+});
+
+/** Runs `operation` with a node that lives one step longer each time. The next leader first finds the directory down. */
+async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unknown): Promise<number> {
+  for (let steps = 0; ; steps++) {
+    node.live(steps);
+    await operation().catch(() => undefined);
+    const { isDead } = node;
+    node.live();
+    for (const isUp of [false, true]) {
+      mount.restart();
+      mount.nowMs += LATER_MS;
+      node.isSystemUp = isUp;
+      await mount.revoke().catch(() => undefined);
+      await mount.tick().catch(() => undefined);
+    }
+    await check();
+    if (!isDead) return steps;
+  }
+}
+
+describe("a node that dies between any two steps at a directory", () => {
+  const checkUsers = () => expect(slapd.values("(uid=v_*)", "uid")).toHaveLength(mount.leases.size);
+
+  it("leaves no entry without a lease", async () => {
+    expect(await dieAtEachStep(() => mount.ask("GET creds/web"), checkUsers)).toBe(7);
+    const checkAndCreate = async () => {
+      expect(mount.leases.size).toBe(0);
+      checkUsers();
+      await mount.ask("GET creds/web");
+    };
+    expect(await dieAtEachStep(() => mount.revoke(mount.lease), checkAndCreate)).toBe(6);
+  });
+
+  it("knows the password of a static role, despite a password history", async () => {
+    const check = async () => expect(slapd.accepts(dnOf("app"), await passwordOf("GET static-cred/app"))).toBe(true);
+    expect(await dieAtEachStep(() => mount.ask("POST rotate-role/app"), check)).toBe(9);
+  });
+
+  it("knows the password of the bind account", async () => {
+    const check = async () => expect(await mount.ask("POST rotate-role/app")).toMatchObject({ status: 204 });
+    expect(await dieAtEachStep(() => mount.ask("POST rotate-root"), check)).toBe(9);
+    expect(slapd.accepts(`cn=strongroom,${SUFFIX}`, PASSWORD)).toBe(false);
+  });
+
+  it("never lends a password twice", async () => {
+    let password = await passwordOf("POST library/pool/check-out");
+    const check = async () => {
+      expect(slapd.accepts(dnOf("lent"), password)).toBe(false);
+      password = await passwordOf("POST library/pool/check-out");
+      expect(slapd.accepts(dnOf("lent"), password)).toBe(true);
+    };
+    expect(await dieAtEachStep(() => mount.revoke(mount.lease), check)).toBe(8);
+  });
+});

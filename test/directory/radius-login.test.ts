@@ -1,0 +1,118 @@
+import { createHash } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { SeededRandom } from "@strongroom/runtime/testing";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { decodeReply, encodeRequest } from "../../packages/auth/src/radius/packet.ts";
+import { FreeRadius } from "./freeradius.ts";
+import { PASSWORD } from "./slapd.ts";
+import { World } from "./world.ts";
+
+const PASSWORDS = ["x", "x".repeat(16), "x".repeat(17), "é".repeat(64)];
+const radius = new FreeRadius(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`));
+let world: World;
+
+const configure = (settings: object) => world.write("auth/radius/config", settings);
+const login = (username: string, password = PASSWORD) => world.login("radius/login", { username, password });
+
+describe("a RADIUS login", () => {
+  beforeEach(async () => {
+    world = await World.open();
+    await configure({ ...radius.config, unregistered_user_policies: "guest" });
+  });
+
+  it("grants the policies of the user, or those for unregistered users", async () => {
+    const { token, policies } = await login("ada");
+    expect(policies).toEqual(["default", "guest"]);
+    await world.renew(token);
+    await world.write("auth/radius/users/Ada", { policies: "own" });
+    expect((await world.login("radius/login/ada", { password: PASSWORD })).policies).toEqual(["default", "own"]);
+    await expect(world.renew(token)).rejects.toThrow("policies have changed");
+  });
+
+  it("takes external groups from a signed reply", async () => {
+    await configure({ require_message_authenticator: true });
+    await world.addExternalGroup("radius", "ADMINS");
+    expect(await world.identityPolicies((await login("ada")).token)).toEqual(["external"]);
+  });
+
+  it("carries passwords of up to 128 bytes", async () => {
+    for (const [i, password] of PASSWORDS.entries()) await login(`user${i}`, password);
+    await expect(login("ada", "x".repeat(129))).rejects.toThrow("at most");
+  });
+
+  it.each(["ada", "unknown"])("locks %s out after five wrong passwords", async (name) => {
+    const guesses = [name, name, name, name.toUpperCase(), `${name} `].map((spelling) => login(spelling, "wrong"));
+    await Promise.all(guesses.map((guess) => expect(guess).rejects.toThrow("access denied by the authentication")));
+    await expect(login(name)).rejects.toThrow("permission denied");
+    await login("user0", "x");
+  });
+
+  it("repeats a lost request unchanged, and ignores a reply that is not authentic", async () => {
+    const relay = createSocket("udp4");
+    onTestFinished(() => void relay.close());
+    const requests: string[] = [];
+    let client = 0;
+    relay.on("message", (datagram, { port }) => {
+      if (port === radius.port) return relay.send(datagram, client, "127.0.0.1");
+      client = port;
+      const isFirst = requests.push(datagram.toString("hex")) === 1;
+      relay.send(datagram, isFirst ? client : radius.port, "127.0.0.1");
+    });
+    await once(relay.bind(0, "127.0.0.1"), "listening");
+    await configure({ port: relay.address().port, read_timeout: 25 });
+    await login("ada");
+    expect(requests[1]).toBe(requests[0]);
+  });
+
+  it("names the server if the shared secret is wrong", async () => {
+    await configure({ secret: "wrong", read_timeout: 1 });
+    await expect(login("ada")).rejects.toThrow(`127.0.0.1:${radius.port}: the server did not answer in time`);
+    expect(await world.call("read", "auth/radius/config")).not.toHaveProperty("secret");
+  });
+
+  it("needs valid settings", async () => {
+    for (const wrong of [{ host: "" }, { host: "a:1812" }, { secret: "" }, { port: 0 }, { nas_port: -1 }]) {
+      await expect(configure(wrong)).rejects.toThrow("config parameter");
+    }
+  });
+});
+
+describe("a RADIUS reply", () => {
+  const settings = { secret: "secret", nas_port: 1, nas_identifier: "", require_message_authenticator: false };
+  const request = encodeRequest(settings, { username: "ada", password: PASSWORD }, new SeededRandom(1));
+  const decode = (datagram: Buffer, required = false) =>
+    decodeReply({ ...settings, require_message_authenticator: required }, { request, datagram });
+
+  function reply(code: number, attributes: readonly number[]): Buffer {
+    const packet = Buffer.of(code, ...request.subarray(1, 20), ...attributes);
+    packet.writeUInt16BE(packet.length, 2);
+    createHash("md5").update(packet).update(settings.secret).digest().copy(packet, 4);
+    return packet;
+  }
+
+  it("is ignored if any byte is changed or missing", () => {
+    const accept = reply(2, [11, 3, 0x61]);
+    expect(decode(accept)).toEqual({ accepted: true, filterIds: ["a"] });
+    for (const [at, byte] of accept.entries()) {
+      expect(decode(Buffer.from(accept.with(at, byte ^ 1)))).toBeUndefined();
+      expect(decode(accept.subarray(0, at))).toBeUndefined();
+    }
+  });
+
+  it("is ignored with a Proxy-State, or without a valid Message-Authenticator", () => {
+    for (const attributes of [
+      [33, 3, 0],
+      [80, 18, ...Buffer.alloc(16)],
+      [80, 3, 0],
+      [11, 0],
+    ]) {
+      expect(decode(reply(2, attributes))).toBeUndefined();
+    }
+    expect(decode(reply(2, []), true)).toBeUndefined();
+  });
+
+  it("counts as a refusal if it is a challenge", () => {
+    expect(decode(reply(11, []))).toMatchObject({ accepted: false });
+  });
+});
