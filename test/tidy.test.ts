@@ -101,6 +101,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "listener.ts",
     "live-delivery.ts",
     "namespace.ts",
+    "peer-certificates.ts",
     "proxy-protocol.ts",
     "status.ts",
     "tls-options.ts",

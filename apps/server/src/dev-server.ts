@@ -260,6 +260,7 @@ function settingsOf({
     idleTimeoutMs: 300_000,
     maxConnections: 10_000,
     unauthenticatedMetrics: false,
+    disableClientCerts: false,
     forwardedFor: undefined,
     proxyProtocol: undefined,
   };

@@ -5,6 +5,7 @@
 import { isIP } from "node:net";
 import { assert, Networks } from "@strongroom/runtime";
 import { clientAddress } from "./client-address.ts";
+import { forwardedCertificates } from "./forwarded-certificates.ts";
 
 export interface ForwardedForOptions {
   /** Addresses and networks of proxies; at least one. */
@@ -15,6 +16,8 @@ export interface ForwardedForOptions {
   readonly rejectNotAuthorized: boolean;
   /** Refuses requests without the header. */
   readonly rejectNotPresent: boolean;
+  /** The header, in lower case, in which proxies send the certificate of their client. */
+  readonly clientCertHeader?: string | undefined;
 }
 
 /** The client's address, or the reason why the request is refused. */
@@ -34,6 +37,15 @@ export class ForwardedFor {
   /** True if connections from this address come from a proxy. */
   isProxy(address: string): boolean {
     return this.#authorized.admit(address);
+  }
+
+  /**
+   * The certificates of a proxy's client; undefined unless `peer` is a proxy that sends them. The proxy's own certificate
+   * then never counts, or all its clients could log in with it.
+   */
+  certificates(peer: string, header: (name: string) => readonly string[]): readonly Uint8Array[] | undefined {
+    const { clientCertHeader } = this.#options;
+    return clientCertHeader && this.isProxy(peer) ? forwardedCertificates(header(clientCertHeader)) : undefined;
   }
 
   /** Determines the client. `headers` are the values of all `X-Forwarded-For` headers, in order. */

@@ -7,9 +7,11 @@ export interface HttpTlsOptions {
   readonly key: string | Uint8Array;
   readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   readonly maxVersion?: "TLSv1.2" | "TLSv1.3";
-  /** PEM. If set, clients are asked for a certificate. */
+  /** PEM. The authorities of `requireClientCert`. */
   readonly clientCa?: string | Uint8Array;
   readonly requireClientCert?: boolean;
+  /** Clients are not asked for a certificate. */
+  readonly disableClientCerts?: boolean;
 }
 
 /** Options that `setSecureContext` of a running server accepts as well. */
@@ -25,7 +27,9 @@ export function secureContext(tls: HttpTlsOptions, defaultMinVersion: "TLSv1.2" 
 
 /** Whether clients are asked for a certificate. This does not change when certificates are replaced. */
 export function clientCertificates(tls: HttpTlsOptions): { requestCert?: boolean; rejectUnauthorized?: boolean } {
-  return tls.clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: tls.requireClientCert ?? false };
+  return tls.disableClientCerts === true
+    ? {}
+    : { requestCert: true, rejectUnauthorized: tls.requireClientCert ?? false };
 }
 
 function asPem(pem: string | Uint8Array): string | Buffer {

@@ -20,7 +20,7 @@ export interface TlsFilesConfig {
   readonly keyFile: string;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
-  /** Client certificates are requested, and required when `requireClientCert`. */
+  /** The authorities of `requireClientCert`. */
   readonly clientCaFile: string | undefined;
   readonly requireClientCert: boolean;
   /** Interval in milliseconds for checking the files for changes; undefined: only on SIGHUP. */
@@ -35,6 +35,8 @@ interface ForwardedForConfig {
   readonly hopSkips: number;
   readonly rejectNotAuthorized: boolean;
   readonly rejectNotPresent: boolean;
+  /** Lower case. */
+  readonly clientCertHeader: string | undefined;
 }
 
 /** Load balancers whose PROXY protocol headers name the client. */
@@ -49,6 +51,7 @@ export interface ListenerConfig {
   readonly port: number;
   /** `"disabled"` is plain text; `"generated"` is a certificate of the CA that the node creates at its first start. */
   readonly tls: TlsFilesConfig | "disabled" | "generated";
+  readonly disableClientCerts: boolean;
   /** The address for the cluster port, as `host:port`, if the listener sets it. */
   readonly clusterAddress: string | undefined;
   readonly maxRequestBytes: number;
@@ -110,6 +113,7 @@ function readListener(reader: ObjectReader, place: Place): ListenerConfig {
   const config: ListenerConfig = {
     ...splitAddress(address, defaults.port, body),
     tls: readTls(reader, body, where),
+    disableClientCerts: reader.boolean("tls_disable_client_certs") ?? false,
     clusterAddress: readAddress(reader, "cluster_address"),
     maxRequestBytes: readRequestSize(reader),
     maxRequestDurationMs: reader.durationMs("max_request_duration") || defaults.maxRequestDurationMs,
@@ -159,6 +163,7 @@ function readForwardedFor(reader: ObjectReader, body: HclObject): ForwardedForCo
     hopSkips: reader.integer("x_forwarded_for_hop_skips", 0, 100) ?? 0,
     rejectNotAuthorized: reader.boolean("x_forwarded_for_reject_not_authorized") ?? true,
     rejectNotPresent: reader.boolean("x_forwarded_for_reject_not_present") ?? true,
+    clientCertHeader: reader.string("x_forwarded_for_client_cert_header")?.toLowerCase(),
   };
   return authorized.length === 0 ? undefined : config;
 }

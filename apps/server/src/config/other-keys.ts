@@ -101,8 +101,7 @@ export const IGNORED_LISTENER_KEYS: KeyNotes = {
   tls_cipher_suites: SAFE_TLS,
   tls_key_exchange_preferences: SAFE_TLS,
   tls_prefer_server_cipher_suites: SAFE_TLS,
-  x_forwarded_for_client_cert_header: "no auth method reads client certificates",
-  x_forwarded_for_client_cert_header_decoders: "no auth method reads client certificates",
+  x_forwarded_for_client_cert_header_decoders: "the encoding is detected",
 };
 
 export const REFUSED_LISTENER_KEYS: KeyNotes = {

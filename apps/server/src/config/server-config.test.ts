@@ -108,6 +108,7 @@ describe("parseServerConfig", () => {
     const [listener] = parseServerConfig(MINIMAL).listeners;
     expect(listener).toEqual({
       host: "127.0.0.1",
+      disableClientCerts: false,
       port: 8200,
       tls: "generated",
       clusterAddress: undefined,

@@ -16,6 +16,7 @@ export interface TlsSettings {
   readonly maxVersion: "TLSv1.2" | "TLSv1.3";
   readonly clientCaPem: string | undefined;
   readonly requireClientCert: boolean;
+  readonly disableClientCerts?: boolean;
 }
 
 /** Reads a listener's current certificates; undefined for plain text. Throws `SettingsError`, which names the file. */
@@ -27,9 +28,9 @@ interface World {
 }
 
 export function tlsReader(config: ServerConfig, world: World): ReadTls {
-  return ({ tls }) => {
+  return ({ tls, disableClientCerts }) => {
     if (tls === "disabled") return undefined;
-    return tls === "generated" ? generatedTls(config, world).tls : readTlsFiles(tls);
+    return { ...(tls === "generated" ? generatedTls(config, world).tls : readTlsFiles(tls)), disableClientCerts };
   };
 }
 

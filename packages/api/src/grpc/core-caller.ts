@@ -3,6 +3,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import { type Core, type CoreRequest, type CoreResult, randomUuid } from "@strongroom/core";
 import type { Clock, Entropy } from "@strongroom/runtime";
 import type { ForwardedFor } from "../forwarded-for.ts";
+import type { PeerCertificates } from "../peer-certificates.ts";
 import { namespaceOf, optionalTokenOf, refuseWrapping, tokenOf } from "./call-metadata.ts";
 import { GrpcRefusal } from "./errors.ts";
 
@@ -12,6 +13,7 @@ export interface Call {
   readonly metadata: Metadata;
   remoteAddress: string;
   readonly remotePort: number;
+  clientCertificates?: CoreRequest["clientCertificates"];
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
@@ -49,8 +51,10 @@ export class CoreCaller {
   readonly #parts: CoreCallerParts;
   readonly #maxDurationMs: number;
   readonly #forwardedFor: ForwardedFor | undefined;
+  readonly #peers: PeerCertificates;
 
-  constructor(parts: CoreCallerParts, maxDurationMs: number, forwardedFor?: ForwardedFor) {
+  constructor(parts: CoreCallerParts, maxDurationMs: number, peers: PeerCertificates, forwardedFor?: ForwardedFor) {
+    this.#peers = peers;
     this.#forwardedFor = forwardedFor;
     this.#parts = parts;
     this.#maxDurationMs = maxDurationMs;
@@ -60,8 +64,12 @@ export class CoreCaller {
     return randomUuid(this.#parts.entropy);
   }
 
-  /** Sets the address of the client. Throws `GrpcRefusal` if the client cannot be determined. */
+  /** Sets address and certificates of the client. Throws `GrpcRefusal` if the client cannot be determined. */
   identifyClient(call: Call): void {
+    const { remoteAddress: peer, remotePort, metadata } = call;
+    const shown = this.#peers.at(peer, remotePort);
+    call.clientCertificates = () =>
+      this.#forwardedFor?.certificates(peer, (name) => metadata.get(name).map(String)) ?? shown;
     if (this.#forwardedFor === undefined) return;
     const client = this.#forwardedFor.client(call.remoteAddress, call.metadata.get("x-forwarded-for").map(String));
     if ("refusal" in client) throw new GrpcRefusal("bad_metadata", client.refusal);
@@ -110,6 +118,7 @@ export class CoreCaller {
       query,
       remoteAddress: call.remoteAddress,
       remotePort: call.remotePort,
+      clientCertificates: call.clientCertificates,
       header: (name) => call.metadata.get(name).map(String),
       namespace,
       deadlineMs: call.deadlineMs,

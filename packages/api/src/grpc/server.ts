@@ -11,6 +11,7 @@ import type { BodyMemory } from "../body-memory.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
+import { PeerCertificates } from "../peer-certificates.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-options.ts";
 import { CoreCaller, type CoreCallerParts } from "./core-caller.ts";
@@ -82,15 +83,18 @@ const SERVER_OPTIONS: ServerOptions = {
 export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcServerParts): Promise<GrpcServer> {
   const maxRequestDurationMs = options.maxRequestDurationMs ?? 90_000;
   const grpc = new Server({ ...SERVER_OPTIONS, interceptors: [limitMessages(parts, maxRequestDurationMs)] });
+  const peers = new PeerCertificates();
   const core = new CoreCaller(
     parts,
     maxRequestDurationMs,
+    peers,
     options.forwardedFor && new ForwardedFor(options.forwardedFor),
   );
   const dispatcher = new Dispatcher(grpc, core, parts.logger);
   addServices(dispatcher, core, parts);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const server = createListener(options, (socket) => injector.injectConnection(socket));
+  peers.attach(server);
   const proxyProtocol = options.proxyProtocol && new ProxyProtocol(options.proxyProtocol, parts.timers);
   proxyProtocol?.attach(server, options.tls === undefined ? "plain" : "tls");
   const listener = await Listener.open(server, options, parts.timers);

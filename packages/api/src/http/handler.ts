@@ -12,6 +12,7 @@ import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
 import { deliver } from "../live-delivery.ts";
+import type { PeerCertificates } from "../peer-certificates.ts";
 import { wireStatus } from "../status.ts";
 import { checkBodyHeaders, hasBody, readBody } from "./body.ts";
 import { corsHeaders } from "./cors.ts";
@@ -38,6 +39,7 @@ export interface HandlerOptions {
   readonly openMetrics: boolean;
   /** Undefined if the client is the peer of the connection. */
   readonly forwardedFor: ForwardedFor | undefined;
+  readonly peers: PeerCertificates;
   /** Sends the header with each response over TLS. */
   readonly strictTransportSecurity: boolean;
   /** How long an idle connection stays open at least; 0: without a limit. Clients get it in a header. */
@@ -160,6 +162,12 @@ export class HttpHandler {
     incoming.remoteAddress = client.address;
   }
 
+  #clientCertificates({ socket, rawHeaders }: IncomingMessage): readonly Uint8Array[] {
+    const { forwardedFor, peers } = this.#options;
+    const header = (name: string): readonly string[] => headerValues(rawHeaders, name);
+    return forwardedFor?.certificates(clientAddress(socket.remoteAddress), header) ?? peers.of(socket);
+  }
+
   /** Sends 400 for a request that must not reach the core, and closes the connection. Never rejects. */
   async refuse(request: IncomingMessage, response: ServerResponse, text: string): Promise<void> {
     const incoming = incomingOf(randomUuid(this.#entropy), request);
@@ -226,6 +234,7 @@ export class HttpHandler {
     if (operation === "list" && !path.endsWith("/")) path += "/";
     const coreRequest: MutableCoreRequest = {
       ...incoming,
+      clientCertificates: () => this.#clientCertificates(request),
       answerHeaders: (added) => {
         incoming.answerHeaders = added;
       },

@@ -9,6 +9,7 @@ import { present } from "@strongroom/runtime";
 import { clientAddress } from "../client-address.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
+import { PeerCertificates } from "../peer-certificates.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-options.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
@@ -75,7 +76,8 @@ const IDLE_LOOKS = 6;
 export async function startHttpServer(options: HttpServerOptions, parts: HttpServerParts): Promise<HttpServer> {
   const forwardedFor = options.forwardedFor && new ForwardedFor(options.forwardedFor);
   const { keepAliveTimeoutMs = 300_000 } = options;
-  const handler = new HttpHandler({ ...handlerOptions(options), keepAliveTimeoutMs, forwardedFor }, parts);
+  const peers = new PeerCertificates();
+  const handler = new HttpHandler({ ...handlerOptions(options), keepAliveTimeoutMs, forwardedFor, peers }, parts);
   const { upgrades } = parts;
   const server = createNodeServer(options, upgrades);
   const limit = new ConnectionLimit(options.maxConnectionsPerAddress ?? 1024);
@@ -93,6 +95,7 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
     open.add(shim);
     socket.once("close", () => open.delete(shim));
   });
+  peers.attach(server);
   const proxyProtocol = options.proxyProtocol && new ProxyProtocol(options.proxyProtocol, parts.timers);
   proxyProtocol?.attach(server, options.tls === undefined ? "plain" : "tls");
   server.on("connection", (socket: Socket) => {
@@ -143,7 +146,9 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   };
 }
 
-function handlerOptions(options: HttpServerOptions): Omit<HandlerOptions, "forwardedFor" | "keepAliveTimeoutMs"> {
+function handlerOptions(
+  options: HttpServerOptions,
+): Omit<HandlerOptions, "forwardedFor" | "peers" | "keepAliveTimeoutMs"> {
   return {
     maxRequestBytes: options.maxRequestBytes ?? DEFAULT_REQUEST_BYTES,
     maxRequestDurationMs: options.maxRequestDurationMs ?? 90_000,

@@ -21,7 +21,15 @@ const OPTIONS = { authTagLength: TAG_BYTES } as const;
 /** Everything that a request's effect depends on, to distinguish it from others. */
 export type RequestContent = Pick<
   CoreRequest,
-  "token" | "namespace" | "operation" | "path" | "contentType" | "wrapTtlSeconds" | "query" | "body"
+  | "token"
+  | "namespace"
+  | "operation"
+  | "path"
+  | "contentType"
+  | "wrapTtlSeconds"
+  | "query"
+  | "body"
+  | "clientCertificates"
 >;
 
 /** SHA-256 over the fields, each with its length before it. */
@@ -40,9 +48,12 @@ export function digestRequest(request: RequestContent): Uint8Array {
   }
   head.u32(count).raw(parameters.view());
   head.u32(body?.length ?? 0);
+  // The credential of a login may be outside of its body, and the response must not be replayed without it.
+  const certificate = path.endsWith("/login") ? request.clientCertificates?.()[0] : undefined;
   return createHash("sha256")
     .update(head.view())
     .update(body ?? NO_BYTES)
+    .update(certificate ?? NO_BYTES)
     .digest();
 }
 
