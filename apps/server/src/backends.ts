@@ -2,9 +2,12 @@
 import {
   approleFactory,
   awsAuthFactory,
+  certFactory,
+  jwtFactory,
   kerberosFactory,
   kubernetesAuthFactory,
   ldapAuthFactory,
+  oidcFactory,
   radiusFactory,
   userpassFactory,
 } from "@strongroom/auth";
@@ -39,6 +42,9 @@ export const BACKENDS: readonly BackendFactory[] = [
   awsAuthFactory,
   kubernetesAuthFactory,
   approleFactory,
+  jwtFactory,
+  oidcFactory,
+  certFactory,
   ldapAuthFactory,
   kerberosFactory,
   radiusFactory,

@@ -1,6 +1,8 @@
 /** The auth methods, one folder each. */
 export { approleFactory } from "./approle/backend.ts";
 export { awsAuthFactory } from "./aws/backend.ts";
+export { certFactory } from "./cert/backend.ts";
+export { jwtFactory, oidcFactory } from "./jwt/backend.ts";
 export { kerberosFactory } from "./kerberos/backend.ts";
 export { kubernetesAuthFactory } from "./kubernetes/backend.ts";
 export { ldapAuthFactory } from "./ldap/backend.ts";

@@ -37,7 +37,7 @@ export async function verifiedClaims(
 }
 
 /** Undefined unless `json` is a JSON object. */
-function parseClaims(json: Uint8Array): Claims | undefined {
+export function parseClaims(json: Uint8Array): Claims | undefined {
   try {
     const value: unknown = JSON.parse(fromUtf8(json));
     return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Claims) : undefined;

@@ -132,6 +132,7 @@ export interface CallOptions {
   readonly query?: CoreRequest["query"];
   readonly contentType?: string;
   readonly remoteAddress?: string;
+  readonly clientCertificates?: CoreRequest["clientCertificates"];
   readonly wrapTtlSeconds?: number;
   readonly engine?: CoreRequest["engine"];
   /** By lower-case name. */
@@ -245,6 +246,7 @@ export class TestNode {
       path,
       query: options.query ?? new Map(),
       remoteAddress: options.remoteAddress ?? "127.0.0.1",
+      clientCertificates: options.clientCertificates,
       namespace: options.namespace ?? "",
       header: (name) => options.headers?.[name] ?? [],
       deadlineMs: this.store.clock.monotonicMs() + 10_000,

@@ -32,8 +32,11 @@ export class TokenWorld {
   }
 
   /** The node that gets the requests has the role `asked`. */
-  static async open(backends: readonly BackendFactory[], asked: Role): Promise<TokenWorld> {
-    const time = new VirtualTime();
+  static async open(
+    backends: readonly BackendFactory[],
+    asked: Role,
+    time: VirtualTime = new VirtualTime(),
+  ): Promise<TokenWorld> {
     const store = new MemoryStore({ clock: time, timers: time });
     const all = [kvFactory, cubbyholeFactory, ...backends];
     const first = new TestNode(all, { store, seed: 1, background: false });

@@ -1,0 +1,66 @@
+/** The cert auth method: clients log in with the certificate of their TLS connection. */
+import {
+  type Backend,
+  type BackendFactory,
+  defineBackend,
+  type HeldLogin,
+  type PrepareContext,
+  type RequestContext,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { listPath } from "../common/list-path.ts";
+import { refused } from "../common/refused.ts";
+import { grantOf, hasPolicies } from "../common/token-settings.ts";
+import { admit, presentedChain } from "./admission.ts";
+import { CRLS } from "./crl-entry.ts";
+import { refreshCrls } from "./crl-fetch.ts";
+import { OcspClient } from "./ocsp-client.ts";
+import { pathCerts } from "./path-certs.ts";
+import { pathConfig, readConfig } from "./path-config.ts";
+import { pathCrls } from "./path-crls.ts";
+import { pathLogin } from "./path-login.ts";
+import { ROLES, readRole } from "./role-entry.ts";
+
+export const certFactory: BackendFactory = { type: "cert", category: "auth", create };
+
+function create(): Backend {
+  const ocsp = new OcspClient();
+  return defineBackend({
+    type: "cert",
+    help: 'The "cert" method lets clients log in with a TLS client certificate.',
+    paths: [
+      pathConfig,
+      listPath({ pattern: "certs", folder: ROLES, what: "roles" }),
+      pathCerts,
+      listPath({ pattern: "crls", folder: CRLS, what: "revocation lists" }),
+      pathCrls,
+      pathLogin(ocsp),
+    ],
+    prepareRenewal: (context, login) => checkBinding(context, ocsp, login),
+    renewLogin,
+    roleOfLogin: (_storage, body) => body.get("name")?.asString()?.toLowerCase() || undefined,
+    periodic: refreshCrls,
+  });
+}
+
+/** A renewal needs the very certificate that logged in (CVE-2026-39388), which its role must still admit. */
+async function checkBinding(
+  context: PrepareContext,
+  ocsp: OcspClient,
+  { clientCertificates, internal }: HeldLogin,
+): Promise<void> {
+  if (readConfig(context.storage).disable_binding) return;
+  const presented = presentedChain(clientCertificates);
+  if (presented[0].x509.fingerprint256 !== internal["fingerprint"]) {
+    throw refused("client identity during renewal not matching client identity used during login");
+  }
+  await admit(context, ocsp, presented, [internal["name"] as string]);
+}
+
+function renewLogin({ storage }: RequestContext, { displayName, policies, metadata, internal }: HeldLogin): TokenGrant {
+  const name = internal["name"] as string;
+  const role = readRole(storage, name);
+  if (role === undefined) throw refused(`role ${name} does not exist during renewal`);
+  if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
+  return grantOf(role.token, { displayName, aliasName: "", metadata, internal });
+}

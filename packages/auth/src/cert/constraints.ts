@@ -1,0 +1,35 @@
+/** The names and extensions that a role requires of a client's certificate. */
+import { matchesGlob } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import type { CertRole } from "./role-entry.ts";
+import type { Certificate } from "./x509/certificate.ts";
+
+export const REQUIRED_EXTENSION: RegExp = /^(hex:)?(\d+(?:\.\d+)+):(.*)$/s;
+
+/** Every list of the role that is not empty needs a match. */
+export function meetsConstraints(certificate: Certificate, role: CertRole): boolean {
+  const { commonName, organizationalUnits } = certificate;
+  const [dnsNames, emails] = [certificate.alternativeNames("dns"), certificate.alternativeNames("email")];
+  return (
+    allows(role.allowed_names, [commonName, ...dnsNames, ...emails]) &&
+    allows(role.allowed_common_names, [commonName]) &&
+    allows(role.allowed_dns_sans, dnsNames) &&
+    allows(role.allowed_email_sans, emails) &&
+    allows(role.allowed_uri_sans, certificate.alternativeNames("uri")) &&
+    allows(role.allowed_organizational_units, organizationalUnits) &&
+    role.required_extensions.every((required) => hasExtension(certificate, required))
+  );
+}
+
+function allows(globs: readonly string[], names: readonly string[]): boolean {
+  return globs.length === 0 || globs.some((glob) => names.some((name) => matchesGlob(glob, name)));
+}
+
+function hasExtension(certificate: Certificate, required: string): boolean {
+  const [, hex, id = "", glob = ""] = REQUIRED_EXTENSION.exec(required) ?? [];
+  const value = certificate.extension(id);
+  if (value === undefined) return false;
+  return hex === undefined
+    ? matchesGlob(glob, certificate.extensionText(id) ?? "")
+    : matchesGlob(glob.toLowerCase(), toHex(value));
+}

@@ -1,0 +1,69 @@
+/** Loads revocation lists from their URLs: when the operator names one, and then regularly on the leader. */
+import { isDeepStrictEqual } from "node:util";
+import { boundedWait, type EngineTransactions, type PeriodicWork, type PrepareContext } from "@strongroom/logical";
+import { sendHttp } from "@strongroom/logical/http";
+import { refused } from "../common/refused.ts";
+import { writeRow } from "../common/rows.ts";
+import { CRLS, type CrlEntry, readCrl } from "./crl-entry.ts";
+import { certificatesOf, ROLES, readRole } from "./role-entry.ts";
+import type { Certificate } from "./x509/certificate.ts";
+import { parseCrl } from "./x509/crl.ts";
+import { isSignedBy } from "./x509/signature.ts";
+
+const MAX_CRL_BYTES = 4 * 1024 * 1024;
+
+/** The CAs of all roles. */
+export async function authoritiesOf(storage: PrepareContext["storage"]): Promise<readonly Certificate[]> {
+  const roles = (await storage.list(ROLES)).flatMap((name) => readRole(storage, name) ?? []);
+  return roles.flatMap(certificatesOf).filter(({ x509 }) => x509.ca);
+}
+
+/** Lists usually come without TLS, so their issuer among `authorities` must have signed them. Throws `LogicalError`. */
+export async function fetchCrl(
+  url: string,
+  authorities: readonly Certificate[],
+  signal: AbortSignal | undefined,
+): Promise<CrlEntry> {
+  const { status, body } = await sendHttp({
+    method: "GET",
+    url,
+    maxResponseBytes: MAX_CRL_BYTES,
+    ...boundedWait(signal),
+  });
+  if (status !== 200) throw refused(`${new URL(url).origin}: the CRL was answered with status ${status}`);
+  const { crl, signed } = parseCrl(body);
+  if (
+    !authorities.some(({ subjectName, publicKey }) => subjectName === crl.issuerName && isSignedBy(signed, publicKey))
+  ) {
+    throw refused(
+      `${new URL(url).origin}: the CRL is not signed by the CA of any role; add its issuer to a role first`,
+    );
+  }
+  return { ...crl, url };
+}
+
+/** A list that cannot be loaded stays as it is. */
+export const refreshCrls: PeriodicWork = {
+  everyMs: 5 * 60_000,
+  async run(work) {
+    const names = await work.read((storage) => storage.list(CRLS));
+    const results = await Promise.allSettled(names.map((name) => refresh(work, name)));
+    const failed = results.find((result) => result.status === "rejected");
+    if (failed !== undefined) throw failed.reason;
+  },
+};
+
+async function refresh(work: EngineTransactions, name: string): Promise<void> {
+  const url = await work.read((storage) => readCrl(storage, name)?.url ?? "");
+  if (url === "") return;
+  const fetched = await fetchCrl(url, await work.read(authoritiesOf), work.signal);
+  await work.write((storage) => {
+    const held = readCrl(storage, name);
+    if (held?.url !== url || isDeepStrictEqual(held, fetched)) return;
+    // Either would undo revocations.
+    if (fetched.issuerName !== held.issuerName || fetched.issuedMs < held.issuedMs) {
+      throw refused(`the URL of the CRL ${name} returns an older list, or that of another issuer`);
+    }
+    writeRow(storage, CRLS + name, fetched);
+  });
+}

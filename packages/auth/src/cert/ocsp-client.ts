@@ -1,0 +1,90 @@
+/** Asks a role's OCSP responders about a certificate, and keeps their responses for a short time. */
+import { LogicalError, type PrepareContext } from "@strongroom/logical";
+import { HttpCallError, sendHttp } from "@strongroom/logical/http";
+import { toHex } from "@strongroom/runtime";
+import { refused } from "../common/refused.ts";
+import { readConfig } from "./path-config.ts";
+import { type CertRole, certificatesOf } from "./role-entry.ts";
+import { Certificate } from "./x509/certificate.ts";
+import type { Chain } from "./x509/chain.ts";
+import { type OcspAnswer, type OcspQuestion, ocspRequest, readOcspResponse } from "./x509/ocsp-message.ts";
+
+const LIMIT_MS = 10_000;
+const MAX_RESPONSE_BYTES = 64 * 1024;
+const CACHED_MS = 5 * 60_000;
+/** Also the lifetime of a response without a nextUpdate. */
+const CLOCK_SKEW_MS = 5 * 60_000;
+
+export class OcspClient {
+  /** By responder and request, oldest first. A response is verified at each use, because roles trust different signers. */
+  readonly #cache = new Map<string, { readonly body: Uint8Array; readonly untilMs: number }>();
+
+  /** Throws `LogicalError` if the status is unknown, unless the role fails open. */
+  async isRevoked(context: PrepareContext, role: CertRole, [certificate, ...above]: Chain): Promise<boolean> {
+    const trusted = Certificate.parsePem(role.ocsp_ca_certificates);
+    const issuer = [...above, ...certificatesOf(role), ...trusted].find((candidate) =>
+      certificate.isIssuedBy(candidate),
+    );
+    if (issuer === undefined) throw refused("OCSP needs the certificate's issuer: add it to ocsp_ca_certificates");
+    const failures: string[] = [];
+    for (const url of role.ocsp_servers_override) {
+      try {
+        const { isRevoked } = await this.#ask(context, role, url, { certificate, issuer, trusted });
+        if (isRevoked || !role.ocsp_query_all_servers) return isRevoked;
+      } catch (error) {
+        if (!(error instanceof LogicalError)) throw error;
+        failures.push(`${new URL(url).origin}: ${error instanceof HttpCallError ? error.reason : error.message}`);
+      }
+    }
+    if (failures.length === 0 || role.ocsp_fail_open) return false;
+    throw refused(`the OCSP status of the certificate is unknown: ${failures.join("; ")}`);
+  }
+
+  async #ask(
+    { storage, nowMs }: PrepareContext,
+    role: CertRole,
+    url: string,
+    question: OcspQuestion,
+  ): Promise<OcspAnswer> {
+    const request = ocspRequest(question);
+    const key = `${url} ${toHex(request)}`;
+    const cached = this.#cache.get(key);
+    const isCached = cached !== undefined && nowMs < cached.untilMs;
+    const body = isCached ? cached.body : await post(url, request);
+    const answer = readOcspResponse(body, question, nowMs);
+    const endMs = validUntilMs(answer, role);
+    // A revocation stays true, and must not become a failure that the role may tolerate.
+    if (answer.isRevoked) return answer;
+    if (nowMs > endMs || answer.thisUpdateMs > nowMs + CLOCK_SKEW_MS) throw refused("the response is not current");
+    if (!isCached && answer.nextUpdateMs !== undefined) {
+      this.#cache.set(key, { body, untilMs: Math.min(endMs, nowMs + CACHED_MS) });
+      const { ocsp_cache_size: size } = readConfig(storage);
+      for (const oldest of this.#cache.keys()) {
+        if (this.#cache.size <= size) break;
+        this.#cache.delete(oldest);
+      }
+    }
+    return answer;
+  }
+}
+
+function validUntilMs(
+  { thisUpdateMs, nextUpdateMs }: OcspAnswer,
+  { ocsp_this_update_max_age: maxAge }: CertRole,
+): number {
+  if (maxAge === 0) return nextUpdateMs ?? thisUpdateMs + CLOCK_SKEW_MS;
+  return Math.min(thisUpdateMs + maxAge * 1000, nextUpdateMs ?? Number.POSITIVE_INFINITY);
+}
+
+async function post(url: string, request: Uint8Array): Promise<Uint8Array> {
+  const { status, body } = await sendHttp({
+    method: "POST",
+    url,
+    headers: { "content-type": "application/ocsp-request" },
+    body: request,
+    maxResponseBytes: MAX_RESPONSE_BYTES,
+    signal: AbortSignal.timeout(LIMIT_MS),
+  });
+  if (status !== 200) throw refused(`the responder answered with status ${status}`);
+  return body;
+}

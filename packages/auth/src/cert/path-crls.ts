@@ -1,0 +1,55 @@
+/** `crls/:name`: stores, shows and deletes revocation lists. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { parseHttpUrl } from "@strongroom/logical/http";
+import { utf8 } from "@strongroom/runtime";
+import { nameOf } from "../common/names.ts";
+import { refused } from "../common/refused.ts";
+import { writeRow } from "../common/rows.ts";
+import { CRLS, type CrlEntry, readCrl } from "./crl-entry.ts";
+import { authoritiesOf, fetchCrl } from "./crl-fetch.ts";
+import { parseCrl } from "./x509/crl.ts";
+
+export const pathCrls: PathDefinition = definePath({
+  pattern: "crls/:name",
+  caseless: true,
+  fields: {
+    name: { type: "string", description: "The list's name; case-insensitive." },
+    crl: { type: "string", description: "The list in PEM, or its DER in base64.", default: "" },
+    url: { type: "string", description: "Where the list is loaded from, now and every five minutes.", default: "" },
+  },
+  operations: {
+    read: {
+      summary: "Show the serial numbers of a list.",
+      handler: ({ storage }, _request, fields) => {
+        const name = nameOf(fields.get("name"), "CRL name");
+        const crl = readCrl(storage, name);
+        if (crl === undefined) throw refused(`no such CRL ${name}`);
+        const serials = new Map(crl.serials.map((serial) => [serial, {}]));
+        return { kind: "data", data: { cdp: crl.url === "" ? null : { url: crl.url }, serials } };
+      },
+    },
+    update: {
+      summary: "Store a list.",
+      prepare: async ({ storage, signal }, _request, fields): Promise<CrlEntry> => {
+        const [crl, url] = [fields.get("crl"), fields.get("url")];
+        if ((crl === "") === (url === "")) throw refused("exactly one of 'crl' or 'url' must be provided");
+        if (url === "") return { ...parseCrl(utf8(crl)).crl, url };
+        if (parseHttpUrl(url) === undefined) throw refused("'url' must be an http or https URL");
+        return fetchCrl(url, await authoritiesOf(storage), signal);
+      },
+      handler: ({ storage, prepared }, _request, fields) => {
+        writeRow(storage, CRLS + nameOf(fields.get("name"), "CRL name"), prepared as CrlEntry);
+        return { kind: "empty" };
+      },
+    },
+    delete: {
+      summary: "Delete a list.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(CRLS + nameOf(fields.get("name"), "CRL name"));
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Revocation lists.",
+  description: "A list applies to all roles until it is replaced or deleted, also after its nextUpdate.",
+});

@@ -1,0 +1,88 @@
+/** `login`: exchanges the client certificate of the connection for a token. */
+import { isDeepStrictEqual } from "node:util";
+import {
+  definePath,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  PreparedStaleError,
+  type RequestContext,
+} from "@strongroom/logical";
+import { type DerElement, toHex } from "@strongroom/runtime";
+import { nameOf } from "../common/names.ts";
+import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { type Admission, admit, presentedChain } from "./admission.ts";
+import type { OcspClient } from "./ocsp-client.ts";
+import { readConfig } from "./path-config.ts";
+import { ROLES, readRole } from "./role-entry.ts";
+import { EXTENSION } from "./x509/certificate.ts";
+import { parseDer } from "./x509/der-values.ts";
+
+/** The member of an AuthorityKeyIdentifier. */
+const KEY_ID_TAG = 0x80;
+
+export function pathLogin(ocsp: OcspClient): PathDefinition {
+  return definePath({
+    pattern: "login",
+    fields: { name: { type: "string", description: "The role (default: the first that admits the certificate)." } },
+    access: "login",
+    operations: {
+      update: {
+        summary: "Log in.",
+        prepare: async (context, request, fields) => {
+          const presented = presentedChain(request.clientCertificates);
+          const name = fields.get("name");
+          return admit(
+            context,
+            ocsp,
+            presented,
+            name ? [nameOf(name, "role name")] : await context.storage.list(ROLES),
+          );
+        },
+        handler: login,
+      },
+    },
+    synopsis: "Log in with a TLS client certificate.",
+    description: "The common name of the certificate names the alias.",
+  });
+}
+
+function login({ storage, prepared }: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
+  const admission = prepared as Admission;
+  const { name, role, certificate } = admission;
+  if (!isDeepStrictEqual(readRole(storage, name), role)) throw new PreparedStaleError();
+  const metadata = metadataOf(admission);
+  const grant = grantOf(role.token, {
+    displayName: role.display_name,
+    aliasName: certificate.commonName,
+    ...(readConfig(storage).enable_identity_alias_metadata && { aliasMetadata: metadata }),
+    metadata,
+    internal: { name, fingerprint: certificate.x509.fingerprint256 },
+  });
+  return {
+    kind: "auth",
+    grant: { ...grant, boundCidrs: boundCidrs(role.token, remoteAddress, role.token.boundCidrs) },
+  };
+}
+
+function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
+  const subjectKeyId = certificate.extension(EXTENSION.subjectKeyId);
+  const authorityKeyId = certificate.extensionMembers(EXTENSION.authorityKeyId).find(({ tag }) => tag === KEY_ID_TAG);
+  const metadata = new Map([
+    ["cert_name", name],
+    ["common_name", certificate.commonName],
+    ["serial_number", certificate.serialNumber],
+    ["subject_key_id", withColons(subjectKeyId && parseDer(subjectKeyId))],
+    ["authority_key_id", withColons(authorityKeyId)],
+  ]);
+  for (const id of role.allowed_metadata_extensions) {
+    const text = certificate.extensionText(id);
+    // A dot would end the key in a policy's template.
+    if (text !== undefined) metadata.set(id.replaceAll(".", "-"), text);
+  }
+  return metadata;
+}
+
+function withColons(id: DerElement | undefined): string {
+  return id === undefined ? "" : toHex(id.contents).replace(/..(?!$)/g, "$&:");
+}

@@ -1,0 +1,51 @@
+/** A role: the certificates that it trusts, what a client's certificate must contain, and the settings of its tokens. */
+import type { LogicalStorage } from "@strongroom/logical";
+import { readSharedRow } from "../common/rows.ts";
+import type { StoredFields } from "../common/stored-fields.ts";
+import type { TokenSettings } from "../common/token-settings.ts";
+import { Certificate } from "./x509/certificate.ts";
+
+export const ROLE_FIELDS = {
+  certificate: { type: "string", description: "CA certificates, or the certificate of one client, in PEM." },
+  display_name: { type: "string", description: "Display name of the tokens (default: the role's name)." },
+  allowed_names: {
+    type: "comma-string-slice",
+    description: "Globs for the common name, DNS names or email addresses.",
+  },
+  allowed_common_names: { type: "comma-string-slice", description: "Globs for the common name." },
+  allowed_dns_sans: { type: "comma-string-slice", description: "Globs, one of which a DNS name must match." },
+  allowed_email_sans: { type: "comma-string-slice", description: "Globs, one of which an email address must match." },
+  allowed_uri_sans: { type: "comma-string-slice", description: "Globs, one of which a URI must match." },
+  allowed_organizational_units: { type: "comma-string-slice", description: "Globs, one of which an OU must match." },
+  required_extensions: { type: "comma-string-slice", description: "Required extensions, as oid:glob or hex:oid:glob." },
+  allowed_metadata_extensions: { type: "comma-string-slice", description: "Extensions to copy into the metadata." },
+  ocsp_enabled: { type: "bool", description: "Ask an OCSP responder whether the certificate is revoked." },
+  ocsp_servers_override: { type: "comma-string-slice", description: "URLs of the responders." },
+  ocsp_ca_certificates: { type: "string", description: "Further certificates that may sign responses, in PEM." },
+  ocsp_fail_open: { type: "bool", description: "Admit a certificate whose status cannot be determined." },
+  ocsp_query_all_servers: { type: "bool", description: "Ask all responders, not only the first that answers." },
+  ocsp_this_update_max_age: { type: "duration", description: "Maximum age of a response (0: until its nextUpdate)." },
+} as const;
+
+export type CertRole = StoredFields<typeof ROLE_FIELDS> & { readonly token: TokenSettings };
+
+export const ROLES = "cert/";
+
+/** By the cached row. */
+const parsed = new WeakMap<CertRole, readonly Certificate[]>();
+
+export function readRole(storage: Pick<LogicalStorage, "decoded">, name: string): CertRole | undefined {
+  return readSharedRow<CertRole>(storage, ROLES + name);
+}
+
+export function certificatesOf(role: CertRole): readonly Certificate[] {
+  const certificates = parsed.get(role) ?? Certificate.parsePem(role.certificate);
+  parsed.set(role, certificates);
+  return certificates;
+}
+
+/** A client's certificate that was stored with its chain must not admit the other clients of its CA. */
+export function trustedBy(role: CertRole): readonly Certificate[] {
+  const all = certificatesOf(role);
+  return all[0]?.x509.ca === true ? all : all.filter(({ x509 }) => !x509.ca);
+}

@@ -1,0 +1,65 @@
+/** The JWT auth method, also mounted as `oidc`: logins with a signed token, or in a browser at an OIDC provider. */
+import {
+  type Backend,
+  type BackendFactory,
+  defineBackend,
+  type HeldLogin,
+  type RequestContext,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { listPath } from "../common/list-path.ts";
+import { refused } from "../common/refused.ts";
+import { grantOf, type TokenSettings } from "../common/token-settings.ts";
+import { pathCelLogin } from "./cel/path-login.ts";
+import { CEL_ROLES, pathCelRole, readCelRole } from "./cel/path-role.ts";
+import { readConfig } from "./config-entry.ts";
+import { createStateKey } from "./oidc/login-state.ts";
+import { tidyOutcomes } from "./oidc/outcome-entry.ts";
+import { pathAuthUrl } from "./oidc/path-auth-url.ts";
+import { pathCallback } from "./oidc/path-callback.ts";
+import { pathPoll } from "./oidc/path-poll.ts";
+import { pathConfig } from "./path-config.ts";
+import { pathLogin } from "./path-login.ts";
+import { pathRole } from "./path-role.ts";
+import { ProviderCache } from "./provider.ts";
+import { ROLES, readRole } from "./role-entry.ts";
+
+export const jwtFactory: BackendFactory = { type: "jwt", category: "auth", create };
+export const oidcFactory: BackendFactory = { type: "oidc", category: "auth", create };
+
+function create({ type }: { readonly type: string }): Backend {
+  const providers = new ProviderCache();
+  return defineBackend({
+    type,
+    help: `The "${type}" method lets clients log in with a JSON Web Token, and users at an OpenID Connect provider.`,
+    paths: [
+      pathConfig(providers),
+      listPath({ pattern: "role", folder: ROLES, what: "roles" }),
+      pathRole,
+      pathLogin(providers),
+      pathAuthUrl(providers),
+      pathCallback(providers),
+      pathPoll(providers),
+      listPath({ pattern: "cel/role", folder: CEL_ROLES, what: "CEL roles" }),
+      pathCelRole,
+      pathCelLogin(providers),
+    ],
+    initialize: createStateKey,
+    renewLogin,
+    roleOfLogin: (storage, body) => {
+      const given = body.get("role");
+      return ((given?.asString() ?? given?.asNumberText()) || readConfig(storage)?.default_role)?.toLowerCase();
+    },
+    periodic: tidyOutcomes,
+    release: () => providers.clear(),
+  });
+}
+
+/** The token of a CEL role keeps the settings that its program chose, because the claims are gone. */
+function renewLogin({ storage }: RequestContext, { displayName, metadata, internal }: HeldLogin): TokenGrant {
+  const name = internal["role"] as string;
+  const chosen = internal["celToken"] as TokenSettings | undefined;
+  const token = chosen === undefined ? readRole(storage, name)?.token : readCelRole(storage, name) && chosen;
+  if (token === undefined) throw refused(`role ${name} does not exist during renewal`);
+  return grantOf(token, { displayName, aliasName: "", metadata, internal });
+}

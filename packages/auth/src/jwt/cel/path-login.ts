@@ -1,0 +1,37 @@
+/** `cel/login`: exchanges a signed JWT for the token that a role's program grants. */
+import { definePath, type PathDefinition } from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import { checkUnchanged } from "../config-entry.ts";
+import { LOGIN_FIELDS, type VerifiedLogin, verifyLogin } from "../path-login.ts";
+import type { ProviderCache } from "../provider.ts";
+import { checkValidity } from "../registered-claims.ts";
+import { readCelRole } from "./path-role.ts";
+
+export function pathCelLogin(providers: ProviderCache): PathDefinition {
+  return definePath({
+    pattern: "cel/login",
+    fields: LOGIN_FIELDS,
+    access: "login",
+    operations: {
+      update: {
+        summary: "Log in with a CEL role.",
+        prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
+        handler: async ({ storage, nowMs, prepared }) => {
+          const { config, roleName, claims } = prepared as VerifiedLogin;
+          checkUnchanged(storage, config);
+          const role = readCelRole(storage, roleName);
+          if (role === undefined) throw refused(`role "${roleName}" could not be found`);
+          checkValidity(claims, role, nowMs);
+          const { programOf } = await import("./program.ts");
+          const decision = programOf(role.cel_program)(claims, roleName, nowMs);
+          if (typeof decision !== "string") return { kind: "auth", grant: decision };
+          throw refused(
+            `CEL role '${roleName}' blocked authorization: ${decision || role.message || "the program returned false"}`,
+          );
+        },
+      },
+    },
+    synopsis: "Log in with a CEL role.",
+    description: "Signature, issuer, lifetime and bound_audiences are checked before the program runs.",
+  });
+}

@@ -1,0 +1,79 @@
+/** `cel/role/:name`: roles whose program, in the Common Expression Language, decides on a login. */
+import {
+  definePath,
+  type Fields,
+  type LogicalResponse,
+  type LogicalStorage,
+  type PathDefinition,
+} from "@strongroom/logical";
+import { nameOf } from "../../common/names.ts";
+import { readSharedRow, writeRow } from "../../common/rows.ts";
+import { type StoredFields, storedFields } from "../../common/stored-fields.ts";
+import { VALIDITY_FIELDS, type Validity } from "../registered-claims.ts";
+
+const PROGRAM_FIELDS = {
+  cel_program: { type: "object", description: "expression, and optional variables, each with name and expression." },
+  message: { type: "string", description: "The error of a login for which the program returns false." },
+} as const;
+const SETTINGS = { ...PROGRAM_FIELDS, ...VALIDITY_FIELDS };
+const FIELDS = { name: { type: "string", description: "The role's name; case-insensitive." }, ...SETTINGS } as const;
+
+type CelRole = StoredFields<typeof PROGRAM_FIELDS> & Validity;
+
+export const CEL_ROLES = "cel-role/";
+
+export function readCelRole(storage: LogicalStorage, name: string): CelRole | undefined {
+  return readSharedRow<CelRole>(storage, CEL_ROLES + name);
+}
+
+export const pathCelRole: PathDefinition = definePath({
+  pattern: "cel/role/:name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    read: {
+      summary: "Show a CEL role.",
+      handler: ({ storage }, _request, fields) => {
+        const name = roleName(fields);
+        const role = readCelRole(storage, name);
+        return role === undefined ? { kind: "not-found" } : { kind: "data", data: { name, ...role } };
+      },
+    },
+    update: {
+      summary: "Create or replace a CEL role.",
+      handler: ({ storage }, _request, fields) => write(storage, roleName(fields), storedFields(SETTINGS, fields)),
+    },
+    patch: {
+      summary: "Change a CEL role; omitted settings are kept.",
+      handler: ({ storage }, _request, fields) => {
+        const before = readCelRole(storage, roleName(fields));
+        if (before === undefined) return { kind: "not-found" };
+        const role = storedFields(SETTINGS, fields, before);
+        return write(storage, roleName(fields), {
+          ...role,
+          cel_program: { ...before.cel_program, ...role.cel_program },
+        });
+      },
+    },
+    delete: {
+      summary: "Delete a CEL role.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(CEL_ROLES + roleName(fields));
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "CEL roles.",
+  description: "The program sees claims and now. It returns a pb.Auth to grant the login, else a string or false.",
+});
+
+function roleName(fields: Fields<typeof FIELDS>): string {
+  return nameOf(fields.get("name"), "role name");
+}
+
+async function write(storage: LogicalStorage, name: string, role: CelRole): Promise<LogicalResponse> {
+  const { programOf } = await import("./program.ts");
+  programOf(role.cel_program);
+  writeRow(storage, CEL_ROLES + name, role);
+  return { kind: "data", data: { name, ...role } };
+}

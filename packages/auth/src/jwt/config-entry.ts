@@ -1,0 +1,69 @@
+/** The configuration of a mount: where the signing keys come from, and the OIDC client. */
+import { isDeepStrictEqual } from "node:util";
+import { type LogicalStorage, PreparedStaleError } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
+import { readSharedRow } from "../common/rows.ts";
+import type { StoredFields } from "../common/stored-fields.ts";
+
+export const CONFIG_FIELDS = {
+  oidc_discovery_url: { type: "string", description: "The provider's issuer, without /.well-known/…." },
+  oidc_discovery_ca_pem: { type: "string", description: "CA certificates of the provider (default: the system's)." },
+  oidc_client_id: { type: "string", description: "Client ID at the provider, for logins in a browser." },
+  oidc_client_secret: { type: "string", description: "Client secret at the provider; never shown." },
+  oidc_response_mode: { type: "string", description: "query or form_post." },
+  oidc_response_types: { type: "comma-string-slice", description: "Only code is supported." },
+  jwks_url: { type: "string", description: "URL of a JSON Web Key Set." },
+  jwks_ca_pem: { type: "string", description: "CA certificates of jwks_url (default: the system's)." },
+  jwks_pairs: { type: "json", description: "Several key sets: a list of objects with jwks_url and jwks_ca_pem." },
+  jwt_validation_pubkeys: { type: "comma-string-slice", description: "Public keys or certificates in PEM." },
+  jwt_supported_algs: { type: "comma-string-slice", description: "Algorithms (default: all asymmetric ones)." },
+  bound_issuer: { type: "string", description: "Required iss claim (default: the provider's issuer, if any)." },
+  default_role: { type: "string", description: "The role of logins that name none." },
+  provider_config: { type: "object", description: "An object with provider: azure, ibmisam or secureauth." },
+  override_allowed_server_names: {
+    type: "comma-string-slice",
+    description: "Names to accept in the provider's certificate, in place of its host.",
+  },
+  namespace_in_state: {
+    type: "bool",
+    description: "Move the namespace parameter of a redirect URI into the state.",
+    default: true,
+  },
+} as const;
+
+export type JwtConfig = StoredFields<typeof CONFIG_FIELDS>;
+
+export const CONFIG_PATH = "config";
+
+/** The providers of `provider_config`, with the separator of those that send all groups in one string. */
+export const GROUP_SEPARATORS: ReadonlyMap<unknown, string | undefined> = new Map([
+  ["azure", undefined],
+  ["ibmisam", " "],
+  ["secureauth", ","],
+]);
+
+export function readConfig(storage: Pick<LogicalStorage, "decoded">): JwtConfig | undefined {
+  return readSharedRow<JwtConfig>(storage, CONFIG_PATH);
+}
+
+/** Throws `LogicalError` if the mount is not configured. */
+export function requireConfig(storage: Pick<LogicalStorage, "decoded">): JwtConfig {
+  const config = readConfig(storage);
+  if (config === undefined) throw refused("could not load configuration");
+  return config;
+}
+
+/** Throws `PreparedStaleError` if a token was verified by a configuration that has since been replaced. */
+export function checkUnchanged(storage: LogicalStorage, config: JwtConfig): void {
+  if (!isDeepStrictEqual(readConfig(storage), config)) throw new PreparedStaleError();
+}
+
+/** The key sets of `jwks_url` and `jwks_pairs`. Throws `LogicalError` for malformed pairs. */
+export function keySetAddresses(config: JwtConfig): readonly { readonly url: string; readonly ca: string }[] {
+  const pairs: unknown[] = [config.jwks_url === "" ? [] : config, config.jwks_pairs ?? []].flat();
+  return pairs.map((pair) => {
+    const { jwks_url: url, jwks_ca_pem: ca = "" } = (pair ?? {}) as Readonly<Record<string, unknown>>;
+    if (typeof url === "string" && typeof ca === "string") return { url, ca };
+    throw refused("jwks_pairs must be a list of objects with jwks_url and an optional jwks_ca_pem");
+  });
+}

@@ -1,0 +1,91 @@
+/** The mount as the provider's client: redeems a code, and verifies the ID token (OpenID Connect Core §3.1.3). */
+import { LogicalError, type PrepareContext, PreparedStaleError, type RequestContext } from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import type { Claims } from "../../common/signed-jwt.ts";
+import { checkUnchanged, type JwtConfig, requireConfig } from "../config-entry.ts";
+import type { ProviderCache } from "../provider.ts";
+import { callProvider, fetchDocument } from "../provider-http.ts";
+import { audiencesOf, checkValidity, clockSkewSeconds, invalidToken, timeClaim } from "../registered-claims.ts";
+import { type JwtRole, requireRole } from "../role-entry.ts";
+import type { LoginState } from "./login-state.ts";
+import { checkUnconfirmed } from "./outcome-entry.ts";
+
+type Form = Readonly<Record<string, string>>;
+
+interface Redeemed {
+  readonly config: JwtConfig;
+  readonly claims: Claims;
+}
+
+/** Exchanges `grant` for the claims of the ID token and of the userinfo endpoint. Throws `LogicalError`. */
+export async function redeem(
+  providers: ProviderCache,
+  { storage, nowMs }: PrepareContext,
+  state: LoginState,
+  grant: Form,
+): Promise<Redeemed> {
+  checkUnconfirmed(storage, state);
+  const config = requireConfig(storage);
+  const role = requireRole(storage, state.role, "oidc");
+  const provider = providers.of(config);
+  const { tokenUrl, userinfoUrl } = await provider.discovery.get(nowMs);
+  const { id_token: idToken, access_token: accessToken } = await postAsClient(config, tokenUrl, grant);
+  if (typeof idToken !== "string") throw refused("the provider's response has no id_token");
+  const claims = await provider.verify(idToken, nowMs);
+  checkIdToken(claims, config.oidc_client_id, role, nowMs);
+  if (state.mode !== "device" && claims["nonce"] !== state.nonce) throw invalidToken("invalid nonce claim");
+  if (userinfoUrl === "" || typeof accessToken !== "string") return { config, claims };
+  // Some providers refuse their own token there. A role that needs one of these claims then refuses the login.
+  const request = { url: userinfoUrl, headers: { authorization: `Bearer ${accessToken}` } };
+  const userinfo = await fetchDocument(config, "user information", request).catch(() => undefined);
+  return { config, claims: userinfo?.["sub"] === claims["sub"] ? { ...claims, ...userinfo } : claims };
+}
+
+/** The result of `redeem` as the operation's `prepare`. Throws `PreparedStaleError` to have it run. */
+export function redeemedClaims({ storage, prepared }: RequestContext): Claims {
+  if (prepared === undefined) throw new PreparedStaleError();
+  const { config, claims } = prepared as Redeemed;
+  checkUnchanged(storage, config);
+  return claims;
+}
+
+/** Sends the client's credentials in the header, and else in the form (RFC 6749 §2.3.1). Throws `LogicalError`. */
+export async function postAsClient(config: JwtConfig, url: string, fields: Form): Promise<Claims> {
+  if (url === "") throw refused("the provider's discovery document has no endpoint for the role's callback_mode");
+  const { oidc_client_id: id, oidc_client_secret: secret } = config;
+  const authorization = `Basic ${btoa(`${formEncoded(id)}:${formEncoded(secret)}`)}`;
+  let { status, json } = await callProvider(config, { url, form: fields, headers: { authorization } });
+  if (status === 401 || json?.["error"] === "invalid_client" || json?.["error"] === "invalid_request") {
+    ({ status, json } = await callProvider(config, { url, form: { ...fields, client_id: id, client_secret: secret } }));
+  }
+  if (json?.["error"] !== undefined) throw providerRefusal(json["error"]);
+  if (status === 200 && json !== undefined) return json;
+  throw new LogicalError("external_error", `${new URL(url).origin}: status ${status} without an OAuth response`);
+}
+
+/** Repeats only an error code, never the provider's or the browser's own text. */
+export function providerRefusal(error: unknown): LogicalError {
+  const code = typeof error === "string" && /^[a-z_]{1,40}$/.test(error) ? error : "unknown_error";
+  // Polling clients expect these two as the whole message (RFC 8628 §3.5).
+  return refused(
+    code === "authorization_pending" || code === "slow_down" ? code : `the provider refused the login: ${code}`,
+  );
+}
+
+function checkIdToken(claims: Claims, clientId: string, role: JwtRole, nowMs: number): void {
+  checkValidity(claims, role, nowMs);
+  if (typeof claims["sub"] !== "string") throw invalidToken("the ID token has no sub claim");
+  if (!audiencesOf(claims).includes(clientId) || (claims["azp"] ?? clientId) !== clientId) {
+    throw invalidToken("the ID token was issued to another client");
+  }
+  if (
+    role.max_age > 0 &&
+    nowMs / 1000 - (timeClaim(claims, "auth_time") ?? 0) > role.max_age + clockSkewSeconds(role)
+  ) {
+    throw invalidToken("the auth_time claim is missing or older than max_age");
+  }
+}
+
+function formEncoded(text: string): string {
+  return encodeURIComponent(text.toWellFormed());
+}

@@ -1,0 +1,64 @@
+/** The row of a login that the provider has confirmed. It lasts as long as the state, which thus yields one token. */
+import type { LogicalResponse, LogicalStorage, PeriodicWork } from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import { readRow, writeRow } from "../../common/rows.ts";
+import type { Claims } from "../../common/signed-jwt.ts";
+import { requireConfig } from "../config-entry.ts";
+import { requireRole } from "../role-entry.ts";
+import { roleGrant } from "../role-grant.ts";
+import { type LoginState, UNKNOWN_STATE } from "./login-state.ts";
+
+interface Outcome {
+  /** Present until the client has fetched its token. */
+  readonly claims?: Claims;
+}
+
+const OUTCOMES = "oidc/outcome/";
+const TIDIED_AT_ONCE = 512;
+
+/** The claims that wait for the client's poll, if any. Throws `LogicalError` if the state is used up. */
+export function waitingClaims(storage: Pick<LogicalStorage, "get">, state: LoginState): Claims | undefined {
+  const outcome = readRow<Outcome>(storage, pathOf(state));
+  if (outcome !== undefined && outcome.claims === undefined) throw refused(UNKNOWN_STATE);
+  return outcome?.claims;
+}
+
+/** Throws `LogicalError` if the provider has confirmed this login before. */
+export function checkUnconfirmed(storage: Pick<LogicalStorage, "get">, state: LoginState): void {
+  if (storage.get(pathOf(state)) !== undefined) throw refused(UNKNOWN_STATE);
+}
+
+export function keepClaims(storage: LogicalStorage, state: LoginState, claims: Claims): void {
+  writeRow(storage, pathOf(state), { claims } satisfies Outcome);
+}
+
+/** Uses up the state. Throws `LogicalError` if the role does not admit the claims. */
+export function finishLogin(
+  storage: LogicalStorage,
+  state: LoginState,
+  claims: Claims,
+  remoteAddress: string,
+): LogicalResponse {
+  const role = requireRole(storage, state.role, "oidc");
+  const grant = roleGrant(claims, { config: requireConfig(storage), roleName: state.role, role, remoteAddress });
+  writeRow(storage, pathOf(state), {} satisfies Outcome);
+  return { kind: "auth", grant };
+}
+
+export const tidyOutcomes: PeriodicWork = {
+  everyMs: 60_000,
+  async run(work) {
+    for (;;) {
+      const oldest = await work.read((storage) => storage.list(OUTCOMES, { limit: TIDIED_AT_ONCE }));
+      const expired = oldest.filter((name) => Number.parseInt(name, 10) <= work.nowMs());
+      if (expired.length === 0) return;
+      await work.write((storage) => {
+        for (const name of expired) storage.delete(OUTCOMES + name);
+      });
+    }
+  },
+};
+
+function pathOf({ expiresMs, id }: LoginState): string {
+  return `${OUTCOMES}${expiresMs}-${id}`;
+}

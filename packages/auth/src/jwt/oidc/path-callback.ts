@@ -1,0 +1,80 @@
+/**
+ * `oidc/callback`: receives the provider's code. In the mode `client`, the client brings it and gets the token. In the
+ * mode `direct`, the browser brings it, and the client fetches the token at `oidc/poll`.
+ */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type OperationDefinition,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { refused } from "../../common/refused.ts";
+import type { ProviderCache } from "../provider.ts";
+import { requireRole } from "../role-entry.ts";
+import { checkClientNonce, openState, UNKNOWN_STATE } from "./login-state.ts";
+import { providerRefusal, redeem, redeemedClaims } from "./oauth-client.ts";
+import { checkUnconfirmed, finishLogin, keepClaims } from "./outcome-entry.ts";
+import { closingPage, confirmationPage } from "./pages.ts";
+
+const FIELDS = {
+  state: { type: "string", description: "The state that the provider returned.", default: "" },
+  code: { type: "string", description: "The provider's authorization code.", default: "" },
+  error: { type: "string", description: "The provider's error code.", default: "" },
+  client_nonce: { type: "string", description: "The client_nonce of oidc/auth_url.", default: "" },
+  confirmed: { type: "bool", description: "Sent by the confirmation page.", default: false },
+} as const;
+
+export function pathCallback(providers: ProviderCache): PathDefinition {
+  const operation: OperationDefinition<typeof FIELDS> = {
+    summary: "Finish a login in a browser.",
+    // A code works once, so it is redeemed only after the handler's checks.
+    preparesOnDemand: true,
+    prepare: (context, _request, fields) => {
+      const state = openState(context, fields.get("state"));
+      return redeem(providers, context, state, {
+        grant_type: "authorization_code",
+        code: fields.get("code"),
+        redirect_uri: state.redirectUri ?? "",
+        code_verifier: state.codeVerifier,
+      });
+    },
+    handler: callback,
+  };
+  return definePath({
+    pattern: "oidc/callback",
+    fields: FIELDS,
+    access: "login",
+    takesArbitraryInput: true,
+    operations: { read: { ...operation, writes: true }, update: operation },
+    synopsis: "Finish a login in a browser.",
+    description: "Each state can be used for one token.",
+  });
+}
+
+function callback(
+  context: RequestContext,
+  { operation, remoteAddress }: LogicalRequest,
+  fields: Fields<typeof FIELDS>,
+): LogicalResponse {
+  const { storage } = context;
+  const state = openState(context, fields.get("state"));
+  if (state.mode === "device") throw refused(UNKNOWN_STATE);
+  checkUnconfirmed(storage, state);
+  if (fields.get("error") !== "") throw providerRefusal(fields.get("error"));
+  if (fields.get("code") === "") throw refused("No code received.");
+  const isPost = operation === "update";
+  if (state.mode === "client") {
+    // Vault's client relays a form_post, and then sends the same code with a GET.
+    if (isPost) return closingPage();
+    checkClientNonce(state, fields.get("client_nonce"));
+    return finishLogin(storage, state, redeemedClaims(context), remoteAddress);
+  }
+  if (!(isPost && fields.get("confirmed")) && !requireRole(storage, state.role, "oidc").oidc_disable_confirmation) {
+    return confirmationPage(state, { state: fields.get("state"), code: fields.get("code"), confirmed: "true" });
+  }
+  keepClaims(storage, state, redeemedClaims(context));
+  return closingPage();
+}

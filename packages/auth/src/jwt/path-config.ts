@@ -1,0 +1,114 @@
+/** `config`: the source of the signing keys, which is tried before it is stored. */
+import { definePath, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { parseHttpUrl } from "@strongroom/logical/http";
+import { refused } from "../common/refused.ts";
+import { writeRow } from "../common/rows.ts";
+import { JWT_ALGORITHMS, parsePublicKey } from "../common/signed-jwt.ts";
+import { storedFields } from "../common/stored-fields.ts";
+import {
+  CONFIG_FIELDS,
+  CONFIG_PATH,
+  GROUP_SEPARATORS,
+  type JwtConfig,
+  keySetAddresses,
+  readConfig,
+} from "./config-entry.ts";
+import { Provider, type ProviderCache } from "./provider.ts";
+
+export function pathConfig(providers: ProviderCache): PathDefinition {
+  return definePath({
+    pattern: "config",
+    fields: {
+      ...CONFIG_FIELDS,
+      skip_jwks_validation: {
+        type: "bool",
+        description: "Store the configuration even if the provider does not answer.",
+      },
+    },
+    operations: {
+      read: {
+        summary: "Show the configuration, and whether its keys can be loaded.",
+        prepare: async ({ storage, nowMs }) => {
+          const config = readConfig(storage);
+          return config === undefined ? [] : problemsOf(providers.of(config), nowMs);
+        },
+        handler: ({ storage, prepared }) => {
+          const config = readConfig(storage);
+          if (config === undefined) return { kind: "not-found" };
+          const { oidc_client_secret: _secret, ...shown } = config;
+          const warnings = prepared as readonly string[];
+          return withWarnings(
+            { kind: "data", data: { ...shown, status: warnings.length === 0 ? "valid" : "invalid" } },
+            warnings,
+          );
+        },
+      },
+      update: {
+        summary: "Replace the configuration.",
+        prepare: async ({ nowMs }, _request, fields) => {
+          const config = storedFields(CONFIG_FIELDS, fields);
+          checkKeys(config);
+          checkClient(config);
+          const problems = await problemsOf(new Provider(config), nowMs);
+          if (problems[0] !== undefined && fields.get("skip_jwks_validation") !== true) throw refused(problems[0]);
+          return problems;
+        },
+        handler: ({ storage, prepared }, _request, fields) => {
+          writeRow(storage, CONFIG_PATH, storedFields(CONFIG_FIELDS, fields));
+          return withWarnings({ kind: "empty" }, prepared as readonly string[]);
+        },
+      },
+    },
+    synopsis: "The keys that tokens are signed with.",
+    description: "Keys are given in PEM, loaded from a key set, or found by OIDC discovery.",
+  });
+}
+
+async function problemsOf(provider: Provider, nowMs: number): Promise<readonly string[]> {
+  try {
+    await provider.check(nowMs);
+    return [];
+  } catch (error) {
+    if (!(error instanceof LogicalError)) throw error;
+    const source = provider.config.oidc_discovery_url === "" ? "jwks" : "oidc discovery";
+    return [`error checking ${source} URL: ${error.message}`];
+  }
+}
+
+function checkKeys(config: JwtConfig): void {
+  const { oidc_discovery_url: discoveryUrl, jwt_validation_pubkeys: keys } = config;
+  const keySetUrls = keySetAddresses(config).map(({ url }) => url);
+  if ([discoveryUrl, keySetUrls, keys].filter(({ length }) => length > 0).length !== 1) {
+    throw refused(
+      "exactly one of 'jwt_validation_pubkeys', 'jwks_url', 'jwks_pairs' or 'oidc_discovery_url' must be set",
+    );
+  }
+  if ((discoveryUrl === "" ? keySetUrls : [discoveryUrl]).some((url) => parseHttpUrl(url) === undefined)) {
+    throw refused("'jwks_url' and 'oidc_discovery_url' must be http or https URLs");
+  }
+  if (keys.some((pem) => parsePublicKey(pem) === undefined)) {
+    throw refused("error parsing public key: expected a public key or a certificate in PEM");
+  }
+  if (config.jwt_supported_algs.some((name) => !JWT_ALGORITHMS.includes(name))) {
+    throw refused(`invalid jwt_supported_algs: use ${JWT_ALGORITHMS.join(", ")}`);
+  }
+}
+
+function checkClient(config: JwtConfig): void {
+  if ((config.oidc_client_id === "") !== (config.oidc_client_secret === "")) {
+    throw refused("both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC");
+  }
+  if (config.oidc_client_id !== "" && config.oidc_discovery_url === "")
+    throw refused("'oidc_discovery_url' must be set for OIDC");
+  if (!["", "query", "form_post"].includes(config.oidc_response_mode))
+    throw refused("invalid oidc_response_mode: use query or form_post");
+  if (config.oidc_response_types.some((type) => type !== "code")) {
+    throw refused("invalid oidc_response_types: use code, the implicit flow is not supported");
+  }
+  const { provider, ...options } = config.provider_config;
+  if (Object.keys(options).length > 0 || (provider !== undefined && !GROUP_SEPARATORS.has(provider))) {
+    throw refused(
+      `invalid provider_config: it takes only a provider, one of ${[...GROUP_SEPARATORS.keys()].join(", ")}`,
+    );
+  }
+}

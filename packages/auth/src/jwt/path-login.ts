@@ -1,0 +1,59 @@
+/** `login`: exchanges a signed JWT for a token. */
+import { definePath, type Fields, type PathDefinition, type PrepareContext } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
+import type { Claims } from "../common/signed-jwt.ts";
+import { checkUnchanged, type JwtConfig, requireConfig } from "./config-entry.ts";
+import type { ProviderCache } from "./provider.ts";
+import { audiencesOf, checkValidity } from "./registered-claims.ts";
+import { loginRoleName, requireRole } from "./role-entry.ts";
+import { roleGrant } from "./role-grant.ts";
+
+export const LOGIN_FIELDS = {
+  role: { type: "string", description: "The role (default: default_role of the configuration)." },
+  jwt: { type: "string", description: "The signed token." },
+} as const;
+
+export interface VerifiedLogin {
+  readonly config: JwtConfig;
+  readonly roleName: string;
+  readonly claims: Claims;
+}
+
+export function pathLogin(providers: ProviderCache): PathDefinition {
+  return definePath({
+    pattern: "login",
+    fields: LOGIN_FIELDS,
+    access: "login",
+    operations: {
+      update: {
+        summary: "Log in.",
+        prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
+        handler: ({ storage, nowMs, prepared }, { remoteAddress }) => {
+          const { config, roleName, claims } = prepared as VerifiedLogin;
+          checkUnchanged(storage, config);
+          const role = requireRole(storage, roleName, "jwt");
+          checkValidity(claims, role, nowMs);
+          if (role.bound_audiences.length === 0 && audiencesOf(claims).length > 0) {
+            throw refused("audience claim found in JWT but no audiences bound to the role");
+          }
+          return { kind: "auth", grant: roleGrant(claims, { config, roleName, role, remoteAddress }) };
+        },
+      },
+    },
+    synopsis: "Log in with a JWT.",
+    description: "The role must have the role_type jwt.",
+  });
+}
+
+/** Verifies the signature before any role is read, so that only a token's holder learns which roles exist. */
+export async function verifyLogin(
+  providers: ProviderCache,
+  { storage, nowMs }: PrepareContext,
+  fields: Fields<typeof LOGIN_FIELDS>,
+): Promise<VerifiedLogin> {
+  const config = requireConfig(storage);
+  const roleName = loginRoleName(config, fields.get("role"));
+  const jwt = fields.get("jwt")?.trim() ?? "";
+  if (jwt === "") throw refused("missing token");
+  return { config, roleName, claims: await providers.of(config).verify(jwt, nowMs) };
+}

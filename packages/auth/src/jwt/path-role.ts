@@ -1,0 +1,111 @@
+/** `role/:name`: creates, shows and deletes roles. */
+import {
+  definePath,
+  type Fields,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { nameOf } from "../common/names.ts";
+import { refused } from "../common/refused.ts";
+import { writeRow } from "../common/rows.ts";
+import { storedFields } from "../common/stored-fields.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { claimText } from "./claim-value.ts";
+import { checkPolicyTemplates } from "./policy-templates.ts";
+import { VALIDITY_FIELDS } from "./registered-claims.ts";
+import { type JwtRole, ROLE_FIELDS, ROLES, readRole } from "./role-entry.ts";
+
+const SETTINGS = { ...ROLE_FIELDS, ...VALIDITY_FIELDS };
+const FIELDS = {
+  name: { type: "string", description: "The role's name; case-insensitive." },
+  ...SETTINGS,
+  ...TOKEN_FIELDS,
+} as const;
+const CHOICES = [
+  ["role_type", ["oidc", "jwt"]],
+  ["bound_claims_type", ["string", "glob"]],
+  ["callback_mode", ["client", "direct", "device"]],
+] as const;
+
+export const pathRole: PathDefinition = definePath({
+  pattern: "role/:name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    read: {
+      summary: "Show a role.",
+      handler: ({ storage }, _request, fields) => {
+        const role = readRole(storage, roleName(fields));
+        if (role === undefined) return { kind: "not-found" };
+        const { token, ...settings } = role;
+        return { kind: "data", data: { ...settings, ...settingsBody(token) } };
+      },
+    },
+    create: { summary: "Create a role.", handler: write },
+    update: { summary: "Change a role; omitted settings are kept.", handler: write },
+    delete: {
+      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
+      handler: ({ storage }, _request, fields) => {
+        storage.delete(ROLES + roleName(fields));
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
+  synopsis: "Roles.",
+  description: "A role says which claims a token must have, and which policies the login gets.",
+});
+
+function roleName(fields: Fields<typeof FIELDS>): string {
+  return nameOf(fields.get("name"), "role name");
+}
+
+function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
+  const name = roleName(fields);
+  const before = readRole(storage, name);
+  const role = {
+    ...storedFields(SETTINGS, fields, before),
+    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+  };
+  for (const [field, choices] of CHOICES) {
+    role[field] ||= ROLE_FIELDS[field].default;
+    if (!choices.some((choice) => choice === role[field]))
+      throw refused(`invalid '${field}': use ${choices.join(" or ")}`);
+  }
+  checkClaims(role);
+  if (role.role_type === "jwt") checkBound(role);
+  else checkOidc(role);
+  writeRow(storage, ROLES + name, role);
+  if (!role.verbose_oidc_logging) return { kind: "empty" };
+  return { kind: "empty", warnings: ["verbose_oidc_logging has no effect: tokens and claims are never logged"] };
+}
+
+function checkClaims(role: JwtRole): void {
+  if (role.user_claim === "") throw refused("a user claim must be defined on the role");
+  const bound: unknown[] = Object.values(role.bound_claims);
+  if (bound.flat().some((value) => claimText(value) === undefined)) {
+    throw refused("the values of 'bound_claims' must be strings, booleans, numbers below 2^53, or lists of these");
+  }
+  const keys = Object.values(role.claim_mappings);
+  if (keys.includes("role")) throw refused('metadata key "role" is reserved and may not be a mapping destination');
+  if (new Set(keys).size < keys.length) throw refused("multiple keys are mapped to the same metadata key");
+  if (role.token_policies_template_claims) checkPolicyTemplates(role.token.policies);
+}
+
+/** Without a constraint, every token of the provider would log in. */
+function checkBound(role: JwtRole): void {
+  const constraints = [role.bound_audiences, role.bound_subject, Object.keys(role.bound_claims), role.token.boundCidrs];
+  if (constraints.every(({ length }) => length === 0))
+    throw refused("must have at least one bound constraint when creating/updating a role");
+}
+
+function checkOidc(role: JwtRole): void {
+  if (role.callback_mode !== "device" && role.allowed_redirect_uris.length === 0) {
+    throw refused("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified");
+  }
+  if (role.poll_interval < 0) throw refused("'poll_interval' cannot be negative");
+  if (role.oauth2_metadata.length > 0)
+    throw refused("'oauth2_metadata' is not supported: the provider's tokens would reach the audit log");
+}

@@ -1,0 +1,23 @@
+/** Policy names with claims in them, such as `project-{{.project_id}}`. */
+import { refused } from "../common/refused.ts";
+import type { Claims } from "../common/signed-jwt.ts";
+import { claimAt, claimText } from "./claim-value.ts";
+
+const REFERENCE = /\{\{\s*\.(\w+(?:\.\w+)*)\s*\}\}/g;
+
+/** Throws `LogicalError` for any other action of Go's templates. */
+export function checkPolicyTemplates(templates: readonly string[]): void {
+  if (templates.some((template) => template.replace(REFERENCE, "").includes("{{"))) {
+    throw refused("templates in 'token_policies' may only name claims, as {{.team}}; use a CEL role for conditions");
+  }
+}
+
+/** Throws `LogicalError` if a claim is missing. */
+export function renderPolicies(templates: readonly string[], claims: Claims): readonly string[] {
+  const render = (_reference: string, path: string): string => {
+    const text = claimText(claimAt(claims, path.split(".")));
+    if (text === undefined) throw refused(`claim "${path}" of a policy template not found in token`);
+    return text;
+  };
+  return templates.map((template) => template.replace(REFERENCE, render)).filter((name) => name !== "");
+}

@@ -1,0 +1,101 @@
+/** The issuer of a mount's tokens: verifies signatures with its keys, and follows their rotation. */
+import { isDeepStrictEqual } from "node:util";
+import { type Claims, JWT_ALGORITHMS, parsePublicKey, verifiedClaims } from "../common/signed-jwt.ts";
+import { CachedDocument } from "./cached-document.ts";
+import { type JwtConfig, keySetAddresses } from "./config-entry.ts";
+import { type Discovery, discover } from "./discovery.ts";
+import { candidateKeys, parseKeySet, type SigningKey } from "./key-set.ts";
+import { fetchDocument } from "./provider-http.ts";
+import { invalidToken } from "./registered-claims.ts";
+
+type KeySet = CachedDocument<readonly SigningKey[]>;
+
+const MAX_JWT_LENGTH = 64 * 1024;
+const COMPACT_JWS = /^[\w-]+\.[\w-]+\.[\w-]+$/;
+/** After a reload that did not find a token's key, so that forged tokens cannot flood the provider. */
+const RELOAD_PAUSE_MS = 1000;
+
+export class Provider {
+  readonly config: JwtConfig;
+  readonly discovery: CachedDocument<Discovery>;
+  readonly #keySets: readonly KeySet[];
+  #nextReloadMs = 0;
+
+  constructor(config: JwtConfig) {
+    this.config = config;
+    this.discovery = new CachedDocument(() => discover(config));
+    this.#keySets = this.#keySources().map((fetch) => new CachedDocument(fetch));
+  }
+
+  /** Throws `LogicalError` if the configured URLs do not answer as they should. */
+  async check(nowMs: number): Promise<void> {
+    if (this.config.oidc_discovery_url !== "") await this.discovery.get(nowMs);
+    else await Promise.all(this.#keySets.map((keySet) => keySet.get(nowMs)));
+  }
+
+  /** The claims of a token with a valid signature and issuer. Throws `LogicalError`. */
+  async verify(jwt: string, nowMs: number): Promise<Claims> {
+    if (jwt.length > MAX_JWT_LENGTH) throw invalidToken(`it is longer than ${MAX_JWT_LENGTH} characters`);
+    if (!COMPACT_JWS.test(jwt)) throw invalidToken("it is not a signed JWT");
+    const claims = (await this.#verify(jwt, (keySet) => keySet.get(nowMs))) ?? (await this.#verifyReloaded(jwt, nowMs));
+    if (claims === undefined) throw invalidToken("error verifying token signature: no known key and algorithm match");
+    const { bound_issuer: bound, oidc_discovery_url: discoveryUrl } = this.config;
+    // Providers use one key set for many tenants.
+    const issuer = bound === "" && discoveryUrl !== "" ? (await this.discovery.get(nowMs)).issuer : bound;
+    if (issuer !== "" && claims["iss"] !== issuer) throw invalidToken("invalid issuer (iss) claim");
+    return claims;
+  }
+
+  async #verifyReloaded(jwt: string, nowMs: number): Promise<Claims | undefined> {
+    if (nowMs < this.#nextReloadMs) return undefined;
+    let claims: Claims | undefined;
+    try {
+      claims = await this.#verify(jwt, (keySet) => keySet.refresh(nowMs));
+      return claims;
+    } finally {
+      if (claims === undefined) this.#nextReloadMs = nowMs + RELOAD_PAUSE_MS;
+    }
+  }
+
+  /** Throws only if no key set can be loaded: one that is down does not block the others. */
+  async #verify(jwt: string, load: (keySet: KeySet) => Promise<readonly SigningKey[]>): Promise<Claims | undefined> {
+    const { jwt_supported_algs: allowed } = this.config;
+    const failures: unknown[] = [];
+    for (const keySet of this.#keySets) {
+      try {
+        const keys = candidateKeys(jwt, await load(keySet));
+        const claims = await verifiedClaims(jwt, keys, allowed.length > 0 ? allowed : JWT_ALGORITHMS);
+        if (claims !== undefined) return claims;
+      } catch (error) {
+        failures.push(error);
+      }
+    }
+    if (failures.length === this.#keySets.length) throw failures[0];
+    return undefined;
+  }
+
+  #keySources(): readonly ((nowMs: number) => Promise<readonly SigningKey[]>)[] {
+    const { config } = this;
+    const fetch = async (address: { readonly url: string; readonly ca?: string }) =>
+      parseKeySet(await fetchDocument(config, "key set", address));
+    if (config.oidc_discovery_url !== "")
+      return [async (nowMs) => fetch({ url: (await this.discovery.get(nowMs)).keysUrl })];
+    const given = config.jwt_validation_pubkeys.flatMap((pem) => parsePublicKey(pem) ?? []).map((key) => ({ key }));
+    return given.length > 0 ? [async () => given] : keySetAddresses(config).map((address) => () => fetch(address));
+  }
+}
+
+/** Keeps the provider of one mount until its configuration changes. */
+export class ProviderCache {
+  #provider: Provider | undefined;
+
+  of(config: JwtConfig): Provider {
+    if (this.#provider === undefined || !isDeepStrictEqual(this.#provider.config, config))
+      this.#provider = new Provider(config);
+    return this.#provider;
+  }
+
+  clear(): void {
+    this.#provider = undefined;
+  }
+}

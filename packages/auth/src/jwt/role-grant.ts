@@ -1,0 +1,77 @@
+/** Turns verified claims into the grant of a role: constraints, alias, metadata, groups and policies. */
+import { matchesGlob, type TokenGrant } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
+import type { Claims } from "../common/signed-jwt.ts";
+import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { claimAt, claimText, findClaim } from "./claim-value.ts";
+import { GROUP_SEPARATORS, type JwtConfig } from "./config-entry.ts";
+import { renderPolicies } from "./policy-templates.ts";
+import { invalidToken } from "./registered-claims.ts";
+import type { JwtRole } from "./role-entry.ts";
+
+interface Login {
+  readonly config: JwtConfig;
+  readonly roleName: string;
+  readonly role: JwtRole;
+  readonly remoteAddress: string;
+}
+
+/** Throws `LogicalError` if the role does not admit the claims. Errors name claims, never their values. */
+export function roleGrant(claims: Claims, { config, roleName, role, remoteAddress }: Login): TokenGrant {
+  checkBoundClaims(claims, role);
+  const { token, user_claim: userClaim } = role;
+  const user = claimText(role.user_claim_json_pointer ? findClaim(claims, userClaim) : claimAt(claims, [userClaim]));
+  if (user === undefined || user === "") throw refused(`claim "${userClaim}" not found in token`);
+  const metadata = new Map([...mappedClaims(claims, role), ["role", roleName]]);
+  const settings = {
+    ...token,
+    policies: role.token_policies_template_claims ? renderPolicies(token.policies, claims) : token.policies,
+    boundCidrs: boundCidrs(token, remoteAddress, token.boundCidrs),
+  };
+  return grantOf(settings, {
+    displayName: user,
+    aliasName: user,
+    aliasMetadata: metadata,
+    // A role without groups must not inherit those of an earlier login, which the user may have left since.
+    groupAliases: role.groups_claim === "" ? [] : groupsOf(claims, role, config),
+    metadata,
+    internal: { role: roleName },
+  });
+}
+
+function checkBoundClaims(claims: Claims, role: JwtRole): void {
+  if (role.bound_subject !== "" && claims["sub"] !== role.bound_subject)
+    throw invalidToken("invalid subject (sub) claim");
+  const matches = (bound: unknown, value: unknown): boolean =>
+    role.bound_claims_type === "glob" && typeof bound === "string" && typeof value === "string"
+      ? matchesGlob(bound, value)
+      : bound === value;
+  for (const [name, allowed] of Object.entries<unknown>(role.bound_claims)) {
+    const claim = findClaim(claims, name);
+    if (claim === undefined) throw refused(`error validating claims: claim "${name}" is missing`);
+    const values = [claim].flat();
+    if (![allowed].flat().some((bound) => values.some((value) => matches(bound, value)))) {
+      throw refused(`error validating claims: claim "${name}" does not match any associated bound claim values`);
+    }
+  }
+}
+
+function* mappedClaims(claims: Claims, role: JwtRole): Generator<readonly [string, string]> {
+  for (const [name, key] of Object.entries(role.claim_mappings)) {
+    const claim = findClaim(claims, name);
+    if (claim === undefined) continue;
+    const text = claimText(claim);
+    if (text === undefined) throw refused(`error converting claim "${name}" to string`);
+    yield [key, text];
+  }
+}
+
+function groupsOf(claims: Claims, { groups_claim: name }: JwtRole, config: JwtConfig): readonly string[] {
+  const claim = findClaim(claims, name);
+  if (claim === undefined) throw refused(`failed to fetch groups: "${name}" claim not found in token`);
+  const separator = GROUP_SEPARATORS.get(config.provider_config["provider"]);
+  const groups: unknown[] =
+    typeof claim === "string" && separator !== undefined ? claim.split(separator) : [claim].flat();
+  if (!groups.every((group) => typeof group === "string")) throw refused(`"${name}" claim is not a list of strings`);
+  return groups.filter((group) => group !== "");
+}

@@ -1,0 +1,234 @@
+import { buffer } from "node:stream/consumers";
+import fc from "fast-check";
+import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { type LoginMount, openMount, serve } from "./login-mount.ts";
+import { CA, type Issued, Openssl } from "./openssl.ts";
+
+const MINUTE_MS = 60_000;
+const INVALID = "invalid certificate or no client certificate supplied";
+const openssl = new Openssl();
+const root = openssl.issue("/CN=root", { extensions: [CA] });
+const web = openssl.issue("/OU=shop/CN=web", {
+  by: root,
+  flags: "-set_serial 255",
+  extensions: [
+    "subjectAltName=DNS:web.shop.test,email:ops@shop.test,URI:spiffe://shop.test/web",
+    "extendedKeyUsage=clientAuth",
+    "subjectKeyIdentifier=0a0b",
+    "2.999.1=ASN1:UTF8String:blue",
+  ],
+});
+const sibling = openssl.issue("/CN=web", { by: root });
+let mount: LoginMount;
+
+const showing = (...chain: Issued[]) => ({ clientCertificates: () => chain.map(({ x509 }) => x509.raw) });
+const login = (...chain: Issued[]) => mount.login("login", showing(...chain));
+
+afterAll(() => openssl.close());
+beforeEach(async () => {
+  mount = await openMount("cert");
+  // Past the start of the certificates that the test is going to make.
+  mount.time.advance(10 * MINUTE_MS);
+  await mount.write("certs/shop", { certificate: root.cert, policies: "app" });
+});
+
+describe("a certificate login", () => {
+  it("takes the first role that admits the certificate, or the named one", async () => {
+    await mount.write("certs/a", { certificate: root.cert, allowed_common_names: "db" });
+    await mount.write("certs/shop", { allowed_metadata_extensions: "2.999.1,2.999.2" });
+    expect(await login(web)).toMatchObject({
+      policies: ["app", "default"],
+      metadata: {
+        cert_name: "shop",
+        common_name: "web",
+        serial_number: "255",
+        subject_key_id: "0a:0b",
+        "2-999-1": "blue",
+      },
+    });
+    await expect(mount.login("login", { ...showing(web), body: { name: "A" } })).rejects.toThrow("constraints");
+    await expect(login()).rejects.toThrow(INVALID);
+    mount.time.advance(30 * 24 * 60 * MINUTE_MS);
+    await expect(login(web)).rejects.toThrow(INVALID);
+  });
+
+  it.each([
+    ["allowed_names", "*@shop.test", "shop"],
+    ["allowed_common_names", "db,w*", "web.shop.test"],
+    ["allowed_dns_sans", "*.shop.test", "web"],
+    ["allowed_email_sans", "ops@*", "web.shop.test"],
+    ["allowed_uri_sans", "spiffe://shop.test/*", "spiffe://shop.test"],
+    ["allowed_organizational_units", "shop", "web"],
+    ["required_extensions", "2.999.1:b*,hex:2.5.29.14:04020A0B", "2.999.1:blue,2.999.2:*"],
+  ])("checks %s", async (field, matching, other) => {
+    await mount.write("certs/shop", { [field]: matching });
+    await login(web);
+    await mount.write("certs/shop", { [field]: other });
+    await expect(login(web)).rejects.toThrow("failed to match all constraints");
+  });
+
+  it("with a trusted client certificate admits no other (CVE-2024-2048, CVE-2025-6037)", async () => {
+    await mount.write("certs/shop", { certificate: web.cert + root.cert });
+    await login(web);
+    for (const other of [
+      sibling,
+      openssl.issue("/OU=shop/CN=web", { flags: "-set_serial 255" }),
+      openssl.issue("/CN=admin", { flags: `-set_serial 255 -key ${web.keyFile}` }),
+      openssl.issue("/CN=admin", { by: web }),
+    ]) {
+      await expect(login(other, web, root)).rejects.toThrow(INVALID);
+    }
+  });
+
+  it("refuses a certificate with any changed byte", async () => {
+    const { raw } = web.x509;
+    const changes = fc.asyncProperty(fc.nat(raw.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
+      const changed = raw.map((byte, i) => (i === at ? byte ^ mask : byte));
+      await expect(mount.login("login", { clientCertificates: () => [changed] })).rejects.toMatchObject({
+        status: 400,
+      });
+    });
+    await fc.assert(changes, { seed: 1, numRuns: 200 });
+  });
+
+  it("is renewed only with the same certificate (CVE-2026-39388)", async () => {
+    const { token } = await login(web);
+    await mount.renew({ token, ...showing(web) });
+    await expect(mount.renew({ token, ...showing(sibling) })).rejects.toThrow("not matching");
+    await expect(mount.renew({ token })).rejects.toThrow(INVALID);
+    await mount.write("config", { disable_binding: true });
+    await mount.renew({ token });
+    await mount.write("certs/shop", { policies: "reader" });
+    await expect(mount.renew({ token })).rejects.toThrow("policies have changed");
+  });
+});
+
+describe("a chain", () => {
+  const through = (extensions: readonly string[], own: readonly string[] = [], flags = "") => {
+    const middle = openssl.issue("/CN=middle", { by: root, extensions });
+    return login(openssl.issue("/CN=leaf", { by: middle, extensions: own, flags }), sibling, middle);
+  };
+
+  it("needs CAs that may issue certificates for clients", async () => {
+    await through([CA]);
+    await expect(through([])).rejects.toThrow(INVALID);
+    await expect(through([CA], [], "-sha1")).rejects.toThrow(INVALID);
+    await expect(through([CA, "keyUsage=digitalSignature"])).rejects.toThrow(INVALID);
+    for (const extension of ["extendedKeyUsage=serverAuth", "2.999.1=critical,ASN1:NULL"]) {
+      await expect(through([CA, extension])).rejects.toThrow(INVALID);
+      await expect(through([CA], [extension])).rejects.toThrow(INVALID);
+    }
+  });
+
+  it("does not end at a look-alike of the trusted CA", async () => {
+    const forged = openssl.issue("/CN=root", { extensions: [CA] });
+    await expect(login(openssl.issue("/CN=web", { by: forged }), forged)).rejects.toThrow(INVALID);
+  });
+
+  it("is no longer than its CAs allow, and may use RSA-PSS and Ed25519", async () => {
+    const upper = openssl.issue("/CN=upper", { by: root, extensions: [`${CA},pathlen:1`], flags: "-newkey rsa:2048" });
+    const lower = openssl.issue("/CN=lower", {
+      by: upper,
+      extensions: [CA],
+      flags: "-newkey ed25519 -sigopt rsa_padding_mode:pss",
+    });
+    const lowest = openssl.issue("/CN=lowest", { by: lower, extensions: [CA] });
+    await login(openssl.issue("/CN=leaf", { by: lower }), upper, lower);
+    await expect(login(openssl.issue("/CN=leaf", { by: lowest }), lowest, lower, upper)).rejects.toThrow(INVALID);
+  });
+
+  it.each([
+    ["permitted;DNS:shop.test", "DNS:a.SHOP.test", "DNS:a.shop.test,DNS:myshop.test"],
+    ["permitted;DNS:shop.test", "DNS:shop.test", "DNS:bank.test@shop.test"],
+    ["excluded;DNS:.shop.test", "DNS:shop.test", "DNS:a.shop.test."],
+    ["permitted;email:shop.test", "email:a@shop.test", "email:a@b.shop.test"],
+    ["permitted;URI:shop.test", "URI:spiffe://shop.test/a", "URI:spiffe://bank.test/shop.test"],
+    ["permitted;IP:10.0.0.0/255.0.0.0", "IP:10.1.2.3", "IP:11.1.2.3"],
+  ])("keeps to the name constraint %s", async (constraint, inside, outside) => {
+    const extensions = [CA, `nameConstraints=critical,${constraint}`];
+    await through(extensions, [`subjectAltName=${inside}`]);
+    await expect(through(extensions, [`subjectAltName=${outside}`])).rejects.toThrow(INVALID);
+  });
+});
+
+describe("a revocation list", () => {
+  it("refuses logins and renewals on a node that has never read it (CVE-2022-41316)", async () => {
+    const { token } = await login(web);
+    const middle = openssl.issue("/CN=middle", { by: root, extensions: [CA] });
+    await mount.write("crls/other", { crl: openssl.crl(middle, [sibling]) });
+    await mount.write("crls/root", { crl: openssl.crl(root, [web, middle]) });
+    await expect(mount.write("crls/root", { crl: web.x509.raw.toString("base64") })).rejects.toThrow(
+      "failed to parse CRL",
+    );
+    expect(await mount.read("crls/root")).toMatchObject({ serials: { 255: {} } });
+    await expect(login(web)).rejects.toThrow("revoked");
+    await expect(mount.renew({ token, ...showing(web) })).rejects.toThrow("revoked");
+    await expect(login(openssl.issue("/CN=leaf", { by: middle }), middle)).rejects.toThrow("revoked");
+    await login(sibling);
+  });
+
+  it("is reloaded from its URL, but never replaced by a forged or older one", async () => {
+    const old = openssl.crl(root, [], "-crl_lastupdate 20200101000000Z");
+    let served = old;
+    await mount.write("crls/root", { url: await serve((_request, response) => response.end(served)) });
+    await login(web);
+    for (served of [
+      openssl.crl(root, [web]),
+      old,
+      openssl.crl(openssl.issue("/CN=root", { extensions: [CA] }), []),
+      "",
+    ]) {
+      mount.time.advance(5 * MINUTE_MS);
+      await mount.runPeriodicWork();
+      await expect(login(web)).rejects.toThrow("revoked");
+    }
+  });
+});
+
+describe("OCSP", () => {
+  type Respond = (request: Uint8Array) => Uint8Array;
+  const honest = (request: Uint8Array, signer = root) =>
+    openssl.ocspResponse(request, { issuer: root, signer, good: [web], revoked: [sibling] });
+
+  async function respondWith(...responders: Respond[]): Promise<void> {
+    const start = (respond: Respond) =>
+      serve((request, response) => void buffer(request).then((body) => response.end(respond(body))));
+    await mount.write("certs/shop", {
+      ocsp_enabled: true,
+      ocsp_servers_override: await Promise.all(responders.map(start)),
+    });
+  }
+
+  it("asks the issuer's responder once in five minutes", async () => {
+    const delegate = openssl.issue("/CN=responder", { by: root, extensions: ["extendedKeyUsage=OCSPSigning"] });
+    const respond = vi.fn<Respond>((request) => honest(request, delegate));
+    await respondWith(respond);
+    for (let i = 0; i < 3; i++) {
+      await login(web);
+      mount.time.advance(3 * MINUTE_MS);
+    }
+    expect(respond).toHaveBeenCalledTimes(2);
+    await expect(login(sibling)).rejects.toThrow("revoked");
+  });
+
+  it("refuses a response of another signer, for another certificate, or of an earlier time (CVE-2024-2660)", async () => {
+    await respondWith((request) => honest(request, web));
+    await expect(login(web)).rejects.toThrow("not signed by the issuer");
+    let replayed: Uint8Array | undefined;
+    await respondWith((request) => (replayed ??= honest(request)));
+    await login(web);
+    await expect(login(sibling)).rejects.toThrow("no status of this certificate");
+    mount.time.advance(120 * MINUTE_MS);
+    await expect(login(web)).rejects.toThrow("not current");
+  });
+
+  it("tries the next responder, and fails open only if the role says so", async () => {
+    await respondWith(() => Uint8Array.of(0x30, 0), honest);
+    await login(web);
+    await mount.write("certs/shop", { ocsp_query_all_servers: true });
+    await expect(login(web)).rejects.toThrow("status of the certificate is unknown");
+    await mount.write("certs/shop", { ocsp_fail_open: true });
+    await login(web);
+    await expect(login(sibling)).rejects.toThrow("revoked");
+  });
+});

@@ -1,0 +1,233 @@
+import { generateKeyPairSync, sign } from "node:crypto";
+import fc from "fast-check";
+import { beforeEach, describe, expect, it } from "vitest";
+import { bodyOf } from "../../packages/core/src/testing/test-node.ts";
+import { type Data, type LoginMount, openMount, serve } from "./login-mount.ts";
+
+const [first, second] = [generateKeyPairSync("ed25519"), generateKeyPairSync("ed25519")];
+const pem = first.publicKey.export({ type: "spki", format: "pem" });
+const MINUTE_MS = 60_000;
+let mount: LoginMount;
+
+function signed(claims: object = {}, { privateKey } = first, header: object = {}): string {
+  const iat = Math.floor(mount.time.wallMs() / 1000);
+  const parts = [
+    { alg: "EdDSA", ...header },
+    { sub: "ada", aud: "vault", iat, exp: iat + 600, ...claims },
+  ];
+  const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+  return `${text}.${sign(null, Buffer.from(text), privateKey).toString("base64url")}`;
+}
+
+const login = (jwt = signed(), path = "login") => mount.login(path, { body: { role: "CI", jwt } });
+
+beforeEach(async () => {
+  mount = await openMount("jwt");
+  await mount.write("config", { jwt_validation_pubkeys: pem });
+  await mount.write("role/ci", { role_type: "jwt", user_claim: "sub", bound_audiences: "vault", policies: "app" });
+});
+
+describe("a JWT login", () => {
+  it("maps claims to alias, metadata and policies", async () => {
+    await mount.write("role/ci", {
+      claim_mappings: { "/job/a~1b": "job", constructor: "inherited" },
+      token_policies: "team-{{ .job.team }}",
+      token_policies_template_claims: true,
+    });
+    const auth = await login(signed({ job: { "a/b": 7, team: "red" } }));
+    expect(auth).toMatchObject({ displayName: "it-ada", policies: ["default", "team-red"] });
+    expect(auth.metadata).toEqual({ job: "7", role: "ci" });
+    await expect(login()).rejects.toThrow('claim "job.team" of a policy template not found');
+    expect((await login(signed({ sub: "Ada", job: { team: "red" } }))).entityId).not.toBe(auth.entityId);
+  });
+
+  it("joins and leaves external groups, and keeps them at a renewal", async () => {
+    const { world } = mount;
+    const { accessor } = bodyOf(await world.call("read", "sys/auth/it")) as Data;
+    const { id } = bodyOf(
+      await world.call("update", "identity/group", { body: { type: "external", policies: "reader" } }),
+    ) as Data;
+    await world.call("update", "identity/group-alias", {
+      body: { name: "ops", mount_accessor: accessor, canonical_id: id },
+    });
+    await mount.write("role/ci", { groups_claim: "groups" });
+    const { token } = await login(signed({ groups: ["ops", "other"] }));
+    expect((await mount.renew({ token })).identityPolicies).toEqual(["reader"]);
+    expect((await login(signed({ groups: [] }))).identityPolicies).toEqual([]);
+    await expect(login()).rejects.toThrow('"groups" claim not found');
+    await world.call("delete", "auth/it/role/ci");
+    await expect(mount.renew({ token })).rejects.toThrow("does not exist during renewal");
+  });
+
+  it("needs a bound audience, as a string or in a list (CVE-2024-5798)", async () => {
+    await login(signed({ aud: ["other", "vault"] }));
+    for (const aud of ["vault2", ["other"], [["vault"]], [], undefined]) {
+      await expect(login(signed({ aud }))).rejects.toThrow("invalid audience");
+    }
+    await mount.write("role/ci", { bound_audiences: [], bound_subject: "ada" });
+    await login(signed({ aud: undefined }));
+    for (const aud of ["other", ["other"]]) await expect(login(signed({ aud }))).rejects.toThrow("no audiences bound");
+  });
+
+  it.each([
+    [{}, { exp: 1 }, "expired"],
+    [{}, { exp: undefined, iat: 1 }, "expired"],
+    [{}, { nbf: 1e11 }, "not yet valid"],
+    [{}, { exp: "never" }, "not a number"],
+    [{}, { exp: undefined, iat: undefined }, "no issued at"],
+    [{}, { sub: "" }, 'claim "sub" not found'],
+    [{ bound_subject: "bob" }, {}, "invalid subject"],
+    [{ bound_claims: { ref: "main" } }, {}, "is missing"],
+    [{ bound_claims: { ref: "m*" } }, { ref: "main" }, "does not match"],
+    [{ bound_claims: { ok: true } }, { ok: "true" }, "does not match"],
+    [{ policies: "{{.sub}}", token_policies_template_claims: true }, { sub: "root" }, "cannot create root tokens"],
+    [{ role_type: "oidc", allowed_redirect_uris: "http://localhost" }, {}, "oidc role_type is not allowed"],
+  ])("by the role %j refuses the claims %j", async (role, claims, reason) => {
+    await mount.write("role/ci", role);
+    await expect(login(signed(claims))).rejects.toThrow(reason);
+  });
+
+  it("matches globs in lists, and tolerates the role's clock skew", async () => {
+    await mount.write("role/ci", { bound_claims_type: "glob", bound_claims: { ref: ["main", "v*"] } });
+    const jwt = signed({ ref: ["dev", "v1"] });
+    mount.time.advance(10.5 * MINUTE_MS);
+    await login(jwt);
+    await mount.write("role/ci", { clock_skew_leeway: -1 });
+    await expect(login(jwt)).rejects.toThrow("expired");
+  });
+
+  it("refuses every changed token, and an unknown critical header", async () => {
+    const jwt = signed();
+    // The last character has bits without a meaning.
+    const changes = fc.asyncProperty(fc.nat(jwt.length - 2), fc.string({ maxLength: 2 }), async (at, text) => {
+      const changed = jwt.slice(0, at) + text + jwt.slice(at + 1);
+      fc.pre(changed.trim() !== jwt);
+      await expect(login(changed)).rejects.toMatchObject({ status: 400 });
+    });
+    await fc.assert(changes, { seed: 1, numRuns: 100 });
+    await expect(login(signed({}, first, { crit: ["x"], x: 1 }))).rejects.toThrow("signature");
+  });
+});
+
+describe("keys from a provider", () => {
+  async function publish() {
+    const state = { pairs: [first], status: 200, fetches: 0 };
+    const url: string = await serve((request, response) => {
+      if (request.url === "/keys") state.fetches++;
+      const keys = [
+        null,
+        { kty: "oct", k: "AA" },
+        ...state.pairs.map(({ publicKey }) => publicKey.export({ format: "jwk" })),
+      ];
+      response.writeHead(state.status).end(JSON.stringify({ keys, issuer: url, jwks_uri: `${url}/keys` }));
+    });
+    await mount.write("config", { jwks_url: `${url}/keys` });
+    return Object.assign(state, { url, fetches: 0 });
+  }
+
+  it("are fetched once, and again for a new key, but not for each forged token", async () => {
+    const provider = await publish();
+    await Promise.all([login(), login(), login()]);
+    expect(provider.fetches).toBe(1);
+    provider.pairs = [second];
+    await login(signed({}, second));
+    for (let i = 0; i < 10; i++) await expect(login()).rejects.toThrow("signature");
+    expect(provider.fetches).toBe(3);
+  });
+
+  it("end five minutes after they are withdrawn", async () => {
+    const provider = await publish();
+    await login();
+    provider.pairs = [];
+    mount.time.advance(5 * MINUTE_MS);
+    await expect(login()).rejects.toThrow("signature");
+  });
+
+  it("outlast an outage for an hour, and the error then names the provider", async () => {
+    const provider = await publish();
+    await login();
+    provider.status = 503;
+    mount.time.advance(59 * MINUTE_MS);
+    await login();
+    mount.time.advance(MINUTE_MS);
+    await expect(login()).rejects.toThrow(`${provider.url}: the key set was answered with status 503`);
+    expect(await mount.read("config")).toMatchObject({ status: "invalid" });
+  });
+
+  it("come from any of several sets, and end with their configuration", async () => {
+    const [down, up] = [await publish(), await publish()];
+    down.status = 500;
+    const config = { jwks_pairs: [{ jwks_url: down.url }, { jwks_url: up.url }] };
+    await expect(mount.write("config", config)).rejects.toThrow("error checking jwks URL");
+    await mount.write("config", { ...config, skip_jwks_validation: true });
+    await login();
+    await mount.write("config", { jwks_url: up.url, jwt_supported_algs: "RS256" });
+    await expect(login()).rejects.toThrow("signature");
+  });
+
+  it("are found by discovery, which binds the issuer", async () => {
+    const { url } = await publish();
+    await expect(mount.write("config", { oidc_discovery_url: `${url}/tenant` })).rejects.toThrow("differs");
+    await mount.write("config", { oidc_discovery_url: url });
+    await login(signed({ iss: url }));
+    await expect(login(signed({ iss: `${url}/tenant` }))).rejects.toThrow("invalid issuer");
+  });
+});
+
+describe("invalid settings", () => {
+  it.each([
+    ["config", {}, "exactly one of"],
+    ["config", { jwks_url: "keys" }, "http or https"],
+    ["config", { jwks_pairs: [1] }, "list of objects"],
+    ["config", { jwt_validation_pubkeys: "x" }, "error parsing public key"],
+    ["config", { jwt_validation_pubkeys: pem, jwt_supported_algs: "HS256" }, "invalid jwt_supported_algs"],
+    ["role/ci", { bound_audiences: [] }, "at least one bound constraint"],
+    ["role/ci", { claim_mappings: { a: "role" } }, "reserved"],
+    ["role/ci", { bound_claims: { id: 2 ** 60 } }, "below 2^53"],
+    ["role/ci", { bound_claims_type: "regex" }, "string or glob"],
+    ["cel/role/ci", { cel_program: { expression: "1 +" } }, "invalid cel_program"],
+  ])("of %s are refused, and the old ones stay (%#)", async (path, body, reason) => {
+    await expect(mount.write(path, body)).rejects.toThrow(reason);
+    await login();
+  });
+});
+
+describe("a CEL role", () => {
+  const celLogin = (claims: object) => login(signed(claims), "cel/login");
+
+  it("grants what its program returns", async () => {
+    const variables = [{ name: "teams", expression: "claims.teams.map(team, 'team-' + team.lowerAscii())" }];
+    const expression = `size(teams) == 0 ? 'no team' : pb.Auth{
+      policies: teams, alias: logical.Alias{name: claims.sub}, metadata: {'user': claims.sub}, no_default_policy: false,
+      lease_options: pb.LeaseOptions{TTL: 90000000000, MaxTTL: 100000000000, renewable: true, issue_time: now}}`;
+    await mount.write("cel/role/ci", { cel_program: { variables, expression }, bound_audiences: "vault" });
+    const { token, ...auth } = await celLogin({ teams: ["Red"] });
+    const { entityId } = await login();
+    expect(auth).toMatchObject({
+      policies: ["default", "team-red"],
+      metadata: { user: "ada" },
+      leaseDurationSeconds: 90,
+      entityId,
+    });
+    expect((await mount.renew({ token, body: { increment: 500 } })).leaseDurationSeconds).toBe(100);
+    await expect(celLogin({ teams: [] })).rejects.toThrow("blocked authorization: no team");
+    await expect(celLogin({ teams: ["red"], aud: "other" })).rejects.toThrow("invalid audience");
+    await expect(celLogin({})).rejects.toThrow("error executing cel program");
+  });
+
+  it.each([
+    ["false", "closed"],
+    ["true", "must be a pb.Auth"],
+    ["pb.Auth{policies: ['root']}", "cannot create root tokens"],
+    ["pb.Auth{policies: [1]}", "error executing"],
+    ["pb.Auth{entity_id: 'x'}", "error executing"],
+    ["pb.Auth{num_uses: -1}", "out of range"],
+  ])("grants nothing for %s", async (expression, reason) => {
+    await mount.write("cel/role/ci", { cel_program: { expression } });
+    await mount.world.call("patch", "auth/it/cel/role/ci", {
+      body: { message: "closed" },
+      contentType: "application/merge-patch+json",
+    });
+    await expect(celLogin({})).rejects.toThrow(reason);
+  });
+});

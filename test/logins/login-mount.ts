@@ -1,0 +1,42 @@
+/** An auth method at `auth/it` of two nodes in memory. The operator uses one node and clients the other. */
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import { onTestFinished } from "vitest";
+import { certFactory, jwtFactory, oidcFactory } from "../../packages/auth/src/index.ts";
+import { authOf, bodyOf, type CallOptions } from "../../packages/core/src/testing/test-node.ts";
+import { TokenWorld } from "../../packages/core/src/testing/token-world.ts";
+
+export type Data = Readonly<Record<string, string>>;
+
+/** `time` starts at the real time, which other programs put into tokens and certificates. */
+export async function openMount(type: "jwt" | "oidc" | "cert") {
+  const time = new VirtualTime(Date.now());
+  const world = await TokenWorld.open([jwtFactory, oidcFactory, certFactory], "leader", time);
+  for (const { cluster } of world.nodes) cluster.summary = { ...cluster.summary, clusterVersion: 6 };
+  await world.call("update", "sys/auth/it", { body: { type } });
+  const send = (operation: "read" | "update", path: string, options: CallOptions) =>
+    world.nodes[1].call(operation, `auth/it/${path}`, { token: null, ...options });
+  return {
+    world,
+    time,
+    send,
+    write: async (path: string, body: object) =>
+      bodyOf(await world.call("update", `auth/it/${path}`, { body })) as Data,
+    read: async (path: string) => bodyOf(await world.call("read", `auth/it/${path}`)),
+    login: async (path: string, options: CallOptions) => authOf(await send("update", path, options)),
+    renew: async (options: CallOptions) => authOf(await world.call("update", "auth/token/renew-self", options)),
+    runPeriodicWork: () => world.leader.core.background.run("engine-duties"),
+  };
+}
+
+export type LoginMount = Awaited<ReturnType<typeof openMount>>;
+
+/** Returns the origin of a server on loopback that ends with the test. */
+export async function serve(handler: RequestListener): Promise<string> {
+  const server = createServer(handler);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
