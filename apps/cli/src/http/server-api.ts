@@ -12,7 +12,7 @@ import { asError, StrongroomError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import { parseExactly } from "../input/exact-json.ts";
 import { pause } from "../wait.ts";
-import { requestTarget, requestUrl } from "./api-path.ts";
+import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
 import type { Connection } from "./connection.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
 import { mayRepeat, RETRY_PAUSE_MS } from "./retry.ts";
@@ -129,6 +129,12 @@ export class ServerApi {
     if (status < 300) return whole(response, this.#connection.address);
     const text = await readAll(response);
     throw this.failure(request, { status, text, json: parseBody(text) });
+  }
+
+  /** The address of a path for a browser, which sends no namespace header. */
+  browserUrl(path: string): string {
+    const { address, namespace = "" } = this.#connection;
+    return requestUrl(address, requestTarget(apiPath(`${apiPath(namespace)}/${path}`))).href;
   }
 
   failure(request: ApiRequest, response: ApiResponse): RemoteError {

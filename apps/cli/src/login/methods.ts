@@ -16,6 +16,14 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
     usage: "[role=NAME] [region=REGION] [header_value=SERVER-ID]",
     load: async () => (await import("./aws.ts")).awsLogin,
   },
+  cert: {
+    usage: "-client-cert=FILE -client-key=FILE [name=ROLE]",
+    load: async () => (await import("./cert.ts")).certLogin,
+  },
+  jwt: {
+    usage: "[role=NAME] [jwt=@FILE]",
+    load: async () => (await import("./jwt.ts")).jwtLogin,
+  },
   kubernetes: {
     usage: "role=NAME [token_path=FILE | jwt=-]",
     load: async () => (await import("./kubernetes.ts")).kubernetesLogin,
@@ -23,6 +31,10 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
   ldap: {
     usage: "username=NAME [password=-]",
     load: async () => (await import("./password.ts")).passwordLogin,
+  },
+  oidc: {
+    usage: "[role=NAME] [port=8250] [skip_browser=true] [callbackmode=direct|device]",
+    load: async () => (await import("./oidc.ts")).oidcLogin,
   },
   radius: {
     usage: "username=NAME [password=-]",
