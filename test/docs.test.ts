@@ -28,9 +28,10 @@ interface Step {
   readonly exitCode: number;
 }
 
-const pages = ["README.md", ...readdirSync(join(root, "docs")).map((name) => join("docs", name))].filter((name) =>
-  name.endsWith(".md"),
-);
+const pages = [
+  "README.md",
+  ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((name) => join("docs", name)),
+].filter((name) => name.endsWith(".md"));
 const steps = pages.flatMap(stepsOf);
 
 function stepsOf(page: string): readonly Step[] {
