@@ -72,12 +72,13 @@ describe("a server", () => {
     request.destroy();
   });
 
-  it("refuses a join token if it began a cluster of its own, and says what to do", async () => {
+  it("uses a join token if it was never initialised, and can start again after a wrong one", async () => {
     expect(await server.start()).toBe("running");
     await server.stop();
     expect(await server.start("-join=srjoin.anything")).toBe(1);
-    expect(server.output).toMatch(/was started without a join token/);
-    expect(server.output).toMatch(/remove the directory and start again with the token/);
+    expect(server.output).toMatch(/has no data; it joins another cluster instead/);
+    expect(await server.start()).toBe("running");
+    expect((await server.call("GET", "sys/init")).json).toEqual({ initialized: false });
   });
 
   it("explains that its address is in use, the development server too", async () => {
