@@ -48,6 +48,10 @@ it("lists the running requests of all workers until they end", async () => {
   expect(await running()).toEqual([]);
 });
 
+it("answers a health probe with a trailing slash", async () => {
+  expect(await read("sys/health/")).toMatchObject({ sealed: false });
+});
+
 it("describes its machine", async () => {
   const { data } = await read("sys/host-info");
   expect(data.host.hostname).toBe(hostname());

@@ -28,7 +28,9 @@ export async function runOpenRequest(
     const body = changes ? new RequestBody(request.body).object(UNAUTHENTICATED_JSON_LIMITS) : undefined;
     trail?.request(services.auditTable.latest, true);
     await trail?.written();
-    const asked: LogicalRequest = { id, operation, path: target.below, query, body, contentType, remoteAddress };
+    // Probes send `sys/health/` too. No policy applies here, so the slash cannot widen a grant.
+    const path = operation === "list" ? target.below : target.below.replace(/\/$/, "");
+    const asked: LogicalRequest = { id, operation, path, query, body, contentType, remoteAddress };
     const { store, entropy } = services.dependencies;
     const { mount, backend } = target;
     const context = new SystemContext({ nowMs: store.logTimeMs(), mount, entropy, request });
