@@ -9,6 +9,7 @@ import type { Alias, Entity } from "./entity.ts";
 import { type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex, segmentOf } from "./names.ts";
 
+const COUNT_PAGE = 512;
 const names = new NameIndex("entity-name");
 
 export class EntityStore {
@@ -43,6 +44,19 @@ export class EntityStore {
 
   ids(tx: Transaction): Promise<readonly string[]> {
     return this.#rows.view(tx).list("entity/");
+  }
+
+  /** Unlike a list, not limited in number. */
+  async count(tx: Transaction): Promise<number> {
+    const view = this.#rows.view(tx);
+    let total = 0;
+    let after: Uint8Array | undefined;
+    do {
+      const page = await view.walk("entity/", { after, limit: COUNT_PAGE });
+      total += page.length;
+      after = page.at(-1)?.storageKey;
+    } while (after !== undefined);
+    return total;
   }
 
   names(tx: Transaction): Promise<readonly string[]> {

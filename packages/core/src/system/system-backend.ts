@@ -31,6 +31,7 @@ import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
 import { namespacePath } from "./namespaces/namespace.ts";
 import { internalUiNamespacesPath, namespacesPath } from "./namespaces/namespaces.ts";
+import { counterPaths } from "./node/counters.ts";
 import { haStatusPath } from "./node/ha-status.ts";
 import { healthPath } from "./node/health.ts";
 import { hostInfoPath } from "./node/host-info.ts";
@@ -163,6 +164,7 @@ const SYSTEM_PATHS = [
 
 /** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
 const NAMESPACE_PATHS = [
+  counterPaths,
   authMountPath,
   authMountsPath,
   authMountTunePath,

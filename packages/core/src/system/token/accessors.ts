@@ -5,12 +5,10 @@
 
 import { ListTooLargeError } from "@strongroom/barrier";
 import { listResponse } from "@strongroom/logical";
-import { namespaceOf, ownerId } from "../../common/namespace.ts";
-import { ACCESSOR_RANGE } from "../../token/token-keys.ts";
+import { liveAccessors } from "../../token/live-accessors.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
-const PAGE = 512;
 const MOST = 100_000;
 
 export function tokenAccessorsPath({ tokens }: CoreServices): SystemPath {
@@ -26,19 +24,8 @@ export function tokenAccessorsPath({ tokens }: CoreServices): SystemPath {
         handler: async (context) => {
           const { transaction, nowMs } = context;
           const accessors: string[] = [];
-          const rows = transaction.iterate(ACCESSOR_RANGE);
-          try {
-            for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
-              for (const { key, row } of page) {
-                const { hash, accessor } = tokens.store.openAccessor(key, row);
-                const entry = tokens.store.live(transaction, hash, "read", nowMs);
-                if (entry === undefined || ownerId(entry) !== namespaceOf(transaction).id) continue;
-                if (accessors.length === MOST) throw new ListTooLargeError(MOST);
-                accessors.push(accessor === "" ? entry.accessor : accessor);
-              }
-            }
-          } finally {
-            await rows.close();
+          for await (const accessor of liveAccessors(tokens.store, transaction, nowMs)) {
+            if (accessors.push(accessor) > MOST) throw new ListTooLargeError(MOST);
           }
           return listResponse(accessors.sort());
         },
