@@ -23,6 +23,8 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   readonly preparesOnDemand?: true;
   /** A read or list whose handler may write, such as one that creates what it shows. */
   readonly writes?: true;
+  /** A list whose handler also serves scans; see `isScan`. */
+  readonly scans?: true;
   handler(
     context: RequestContext,
     request: LogicalRequest,

@@ -11,6 +11,7 @@ import type { Operation } from "./operation.ts";
 import type { LogicalRequest, RequestContext } from "./request.ts";
 import { type LogicalResponse, withWarnings } from "./response.ts";
 import type { RouteMatch } from "./router.ts";
+import { isScan } from "./scan.ts";
 
 /**
  * Turns an `update` into a `create` if the existence check of the matched path finds nothing. Returns any other
@@ -46,7 +47,9 @@ export function callOf(match: RouteMatch<PathDefinition> | undefined, request: L
     throw new LogicalError("unsupported_path", "unsupported path");
   }
   const definition = match.route.operations[request.operation];
-  if (definition === undefined) throw new LogicalError("unsupported_operation", "unsupported operation");
+  if (definition === undefined || (isScan(request) && definition.scans !== true)) {
+    throw new LogicalError("unsupported_operation", "unsupported operation");
+  }
   if (request.operation === "patch") checkPatchType(request.contentType);
   return { definition, request, ...collectFields(match, request) };
 }
@@ -106,6 +109,7 @@ function collectFields(
   const unrecognized: string[] = [];
   const replaced: string[] = [];
   for (const [name, input] of inputs(request)) {
+    if (name === "scan" && isScan(request)) continue;
     const schema = schemaOf(route.fields, name);
     const captured = captures.get(name);
     if (captured !== undefined) {

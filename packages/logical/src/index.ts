@@ -66,6 +66,7 @@ export type {
 export { listResponse, withWarnings } from "./response.ts";
 export type { RouteMatch } from "./router.ts";
 export { checkPath, Router } from "./router.ts";
+export { isScan, scanNames } from "./scan.ts";
 export type { ListOptions, LogicalStorage } from "./storage.ts";
 export { formatTimestamp } from "./timestamp.ts";
 export { fromBase32, toBase32 } from "./totp/base32.ts";

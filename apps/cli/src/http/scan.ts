@@ -1,4 +1,4 @@
-/** Lists all names below a path recursively, with LIST requests, because the server has no SCAN operation. */
+/** Lists all names below a path recursively, with LIST requests, which Vault serves too and most policies allow. */
 import type { ApiBody, ApiResponse, ServerApi } from "./server-api.ts";
 
 const REQUESTS_AT_ONCE = 8;

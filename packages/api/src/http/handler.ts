@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
-import { LogicalError, type Operation } from "@strongroom/logical";
+import type { Operation } from "@strongroom/logical";
 import { asError, type Clock, type Entropy, type Logger, latin1, type Timers } from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
@@ -435,7 +435,7 @@ const NO_BODY = new Uint8Array(0);
 function operationOf(method: string, path: string, query: Query): Operation | "help" | undefined {
   switch (method) {
     case "GET":
-      return readOperation(path, query);
+      return readOperation(query);
     case "HEAD":
       return path === "sys/health" || isNoncePath(path) ? "read" : undefined;
     case "LIST":
@@ -448,26 +448,24 @@ function operationOf(method: string, path: string, query: Query): Operation | "h
     case "DELETE":
       return "delete";
     case "SCAN":
-      return scanOperation(path, query);
+      return scanOperation(query);
     default:
       return undefined;
   }
 }
 
-/** Only the list of namespaces has a recursive form. */
-function scanOperation(path: string, query: Query): Operation {
-  if (!/(?:^|\/)sys\/namespaces\/?$/.test(path))
-    throw new LogicalError("unsupported_operation", "unsupported operation");
+/** A scan is a list with the parameter `scan`. */
+function scanOperation(query: Query): Operation {
   query.set("scan", ["true"]);
   return "list";
 }
 
-function readOperation(path: string, query: Query): Operation | "help" {
+function readOperation(query: Query): Operation | "help" {
   if (query.size === 0) return "read";
   const list = queryBoolean(query, "list");
   const scan = queryBoolean(query, "scan");
   if (list && scan) throw new BadTargetError('"list" and "scan" cannot both be true');
-  if (scan) return scanOperation(path, query);
+  if (scan) return scanOperation(query);
   const help = query.has("help");
   for (const name of ["list", "scan", "help"]) query.delete(name);
   return help ? "help" : list ? "list" : "read";

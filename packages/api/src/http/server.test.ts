@@ -78,14 +78,14 @@ describe("responses", () => {
       ],
       [
         "SCAN",
-        "/v1/secret/metadata",
+        "/v1/sys/policies/acl",
         {},
         405,
         '{"errors":["1 error occurred:\\n\\t* unsupported operation\\n\\n"],"request_id":"ID"}\n',
       ],
       [
         "GET",
-        "/v1/secret/metadata?scan=true",
+        "/v1/sys/policies/acl?scan=true",
         {},
         405,
         '{"errors":["1 error occurred:\\n\\t* unsupported operation\\n\\n"],"request_id":"ID"}\n',

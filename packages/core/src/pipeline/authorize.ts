@@ -1,5 +1,5 @@
 /** The policy check: first by the path, then, if a rule restricts parameters, by the request's parameters. */
-import type { JsonObject, Operation } from "@strongroom/logical";
+import { isScan, type JsonObject, type Operation } from "@strongroom/logical";
 import type { Acl, AclQuery, Decision } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { PolicyStore } from "../policies/policy-store.ts";
@@ -35,7 +35,7 @@ export class Authorization {
     const wrap = request.wrapTtlSeconds;
     const query: AclQuery = {
       ...aclPathOf(target, request.path),
-      operation,
+      operation: isScan(request) ? "scan" : operation,
       ...(wrap === undefined ? undefined : { wrapTtlSeconds: wrap }),
     };
     const decision = acl.check(query);

@@ -62,6 +62,8 @@ export interface SystemOperation<S extends FieldSchemas, Context> {
   readonly summary: string;
   /** A read whose handler may write. */
   readonly writes?: true;
+  /** A list whose handler also serves scans; see `isScan`. */
+  readonly scans?: true;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
   prepare?(context: Context, fields: Fields<S>): Promise<unknown>;
   /** `prepare` runs only after the handler has thrown `PreparedStaleError`. */
@@ -109,6 +111,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
 function forRouter<S extends FieldSchemas>(operation: SystemOperation<S, SystemContext>): OperationDefinition<S> {
   return {
     summary: operation.summary,
+    ...(operation.scans && { scans: operation.scans }),
     ...(operation.writes && { writes: operation.writes }),
     ...(operation.preparesOnDemand && { preparesOnDemand: true }),
     ...(operation.prepare && {

@@ -1,12 +1,14 @@
 /** The decoded rows of one mount. A version's row is its format (1) and the client's own bytes. */
 
-import type { JsonNode } from "@strongroom/logical";
 import {
+  type JsonNode,
+  type ListOptions,
   type LogicalStorage,
   type PrepareContext,
   parseJson,
   type RequestContext,
   STORED_JSON_LIMITS,
+  scanNames,
 } from "@strongroom/logical";
 import { assert, compareBytes, present, utf8 } from "@strongroom/runtime";
 import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./config.ts";
@@ -94,14 +96,22 @@ export class KvRows {
   }
 
   /** The children of `prefix`, which is empty or ends in a slash. */
-  async list(prefix: string, options: { readonly after?: string; readonly limit?: number }): Promise<string[]> {
+  async list(prefix: string, options: ListOptions): Promise<string[]> {
     if (!this.#upgraded) return this.#storage.list(`metadata/${prefix}`, options);
     const both = [await this.#storage.list(`metadata/${prefix}`), await listPlain(this.#storage, prefix)].flat();
     const names = [...new Set(both)].sort((a, b) => compareBytes(utf8(a), utf8(b)));
-    const { after, limit } = options;
-    const rest = after === undefined ? names : names.filter((name) => compareBytes(utf8(name), utf8(after)) > 0);
-    return rest.slice(0, limit);
+    return pageOf(names, options);
   }
+
+  /** As `list`, but the secrets at any depth. */
+  async scan(prefix: string, options: ListOptions): Promise<string[]> {
+    return pageOf(await scanNames((folder) => this.list(prefix + folder, {})), options);
+  }
+}
+
+function pageOf(names: readonly string[], { after, limit }: ListOptions): string[] {
+  const rest = after === undefined ? names : names.filter((name) => compareBytes(utf8(name), utf8(after)) > 0);
+  return rest.slice(0, limit);
 }
 
 function metadataOfPlain(createdMs: number): KeyMetadata {

@@ -5,7 +5,9 @@ import {
   type Fields,
   formatDuration,
   formatTimestamp,
+  isScan,
   type JsonValue,
+  type LogicalRequest,
   type LogicalResponse,
   listResponse,
   type PathDefinition,
@@ -49,7 +51,7 @@ export const pathMetadata: PathDefinition = definePath({
   fields,
   operations: {
     read: { summary: "Read a secret's metadata and the times of its versions.", handler: (c, _r, f) => read(c, f) },
-    list: { summary: "List the secrets and folders below a path.", handler: (c, _r, f) => list(c, f) },
+    list: { summary: "List the secrets and folders below a path.", scans: true, handler: list },
     create: { summary: "Make a secret's metadata, without a version.", handler: (c, _r, f) => write(c, f) },
     update: { summary: "Change what is given of a secret's metadata.", handler: (c, _r, f) => write(c, f) },
     patch: { summary: "Change a secret's metadata; null removes.", handler: (c, _r, f) => patch(c, f) },
@@ -85,15 +87,14 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
   };
 }
 
-async function list(context: RequestContext, given: MetadataFields): Promise<LogicalResponse> {
+async function list(context: RequestContext, request: LogicalRequest, given: MetadataFields): Promise<LogicalResponse> {
   const path = given.get("path") ?? "";
   const after = given.get("after");
   const limit = given.get("limit") ?? 0;
-  const keys = await KvRows.of(context).list(path === "" || path.endsWith("/") ? path : `${path}/`, {
-    ...(after === undefined ? {} : { after }),
-    ...(limit > 0 ? { limit } : {}),
-  });
-  return listResponse(keys);
+  const folder = path === "" || path.endsWith("/") ? path : `${path}/`;
+  const page = { ...(after === undefined ? {} : { after }), ...(limit > 0 ? { limit } : {}) };
+  const rows = KvRows.of(context);
+  return listResponse(await (isScan(request) ? rows.scan(folder, page) : rows.list(folder, page)));
 }
 
 function write(context: RequestContext, given: MetadataFields): LogicalResponse {

@@ -1,6 +1,7 @@
 /** All paths of a mount without versions: the body of a write is the secret, and replaces the previous one. */
 import {
   definePath,
+  isScan,
   type JsonNode,
   LogicalError,
   type LogicalRequest,
@@ -12,6 +13,7 @@ import {
   RawJson,
   type RequestContext,
   STORED_JSON_LIMITS,
+  scanNames,
 } from "@strongroom/logical";
 import { deletePlain, listPlain, readPlain, writePlain } from "./plain-rows.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
@@ -24,9 +26,12 @@ export const pathPlain: PathDefinition = definePath({
     read: { summary: "Read a secret.", handler: (context, _request, fields) => read(context, readableKey(fields)) },
     list: {
       summary: "List the secrets and folders below a path.",
-      handler: async ({ storage }, _request, fields) => {
+      scans: true,
+      handler: async ({ storage }, request, fields) => {
         const path = fields.get("path") ?? "";
-        return listResponse(await listPlain(storage, path === "" || path.endsWith("/") ? path : `${path}/`));
+        const prefix = path === "" || path.endsWith("/") ? path : `${path}/`;
+        const list = (folder: string): Promise<string[]> => listPlain(storage, prefix + folder);
+        return listResponse(await (isScan(request) ? scanNames(list) : list("")));
       },
     },
     create: { summary: "Write a secret.", handler: (c, request, fields) => write(c, request, secretKey(fields)) },

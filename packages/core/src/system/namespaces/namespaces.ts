@@ -1,28 +1,26 @@
 /** `sys/namespaces` and `sys/internal/ui/namespaces`: lists of the namespaces below the request's. */
+import { isScan } from "@strongroom/logical";
 import { namespaceOf } from "../../common/namespace.ts";
-import { deniedByPolicy } from "../../request/errors.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 import { namespaceBody } from "./namespace-body.ts";
 
-export function namespacesPath({ namespaces, policies }: CoreServices): SystemPath {
+export function namespacesPath({ namespaces }: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "namespaces",
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { scan: { type: "bool", description: "List all descendants; needs the scan capability.", default: false } },
+    fields: {},
     operations: {
       list: {
         summary: "The children of this namespace.",
-        handler: ({ transaction, token, request }, fields) => {
-          const scan = fields.get("scan");
-          const acl = policies.aclOf(transaction, token, "read");
-          if (scan && acl.check({ path: request.path, operation: "scan" }).outcome === "denied") throw deniedByPolicy();
+        scans: true,
+        handler: ({ transaction, request }) => {
           const own = namespaceOf(transaction);
           const tree = namespaces.tree(transaction, "read");
           const bodies = new Map(
-            (scan ? tree.descendants(own) : tree.children(own)).map((namespace) => [
+            (isScan(request) ? tree.descendants(own) : tree.children(own)).map((namespace) => [
               namespace.path.slice(own.path.length),
               namespaceBody(namespace, namespaces.details(transaction, namespace)),
             ]),
