@@ -73,6 +73,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "duties",
     "offline",
   ],
+  "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "session", "services"],
   "packages/core": [
     "common",
     "background",

@@ -8,6 +8,7 @@ import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { fill, startFillable } from "./filled-server.ts";
+import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { requireWrk, wrkRecipe } from "./wrk.ts";
@@ -125,8 +126,4 @@ function tableOf(sizes: readonly Size[], [few = [], many = []]: readonly (readon
     row("median, ms", "p50Ms", 2) +
     row("CPU of the server, µs", "cpuUs", 0)
   );
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { failover } from "./failover.ts";
 import { fill, startFillable } from "./filled-server.ts";
+import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { processMemory } from "./process-memory.ts";
@@ -175,10 +176,6 @@ function compare(without: Figures, withAll: Figures): void {
       times("resident memory", without.residentMib, withAll.residentMib) +
       times("anonymous memory", without.anonymousMib, withAll.anonymousMib),
   );
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }
 
 function mean(values: readonly number[]): number {

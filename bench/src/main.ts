@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME [options]`: the macro benchmarks. Each prints a table and writes its figures as JSON. */
 
 import { auditBench } from "./audit-bench.ts";
+import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
 import { failoverBench } from "./failover-bench.ts";
@@ -16,6 +17,7 @@ import { vaultBench } from "./vault.ts";
 import { watchBench } from "./watch.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  client: clientBench,
   cluster: clusterBench,
   command: commandBench,
   audit: auditBench,

@@ -1,4 +1,4 @@
-/** Builds the npm package of the client library: one JavaScript file for Node 20 and newer, and its types. */
+/** Builds the npm package of the client library: bundled JavaScript for Node 20 and newer, and its types. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,9 +15,10 @@ export async function clientPackage(root: string, release: string): Promise<void
   const types = join(release, "staging/types");
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
-  const build = await rolldown({ ...COMMON_OPTIONS, cwd: root, input: join(source, "src/index.ts") });
-  const file = join(directory, "index.js");
-  const { output } = await build.write({ file, format: "esm", codeSplitting: false });
+  // grpc-js loads this only for channelz and ORCA, which the client does not use. Parsing it would slow each start.
+  const external = ["@grpc/proto-loader"];
+  const build = await rolldown({ ...COMMON_OPTIONS, external, cwd: root, input: join(source, "src/index.ts") });
+  const { output } = await build.write({ dir: directory, format: "esm", comments: false });
   await build.close();
   execFileSync("tsc", ["-p", join(root, "packaging/client.tsconfig.json"), "--outDir", types], { stdio: "inherit" });
   copyDeclarations(types, join(directory, "types"), "client/src/index.d.ts");
@@ -33,6 +34,7 @@ export async function clientPackage(root: string, release: string): Promise<void
   });
   copyFileSync(join(root, "LICENSE"), join(directory, "LICENSE"));
   copyFileSync(join(source, "README.md"), join(directory, "README.md"));
-  writeFileSync(join(directory, "THIRD-PARTY-LICENSES.txt"), licenceTexts(packagesOf(output[0].moduleIds)));
+  const modules = output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
+  writeFileSync(join(directory, "THIRD-PARTY-LICENSES.txt"), licenceTexts(packagesOf(modules)));
   pack(directory, release);
 }

@@ -7,7 +7,7 @@ import { fromUtf8 } from "@strongroom/runtime";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { afterEach, describe, expect, it } from "vitest";
 import { makeServerCertificates } from "../../cluster/src/identity/certificates.ts";
-import { type ClientParts, StrongroomClient } from "./client.ts";
+import { StrongroomClient } from "./client.ts";
 import {
   AbortedError,
   CallError,
@@ -19,6 +19,7 @@ import {
   SealedError,
   UnavailableError,
 } from "./errors.ts";
+import type { ClientParts } from "./settings.ts";
 import { type FakeNode, Refusal, startFakeNode } from "./testing/fake-node.ts";
 import type { ConnectOptions } from "./types.ts";
 

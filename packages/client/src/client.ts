@@ -1,22 +1,14 @@
 /** A connection to a cluster: one channel for each node, typed calls, and retries. */
-import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
-import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { Caller } from "./caller.ts";
-import { Channel } from "./channel.ts";
-import { trustFrom } from "./credentials.ts";
-import { Kv } from "./kv.ts";
-import { type Environment, settingsFrom } from "./settings.ts";
-import { Sys } from "./sys.ts";
+import type { Services } from "./open-services.ts";
+import type { Database } from "./services/database.ts";
+import type { Kv } from "./services/kv.ts";
+import type { Leases } from "./services/leases.ts";
+import type { Logical } from "./services/logical.ts";
+import type { Sys } from "./services/sys.ts";
+import type { Tokens } from "./services/tokens.ts";
+import type { Transit } from "./services/transit.ts";
+import type { ClientParts } from "./settings.ts";
 import type { ConnectOptions } from "./types.ts";
-import { uuidV7 } from "./uuid-v7.ts";
-
-export interface ClientParts {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly random: Random;
-  readonly entropy: Entropy;
-  readonly environment: Environment;
-}
 
 /**
  * ```ts
@@ -28,38 +20,52 @@ export interface ClientParts {
  */
 export class StrongroomClient {
   readonly sys: Sys;
-  readonly #caller: Caller;
-  readonly #drawRequestId: () => string;
+  readonly logical: Logical;
+  readonly leases: Leases;
+  readonly tokens: Tokens;
+  readonly #services: Services;
+  /** One object for each mount, because it owns the mount's cache. */
+  readonly #kvMounts = new Map<string, Kv>();
 
-  private constructor(caller: Caller, drawRequestId: () => string) {
-    this.sys = new Sys(caller);
-    this.#caller = caller;
-    this.#drawRequestId = drawRequestId;
+  private constructor(services: Services) {
+    this.sys = services.sys;
+    this.logical = services.logical;
+    this.leases = services.leases;
+    this.tokens = services.tokens;
+    this.#services = services;
   }
 
   /**
-   * Fills missing `options` from the environment. Connects at once only to fetch a CA that is known by its fingerprint:
-   * other connections are made by the first call. Throws `ClientOptionsError` or `UnavailableError`.
+   * Fills missing `options` from the environment. Connects at once only to log in, or to fetch a CA that is known by its
+   * fingerprint. Throws `ClientOptionsError`, `UnavailableError`, or the error of the login.
    */
   static async connect(options: ConnectOptions = {}, given: Partial<ClientParts> = {}): Promise<StrongroomClient> {
-    const clock = given.clock ?? nodeClock;
-    const timers = given.timers ?? nodeTimers;
-    const entropy = given.entropy ?? nodeEntropy;
-    const settings = settingsFrom(options, given.environment ?? process.env);
-    const trust = await trustFrom(settings, timers);
-    const channels = settings.addresses.map((address) => new Channel(address, trust));
-    const caller = new Caller({ ...settings, channels }, { clock, timers, random: given.random ?? nodeRandom });
-    return new StrongroomClient(caller, () => uuidV7(clock.wallMs(), entropy));
+    // gRPC and the descriptors load here, so that a process that never connects does not pay for them.
+    const { openServices } = await import("./open-services.ts");
+    return new StrongroomClient(await openServices(options, given));
   }
 
   /** The KV engine at `mount`, such as `secret`. Makes no call. */
   kv(mount: string): Kv {
-    return new Kv(this.#caller, mount, this.#drawRequestId);
+    const name = mount.replace(/\/$/, "");
+    const kv = this.#kvMounts.get(name) ?? this.#services.kv(name);
+    this.#kvMounts.set(name, kv);
+    return kv;
   }
 
-  /** Closes the connections. Running calls fail. Idempotent. */
+  /** The transit engine at `mount`. Makes no call. */
+  transit(mount = "transit"): Transit {
+    return this.#services.transit(mount);
+  }
+
+  /** The database engine at `mount`. Makes no call. */
+  database(mount = "database"): Database {
+    return this.#services.database(mount);
+  }
+
+  /** Ends renewals, watches and connections. Running calls fail. Revokes nothing. Idempotent. */
   close(): void {
-    this.#caller.close();
+    this.#services.close();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

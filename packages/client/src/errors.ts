@@ -7,6 +7,7 @@ import { StrongroomError } from "@strongroom/runtime";
 /** Thrown if the options of the client or of a call are invalid. */
 export class ClientOptionsError extends StrongroomError {
   readonly code = "client_options";
+  readonly retryable = false;
 }
 
 export interface CallFailure {
@@ -17,18 +18,35 @@ export interface CallFailure {
   readonly grpcStatus: number;
   /** The request id in the server's audit trail, if a server responded. */
   readonly recordedAs?: string | undefined;
+  /** The idempotency key of a write whose outcome is unknown. */
+  readonly requestId?: string | undefined;
   readonly cause?: unknown;
 }
 
-/**
- * Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`; repeating the
- * call does not help.
- */
+/** Codes of conditions that pass without a change to the call. */
+const TEMPORARY: ReadonlySet<string> = new Set([
+  "sealed",
+  "unavailable",
+  "leadership_lost",
+  "closing",
+  "overloaded",
+  "not_committed",
+  "disk_full",
+  "data_damaged",
+  "audit_unavailable",
+  "prepared_stale",
+  "revocation_pending",
+]);
+
+/** Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`. */
 export class CallError extends StrongroomError {
   readonly code: string;
   readonly address: string;
   readonly grpcStatus: number;
   readonly recordedAs: string | undefined;
+  readonly requestId: string | undefined;
+  /** True if the same call may succeed later, and repeating it cannot apply a write twice. */
+  readonly retryable: boolean;
 
   constructor(message: string, failure: CallFailure) {
     super(message, { cause: failure.cause });
@@ -36,6 +54,8 @@ export class CallError extends StrongroomError {
     this.address = failure.address;
     this.grpcStatus = failure.grpcStatus;
     this.recordedAs = failure.recordedAs;
+    this.requestId = failure.requestId;
+    this.retryable = TEMPORARY.has(failure.code);
   }
 }
 
@@ -62,9 +82,15 @@ export class NotCommittedError extends CallError {}
 
 /**
  * Thrown if the write may have taken effect, or may do so later; in either case completely. Read the secret, or repeat
- * the write with the same `requestId`.
+ * the write with this error's `requestId`.
  */
 export class OutcomeUnknownError extends CallError {}
 
 /** Thrown if the caller's signal ended the call. A write may have taken effect. */
 export class AbortedError extends CallError {}
+
+/** Thrown if the server accepted a request, but its response is not what the caller needs. */
+export class ResponseError extends StrongroomError {
+  readonly code = "unexpected_response";
+  readonly retryable = false;
+}

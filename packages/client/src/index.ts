@@ -12,17 +12,28 @@ export {
   NotCommittedError,
   OutcomeUnknownError,
   PermissionDeniedError,
+  ResponseError,
   SealedError,
   UnavailableError,
 } from "./errors.ts";
-export type { Kv } from "./kv.ts";
-export type { Sys } from "./sys.ts";
+export type { Database, DatabaseCredentials } from "./services/database.ts";
+export type { Kv } from "./services/kv.ts";
+export type { KeepOptions, KeptLease, Leases } from "./services/leases.ts";
+export type { ApiResponse, Logical, RawResponse, RequestOptions } from "./services/logical.ts";
+export type { Sys } from "./services/sys.ts";
+export type { CreateTokenOptions, Tokens } from "./services/tokens.ts";
+export type { CipherOptions, SignatureOptions, Transit } from "./services/transit.ts";
+export { auth, type LoginMethods, type SecretSource } from "./session/login-methods.ts";
 export type {
+  CacheOptions,
   CallOptions,
   ConnectOptions,
   DeleteOptions,
   GetOptions,
   JsonObject,
+  Lease,
+  Leased,
+  LoginMethod,
   NodeStatus,
   PutOptions,
   RetryOptions,
@@ -30,5 +41,8 @@ export type {
   Secret,
   SecretMetadata,
   SecretVersion,
+  TokenInfo,
+  WatchEvent,
+  WatchOptions,
   WriteOptions,
 } from "./types.ts";

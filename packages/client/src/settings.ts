@@ -5,12 +5,22 @@
  * names it.
  */
 import { readFileSync } from "node:fs";
-import { asError } from "@strongroom/runtime";
-import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
+import { createSecureContext } from "node:tls";
+import { asError, type Clock, type Entropy, type Random, type Timers } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
-import type { ConnectOptions, RetryOptions } from "./types.ts";
+import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
+import type { CacheOptions, ConnectOptions, RetryOptions } from "./types.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The outside world, which tests replace. */
+export interface ClientParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly entropy: Entropy;
+  readonly environment: Environment;
+}
 
 export interface Settings {
   /** At least one. */
@@ -20,33 +30,72 @@ export interface Settings {
     /** Undefined: the CAs that Node trusts. */
     | { readonly kind: "ca"; readonly pem: string | Uint8Array | undefined }
     | { readonly kind: "fingerprint"; readonly sha256: string };
+  /** The client certificate and its key, in PEM. */
+  readonly identity: { readonly cert: Buffer; readonly key: Buffer } | undefined;
   readonly token: string | undefined;
   readonly namespace: string | undefined;
   readonly deadlineMs: number;
   readonly retry: RetryOptions;
+  readonly cache: CacheOptions | undefined;
 }
 
 const DEFAULT_GRPC_PORT = 8202;
 const DEFAULT_DEADLINE_MS = 10_000;
+const DEFAULT_CACHE: CacheOptions = { maxEntries: 1000, maxAgeMs: 300_000, maxStaleMs: 86_400_000 };
 const DEFAULT_RETRY: RetryOptions = { maxTries: Number.MAX_SAFE_INTEGER, firstDelayMs: 50, maxDelayMs: 500 };
 
 /** Throws `ClientOptionsError`. */
 export function settingsFrom(options: ConnectOptions, environment: Environment): Settings {
-  const token = options.token ?? fromEnvironment(environment, "TOKEN");
-  if (token !== undefined && !/^[\x21-\x7e]{1,8192}$/.test(token)) {
-    throw new ClientOptionsError("the token contains a character that no token has");
-  }
+  if (options.token !== undefined && options.auth !== undefined)
+    throw new ClientOptionsError("give token or auth, not both");
+  const token = options.auth === undefined ? (options.token ?? fromEnvironment(environment, "TOKEN")) : undefined;
+  if (token !== undefined) checkToken(token);
+  const namespace = options.namespace ?? fromEnvironment(environment, "NAMESPACE");
+  if (!/^[\x20-\x7e]*$/.test(namespace ?? "")) throw new ClientOptionsError("the namespace must be printable ASCII");
   const deadlineMs = options.deadlineMs ?? DEFAULT_DEADLINE_MS;
   if (!(deadlineMs > 0)) throw new ClientOptionsError("deadlineMs must be more than 0");
   const addresses = addressesFrom(options, environment);
   return {
     addresses,
     security: securityFrom(options, environment, addresses),
+    identity: identityFrom(options),
     token,
-    namespace: options.namespace ?? fromEnvironment(environment, "NAMESPACE"),
+    namespace,
     deadlineMs,
     retry: { ...DEFAULT_RETRY, ...options.retry },
+    cache: cacheFrom(options),
   };
+}
+
+/** Throws `ClientOptionsError`. The error of grpc-js for invalid metadata would contain the token. */
+export function checkToken(token: string): void {
+  if (!/^[\x21-\x7e]{1,8192}$/.test(token)) {
+    throw new ClientOptionsError("the token contains a character that no token has");
+  }
+}
+
+function cacheFrom({ cache = false }: ConnectOptions): CacheOptions | undefined {
+  if (cache === false) return undefined;
+  const limits = cache === true ? DEFAULT_CACHE : { ...DEFAULT_CACHE, ...cache };
+  for (const [name, value] of Object.entries(limits)) {
+    if (!(name in DEFAULT_CACHE)) throw new ClientOptionsError(`there is no option cache.${name}`);
+    if (!(value >= 0)) throw new ClientOptionsError(`cache.${name} must be a number of at least 0`);
+  }
+  return limits;
+}
+
+function identityFrom({ clientCert, clientKey }: ConnectOptions): Settings["identity"] {
+  if (clientCert === undefined && clientKey === undefined) return undefined;
+  if (clientCert === undefined || clientKey === undefined) {
+    throw new ClientOptionsError("give clientCert and clientKey together");
+  }
+  const identity = { cert: Buffer.from(clientCert), key: Buffer.from(clientKey) };
+  try {
+    createSecureContext(identity);
+  } catch (cause) {
+    throw new ClientOptionsError("clientCert and clientKey must be a certificate and its key, in PEM", { cause });
+  }
+  return identity;
 }
 
 function addressesFrom(options: ConnectOptions, environment: Environment): readonly TargetAddress[] {

@@ -9,8 +9,13 @@ export interface ConnectOptions {
   readonly addresses?: readonly string[] | undefined;
   /** A single address instead of `addresses`. */
   readonly address?: string | undefined;
-  /** Sent with each call that needs one. */
+  /** Sent with each call that needs one. The client does not renew it. */
   readonly token?: string | undefined;
+  /** Instead of `token`: the client logs in, renews its token, and logs in again before the token expires. */
+  readonly auth?: LoginMethod | undefined;
+  /** A client certificate in PEM, for `auth.cert` or for a listener that requires one. */
+  readonly clientCert?: string | Uint8Array | undefined;
+  readonly clientKey?: string | Uint8Array | undefined;
   /** The CA of the servers' certificates, in PEM. */
   readonly caCert?: string | Uint8Array | undefined;
   readonly caCertFile?: string | undefined;
@@ -21,10 +26,31 @@ export interface ConnectOptions {
    * the environment alone names the server, by `http://`.
    */
   readonly insecure?: boolean | undefined;
+  /** The namespace of logins and of all paths. Default: the root. */
   readonly namespace?: string | undefined;
   /** The time limit of a call with all its attempts. Default: 10 s. */
   readonly deadlineMs?: number | undefined;
   readonly retry?: Partial<RetryOptions> | undefined;
+  /** Caches the results of `kv.get`. Default: no cache. */
+  readonly cache?: boolean | Partial<CacheOptions> | undefined;
+  /** Receives failures of background work, such as a renewal. Default: `process.emitWarning`. */
+  readonly onError?: ((error: Error) => void) | undefined;
+  /** Aborts `connect`. It has no effect on later calls. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Called for each login. Returns the request that logs in, or an existing token. `auth` has the usual methods. */
+export type LoginMethod = () => Promise<
+  { readonly path: string; readonly data: JsonObject } | { readonly token: string }
+>;
+
+export interface CacheOptions {
+  /** Secrets for each mount; the least recently used one is dropped. Default: 1,000. */
+  readonly maxEntries: number;
+  /** A secret is read again after this time, so that policies and scheduled deletions apply. Default: 5 minutes. */
+  readonly maxAgeMs: number;
+  /** How long a secret is served while the cluster is unavailable. Default: 24 hours. */
+  readonly maxStaleMs: number;
 }
 
 export interface RetryOptions {
@@ -48,6 +74,8 @@ export interface CallOptions {
 export interface GetOptions extends CallOptions {
   /** Default: the newest. */
   readonly version?: number | undefined;
+  /** False bypasses the client's cache. */
+  readonly cache?: boolean | undefined;
 }
 
 export interface WriteOptions extends CallOptions {
@@ -88,6 +116,64 @@ export interface Secret<Data = JsonObject> {
   /** The same data as the bytes that were written. */
   readonly bytes: Uint8Array | undefined;
   readonly version: SecretVersion;
+  /** Set if the cluster is unavailable and this is the last version that the cache has seen. */
+  readonly stale?: true;
+}
+
+export interface WatchOptions {
+  /** The revision of the last event handled. Default: from now on. */
+  readonly after?: string | undefined;
+  /** Adds `data` to events of the type `put`. */
+  readonly values?: boolean | undefined;
+  /** How long the watch tries to connect or reconnect before it throws. Default: no limit. */
+  readonly deadlineMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export type WatchEvent<Data = JsonObject> =
+  | {
+      /** `metadata`: only settings or older versions have changed. */
+      readonly type: "put" | "delete" | "metadata";
+      readonly revision: string;
+      readonly path: string;
+      /** The current version after the change; 0 if there is none. */
+      readonly version: number;
+      /** Undefined without the option `values`, and if the version can no longer be read. */
+      readonly data: Data | undefined;
+    }
+  /** All changes up to `revision` were delivered. */
+  | { readonly type: "bookmark"; readonly revision: string }
+  /** Changes were lost. Read the secrets again; the watch continues. */
+  | { readonly type: "resync"; readonly revision: string; readonly reason: string };
+
+export interface Lease {
+  readonly id: string;
+  /** The remaining lifetime at the time of the response. */
+  readonly ttlSeconds: number;
+  readonly renewable: boolean;
+}
+
+/** A dynamic secret. */
+export interface Leased<Data = JsonObject> {
+  readonly data: Data;
+  readonly lease: Lease;
+}
+
+export interface TokenInfo {
+  /** Empty for a batch token. */
+  readonly accessor: string;
+  /** The policies of the token and of its identity. */
+  readonly policies: readonly string[];
+  readonly metadata: Readonly<Record<string, string>>;
+  /** The remaining lifetime; 0 for a token that never expires. */
+  readonly ttlSeconds: number;
+  readonly renewable: boolean;
+  readonly entityId: string;
+  /** `service` or `batch`. */
+  readonly type: string;
+  readonly orphan: boolean;
+  /** The remaining uses; 0 without a limit. */
+  readonly numUses: number;
 }
 
 export interface SecretMetadata {

@@ -13,6 +13,14 @@ export const nodeClock: Clock = {
   wallMs: () => Date.now(),
 };
 
+/** Timers that do not keep the process running, for a library's work in the background. */
+export const nodeBackgroundTimers: Pick<Timers, "after"> = {
+  after(delayMs, callback) {
+    const timer = setTimeout(callback, delayMs).unref();
+    return () => clearTimeout(timer);
+  },
+};
+
 export const nodeTimers: Timers = {
   after(delayMs, callback) {
     const timer = setTimeout(callback, delayMs);

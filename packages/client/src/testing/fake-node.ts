@@ -5,12 +5,14 @@ import {
   type GetRequest,
   GetResponseSchema,
   KvService,
+  LogicalService,
   type PutRequest,
   PutResponseSchema,
   SealStateSchema,
   SealStatusResponseSchema,
   SysService,
   serviceDefinition,
+  TokenService,
   timestampFromMs,
   VersionSchema,
 } from "@strongroom/proto";
@@ -83,6 +85,12 @@ export async function startFakeNode(
         state: create(SealStateSchema, { type: "shamir", sealed: true, threshold: 3 }),
       }),
     ),
+  });
+  server.addService(serviceDefinition(TokenService), {
+    lookupSelf: answer(() => create(TokenService.method.lookupSelf.output, { info: {} })),
+  });
+  server.addService(serviceDefinition(LogicalService), {
+    execute: answer(() => create(LogicalService.method.execute.output, { status: 204 })),
   });
   const credentials =
     secure === undefined

@@ -1,6 +1,6 @@
 /** Parses addresses of gRPC listeners. */
 import { isIP } from "node:net";
-import { ClientOptionsError } from "./errors.ts";
+import { ClientOptionsError } from "../errors.ts";
 
 export interface TargetAddress {
   /** A name or an IP address, without brackets. */

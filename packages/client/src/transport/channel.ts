@@ -1,5 +1,5 @@
 /** One node's gRPC listener. grpc-js connects when the first call is made and again whenever the connection was lost. */
-import { type CallOptions, type ClientOptions, type Metadata, status } from "@grpc/grpc-js";
+import { type CallOptions, type ClientOptions, Metadata, status } from "@grpc/grpc-js";
 import {
   create,
   type DescMessage,
@@ -9,9 +9,12 @@ import {
   type MessageShape,
   methodDefinition,
 } from "@strongroom/proto";
+import { asError, type Timers } from "@strongroom/runtime";
+import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
 import { channelSecurity, type Trust } from "./credentials.ts";
 import type { TryError } from "./failure.ts";
+import { onAbort } from "./signals.ts";
 
 /** The largest message that a server accepts. A list of names may be longer. */
 const MAX_SENT_BYTES = 4 * 1024 * 1024;
@@ -41,6 +44,20 @@ export type UnaryMethod<I extends DescMessage, O extends DescMessage> = DescMeth
   readonly output: O;
 };
 
+export type StreamMethod<I extends DescMessage, O extends DescMessage> = DescMethod & {
+  readonly methodKind: "server_streaming";
+  readonly input: I;
+  readonly output: O;
+};
+
+export interface StreamLimits {
+  readonly signal: AbortSignal;
+  /** The longest wait for the first message. */
+  readonly firstMs: number;
+  /** The longest wait for each further message. */
+  readonly silenceMs: number;
+}
+
 export interface Try {
   readonly metadata: Metadata;
   /** Milliseconds since 1970. */
@@ -52,9 +69,9 @@ export class Channel {
   readonly address: string;
   readonly #client: GrpcClient;
 
-  constructor(address: TargetAddress, trust: Trust) {
+  constructor(address: TargetAddress, trust: Trust, identity: Settings["identity"]) {
     this.address = formatAddress(address);
-    const { credentials, options } = channelSecurity(trust, address);
+    const { credentials, options } = channelSecurity(trust, address, identity);
     this.#client = new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
   }
 
@@ -89,7 +106,49 @@ export class Channel {
     });
   }
 
+  /** Reads a stream that has no regular end. Throws a `TryError` when it ends or falls silent. */
+  async *stream<I extends DescMessage, O extends DescMessage>(
+    method: StreamMethod<I, O>,
+    request: MessageInitShape<I>,
+    { metadata, signal, firstMs, silenceMs, timers }: StreamLimits & { metadata: Metadata; timers: Timers },
+  ): AsyncGenerator<MessageShape<O>, never> {
+    const { path, requestSerialize, responseDeserialize } = methodDefinition(method);
+    const message = create(method.input, request);
+    const call = this.#client.raw.makeServerStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      message,
+      metadata,
+    );
+    // Cancelling emits an error after the loop has stopped listening.
+    call.on("error", () => undefined);
+    const unlink = onAbort(signal, () => call.cancel());
+    const timeOut = (): void => void call.destroy(streamError(status.DEADLINE_EXCEEDED, "the stream is silent"));
+    let cancelTimer = timers.after(firstMs, timeOut);
+    try {
+      for await (const response of call) {
+        // The consumer's time does not count as silence.
+        cancelTimer();
+        signal.throwIfAborted();
+        yield response as MessageShape<O>;
+        cancelTimer = timers.after(silenceMs, timeOut);
+      }
+      throw streamError(status.UNAVAILABLE, "the stream ended");
+    } catch (error) {
+      throw Object.assign(asError(error), { sent: true });
+    } finally {
+      cancelTimer();
+      unlink();
+      call.cancel();
+    }
+  }
+
   close(): void {
     this.#client.close();
   }
+}
+
+function streamError(code: status, details: string): Error {
+  return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
 }

@@ -4,12 +4,12 @@
  */
 import { SysService } from "@strongroom/proto";
 import { fromHex } from "@strongroom/runtime";
-import type { Caller } from "./caller.ts";
+import { ClientOptionsError } from "../errors.ts";
+import type { Caller } from "../transport/caller.ts";
+import type { CallOptions, NodeStatus, SealState } from "../types.ts";
 import { nodeStatusFrom, sealStateFrom } from "./convert.ts";
-import { ClientOptionsError } from "./errors.ts";
-import type { CallOptions, NodeStatus, SealState } from "./types.ts";
 
-const OPEN = { write: false, authenticated: false } as const;
+const OPEN = { write: false, nodeLocal: true } as const;
 
 export class Sys {
   readonly #caller: Caller;

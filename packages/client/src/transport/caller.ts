@@ -5,11 +5,12 @@
  */
 import { Metadata, status } from "@grpc/grpc-js";
 import type { DescMessage, MessageInitShape, MessageShape } from "@strongroom/proto";
-import { asError, type Clock, type Random, type Timers } from "@strongroom/runtime";
-import type { Channel, UnaryMethod } from "./channel.ts";
-import { AbortedError, type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownError } from "./errors.ts";
-import { type Failure, readFailure } from "./failure.ts";
-import type { CallOptions, RetryOptions } from "./types.ts";
+import { asError, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
+import { type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownError } from "../errors.ts";
+import type { CallOptions, RetryOptions } from "../types.ts";
+import type { Channel, StreamLimits, StreamMethod, UnaryMethod } from "./channel.ts";
+import { type Failure, isInvalidToken, readFailure } from "./failure.ts";
+import { throwIfAborted } from "./signals.ts";
 
 /** With several nodes, one attempt may use this part of the remaining time before the next node is tried. */
 const TRY_SHARE = 1 / 3;
@@ -23,7 +24,6 @@ const LAST_TRY_MS_MAX = 200;
 
 export interface CallerOptions {
   readonly channels: readonly Channel[];
-  readonly token: string | undefined;
   readonly namespace: string | undefined;
   readonly deadlineMs: number;
   readonly retry: RetryOptions;
@@ -38,8 +38,17 @@ export interface CallerParts {
 export interface CallKind {
   /** Whether the call changes something: then the outcome of a lost attempt matters. */
   readonly write: boolean;
-  /** Whether the call sends the token. */
-  readonly authenticated: boolean;
+  readonly token?: string | undefined;
+  /** The call concerns the node itself, so it has no namespace. */
+  readonly nodeLocal?: boolean;
+  /** The idempotency key in the request. */
+  readonly requestId?: string;
+  /** The server may ignore that key, so the call ends after an attempt that may have taken effect. */
+  readonly atMostOnce?: boolean;
+}
+
+interface StreamOptions extends StreamLimits {
+  readonly token: string | undefined;
 }
 
 export class Caller {
@@ -65,7 +74,7 @@ export class Caller {
     const { clock } = this.#parts;
     const { channels } = this.#options;
     const endMs = clock.monotonicMs() + deadlineMs;
-    const tries = new Tries(kind.write, channels.length, this.#options.retry);
+    const tries = new Tries(kind, channels.length, this.#options.retry);
     const metadata = this.#metadata(kind);
     for (;;) {
       if (this.#closed) throw new ClientOptionsError("this client is closed");
@@ -81,13 +90,38 @@ export class Caller {
         throwIfAborted(channel.address, signal);
         const failure = readFailure(asError(thrown), channel.address);
         const pauseBoundMs = tries.failed(failure);
-        // Another call may have moved on already.
-        if (this.#preferred === index) this.#preferred = (index + 1) % channels.length;
+        this.#leave(index);
         const pauseMs = pauseBoundMs === 0 ? 0 : this.#parts.random.below(Math.ceil(pauseBoundMs) + 1);
         const neededMs = pauseMs + Math.min(LAST_TRY_MS_MAX, deadlineMs * LAST_TRY_SHARE);
         if (clock.monotonicMs() + neededMs >= endMs) throw tries.verdict(failure);
-        if (pauseMs > 0) await this.#pause(pauseMs, signal);
+        if (pauseMs > 0) await sleep(this.#parts.timers, pauseMs, signal);
       }
+    }
+  }
+
+  /** Streams from one node. Throws a `CallError`; after a temporary one, the next call goes to another node. */
+  async *stream<I extends DescMessage, O extends DescMessage>(
+    method: StreamMethod<I, O>,
+    request: MessageInitShape<I>,
+    { token, signal, firstMs, silenceMs }: StreamOptions,
+  ): AsyncGenerator<MessageShape<O>, never> {
+    const index = this.#preferred;
+    const channel = this.#options.channels[index] as Channel;
+    throwIfAborted(channel.address, signal);
+    const { timers } = this.#parts;
+    try {
+      return yield* channel.stream(method, request, {
+        metadata: this.#metadata({ token }),
+        signal,
+        firstMs,
+        silenceMs,
+        timers,
+      });
+    } catch (thrown) {
+      throwIfAborted(channel.address, signal);
+      const { error } = readFailure(asError(thrown), channel.address);
+      if (error.retryable) this.#leave(index);
+      throw error;
     }
   }
 
@@ -97,38 +131,31 @@ export class Caller {
     for (const channel of this.#options.channels) channel.close();
   }
 
-  #metadata({ authenticated }: CallKind): Metadata {
-    const { token, namespace } = this.#options;
+  #metadata({ token, nodeLocal }: Pick<CallKind, "token" | "nodeLocal">): Metadata {
+    const { namespace } = this.#options;
     const metadata = new Metadata();
-    if (authenticated && token !== undefined) metadata.set("x-vault-token", token);
-    if (authenticated && namespace !== undefined) metadata.set("x-vault-namespace", namespace);
+    if (token !== undefined) metadata.set("x-vault-token", token);
+    if (!nodeLocal && namespace !== undefined) metadata.set("x-vault-namespace", namespace);
     return metadata;
   }
 
-  #pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        cancel();
-        signal?.removeEventListener("abort", finish);
-        resolve();
-      };
-      const cancel = this.#parts.timers.after(delayMs, finish);
-      signal?.addEventListener("abort", finish, { once: true });
-    });
+  /** Prefers the next node, unless another call has moved on already. */
+  #leave(index: number): void {
+    if (this.#preferred === index) this.#preferred = (index + 1) % this.#options.channels.length;
   }
 }
 
 /** What the attempts of a call have shown so far. */
 class Tries {
-  readonly #write: boolean;
+  readonly #kind: CallKind;
   readonly #channels: number;
   readonly #retry: RetryOptions;
   readonly #sealed = new Set<string>();
   #count = 0;
   #uncertain: Failure | undefined;
 
-  constructor(write: boolean, channels: number, retry: RetryOptions) {
-    this.#write = write;
+  constructor(kind: CallKind, channels: number, retry: RetryOptions) {
+    this.#kind = kind;
     this.#channels = channels;
     this.#retry = retry;
   }
@@ -138,6 +165,7 @@ class Tries {
     this.#count += 1;
     if (failure.kind === "final") throw this.verdict(failure);
     if (failure.kind === "uncertain") this.#uncertain = failure;
+    if (failure.kind === "uncertain" && this.#kind.atMostOnce) throw this.verdict(failure);
     if (failure.kind === "sealed") this.#sealed.add(failure.error.address);
     else this.#sealed.delete(failure.error.address);
     // Only a person can unseal a node, so the call does not wait for it.
@@ -154,18 +182,18 @@ class Tries {
    * that have changed since, or it would be refused itself.
    */
   verdict(last: Failure): CallError {
-    if (!this.#write || isRefusal(last)) return last.error;
+    if (!this.#kind.write || isRefusal(last)) return last.error;
     if (this.#uncertain === undefined) return last.kind === "clean" ? notCommitted(last.error) : last.error;
-    return new OutcomeUnknownError(
-      `the write may have happened or not: ${this.#uncertain.error.message}; read, or send it again with the same request id`,
-      {
-        code: "outcome_unknown",
-        address: this.#uncertain.error.address,
-        grpcStatus: this.#uncertain.error.grpcStatus,
-        recordedAs: this.#uncertain.error.recordedAs,
-        cause: last.error,
-      },
-    );
+    const { atMostOnce, requestId } = this.#kind;
+    const advice = atMostOnce ? "read before you send it again" : "read, or send it again with the same request id";
+    return new OutcomeUnknownError(`the write may have happened or not: ${this.#uncertain.error.message}; ${advice}`, {
+      code: "outcome_unknown",
+      address: this.#uncertain.error.address,
+      grpcStatus: this.#uncertain.error.grpcStatus,
+      recordedAs: this.#uncertain.error.recordedAs,
+      requestId: atMostOnce ? undefined : requestId,
+      cause: last.error,
+    });
   }
 }
 
@@ -190,17 +218,8 @@ function notCommitted(error: CallError): NotCommittedError {
   });
 }
 
-/** True if a server refused the request itself. A refusal of its id does not reveal the outcome. */
+/** True if a server refused the request itself. A refusal of its id or token does not reveal the outcome. */
 function isRefusal({ kind, error }: Failure): boolean {
+  if (isInvalidToken(error)) return false;
   return kind === "final" && REFUSALS.has(error.grpcStatus) && !error.code.startsWith("idempotency_key_");
-}
-
-function throwIfAborted(address: string, signal: AbortSignal | undefined): void {
-  if (signal === undefined || !signal.aborted) return;
-  throw new AbortedError("the call was aborted", {
-    code: "aborted",
-    address,
-    grpcStatus: status.CANCELLED,
-    cause: signal.reason,
-  });
 }

@@ -4,9 +4,10 @@ import { isIP } from "node:net";
 import { checkServerIdentity, connect, createSecureContext, type TLSSocket } from "node:tls";
 import { type ChannelCredentials, type ClientOptions, credentials } from "@grpc/grpc-js";
 import { asError, type Timers } from "@strongroom/runtime";
+import { type CallError, ClientOptionsError, UnavailableError } from "../errors.ts";
+import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
-import { type CallError, ClientOptionsError, UnavailableError } from "./errors.ts";
-import type { Settings } from "./settings.ts";
+import { onAbort, throwIfAborted } from "./signals.ts";
 
 /** Used as the server name if an IP address is dialled: RFC 6066 §3 does not allow addresses. */
 const NO_SERVER_NAME = "node.strongroom.internal";
@@ -22,7 +23,7 @@ export interface ChannelSecurity {
 export type Trust = { readonly kind: "insecure" } | { readonly kind: "ca"; readonly pem: string | Buffer | undefined };
 
 /** Throws `ClientOptionsError` if a server presents another CA, and `UnavailableError` if none responds. */
-export async function trustFrom(settings: Settings, timers: Timers): Promise<Trust> {
+export async function trustFrom(settings: Settings, timers: Timers, signal?: AbortSignal): Promise<Trust> {
   const { security, addresses, deadlineMs } = settings;
   switch (security.kind) {
     case "insecure":
@@ -33,8 +34,12 @@ export async function trustFrom(settings: Settings, timers: Timers): Promise<Tru
       let failure: unknown;
       for (const address of addresses) {
         try {
-          return { kind: "ca", pem: await fetchAuthority(address, security.sha256, deadlineMs, timers) };
+          return {
+            kind: "ca",
+            pem: await fetchAuthority(address, security.sha256, { timeoutMs: deadlineMs, timers, signal }),
+          };
         } catch (error) {
+          throwIfAborted(formatAddress(address), signal);
           if (error instanceof ClientOptionsError) throw error;
           failure = error;
         }
@@ -44,9 +49,17 @@ export async function trustFrom(settings: Settings, timers: Timers): Promise<Tru
   }
 }
 
-export function channelSecurity(trust: Trust, { host }: TargetAddress): ChannelSecurity {
+export function channelSecurity(
+  trust: Trust,
+  { host }: TargetAddress,
+  identity: Settings["identity"],
+): ChannelSecurity {
   if (trust.kind === "insecure") return { credentials: credentials.createInsecure(), options: {} };
-  const context = createSecureContext({ minVersion: "TLSv1.3", ...(trust.pem === undefined ? {} : { ca: trust.pem }) });
+  const context = createSecureContext({
+    minVersion: "TLSv1.3",
+    ...identity,
+    ...(trust.pem === undefined ? {} : { ca: trust.pem }),
+  });
   return {
     credentials: credentials.createFromSecureContext(context, {
       checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
@@ -59,7 +72,11 @@ export function channelSecurity(trust: Trust, { host }: TargetAddress): ChannelS
  * The CA with that SHA-256, in PEM, from the chain that the server presents. Nothing is sent on this connection; calls
  * use others, which trust only this CA.
  */
-function fetchAuthority(address: TargetAddress, sha256: string, timeoutMs: number, timers: Timers): Promise<string> {
+function fetchAuthority(
+  address: TargetAddress,
+  sha256: string,
+  { timeoutMs, timers, signal }: { timeoutMs: number; timers: Timers; signal: AbortSignal | undefined },
+): Promise<string> {
   const { host, port } = address;
   return new Promise((resolve, reject) => {
     const socket = connect({
@@ -71,8 +88,10 @@ function fetchAuthority(address: TargetAddress, sha256: string, timeoutMs: numbe
       ...(isIP(host) === 0 ? { servername: host } : {}),
     });
     const cancel = timers.after(timeoutMs, () => socket.destroy(new Error("no answer in time")));
+    const unlink = onAbort(signal, () => socket.destroy(new Error("aborted")));
     const settle = (action: () => void): void => {
       cancel();
+      unlink();
       socket.destroy();
       action();
     };

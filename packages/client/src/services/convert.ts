@@ -1,11 +1,20 @@
 /** Converts the wire's messages to the client's plain data. */
 import * as proto from "@strongroom/proto";
 import { assert, fromUtf8 } from "@strongroom/runtime";
-import type { NodeStatus, SealState, Secret, SecretMetadata, SecretVersion } from "./types.ts";
+import type {
+  Lease,
+  NodeStatus,
+  SealState,
+  Secret,
+  SecretMetadata,
+  SecretVersion,
+  TokenInfo,
+  WatchEvent,
+} from "../types.ts";
 
 export function secretFrom<Data>({ data, version }: proto.GetResponse): Secret<Data> {
   return {
-    data: data === undefined ? undefined : (JSON.parse(fromUtf8(data)) as Data),
+    data: dataFrom<Data>(data),
     bytes: data,
     version: versionFrom(version),
   };
@@ -59,7 +68,31 @@ export function sealStateFrom(state: proto.SealState | undefined): SealState {
   return { type, initialized, sealed, threshold, shares, progress, nonce, version, clusterName, clusterId };
 }
 
-function dateFrom(timestamp: Parameters<typeof proto.timestampDate>[0] | undefined): Date {
+export function leaseFrom(lease: proto.Lease | undefined): Lease {
+  assert(lease !== undefined, "the response has a lease");
+  return { id: lease.id, ttlSeconds: Number(lease.ttlSeconds), renewable: lease.renewable };
+}
+
+export function tokenInfoFrom(info: proto.TokenInfo | undefined): TokenInfo {
+  assert(info !== undefined, "the response describes the token");
+  const { accessor, policies, metadata, renewable, entityId, type, orphan } = info;
+  const numbers = { ttlSeconds: Number(info.ttlSeconds), numUses: Number(info.numUses) };
+  return { accessor, policies, metadata, renewable, entityId, type, orphan, ...numbers };
+}
+
+export function eventFrom<Data>({ revision, event }: proto.WatchResponse): WatchEvent<Data> {
+  if (event.case === "resync") return { type: "resync", revision, reason: event.value.reason };
+  if (event.case !== "change") return { type: "bookmark", revision };
+  const { path, kind, version, data } = event.value;
+  const type = kind === proto.ChangeKind.PUT ? "put" : kind === proto.ChangeKind.DELETE ? "delete" : "metadata";
+  return { type, revision, path, version: Number(version), data: dataFrom<Data>(data) };
+}
+
+function dataFrom<Data>(bytes: Uint8Array | undefined): Data | undefined {
+  return bytes === undefined ? undefined : (JSON.parse(fromUtf8(bytes)) as Data);
+}
+
+export function dateFrom(timestamp: Parameters<typeof proto.timestampDate>[0] | undefined): Date {
   assert(timestamp !== undefined, "the answer has this time");
   return proto.timestampDate(timestamp);
 }

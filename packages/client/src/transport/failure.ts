@@ -8,7 +8,7 @@ import {
   PermissionDeniedError,
   SealedError,
   UnavailableError,
-} from "./errors.ts";
+} from "../errors.ts";
 
 /** The trailing metadata with an error's stable code. */
 const CODE_METADATA = "strongroom-code";
@@ -37,6 +37,7 @@ const RETRIED: Readonly<Record<string, Failure["kind"]>> = {
   unavailable: "clean",
   leadership_lost: "clean",
   closing: "clean",
+  data_damaged: "clean",
   overloaded: "clean",
   not_committed: "clean",
   outcome_unknown: "uncertain",
@@ -57,6 +58,25 @@ export function readFailure(thrown: Error, address: string): Failure {
   const recordedAs = thrown.metadata.get(REQUEST_ID_METADATA)[0]?.toString();
   const failure = { code: remoteCode, address, grpcStatus: thrown.code, recordedAs, cause: thrown };
   return { error: errorOf(thrown.details, failure), kind: RETRIED[remoteCode] ?? "final" };
+}
+
+/** True if the token is unknown, expired or revoked. As in Vault, only the text distinguishes a refusal by policy. */
+export function isInvalidToken(error: unknown): boolean {
+  return error instanceof PermissionDeniedError && error.message === "permission denied";
+}
+
+export function isRetryable(error: unknown): boolean {
+  return error instanceof CallError && error.retryable;
+}
+
+/** Turns the error `not_found` into undefined. */
+export async function ifFound<T>(response: Promise<T>): Promise<T | undefined> {
+  try {
+    return await response;
+  } catch (error) {
+    if (error instanceof CallError && error.code === "not_found") return undefined;
+    throw error;
+  }
 }
 
 /** Statuses that grpc-js gives a call whose connection broke. */

@@ -1,0 +1,56 @@
+/** Assembles a client: channels, session and services. */
+import { nodeBackgroundTimers, nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { Database } from "./services/database.ts";
+import { Kv } from "./services/kv.ts";
+import { Leases } from "./services/leases.ts";
+import { Logical } from "./services/logical.ts";
+import { Sys } from "./services/sys.ts";
+import { Tokens } from "./services/tokens.ts";
+import { Transit } from "./services/transit.ts";
+import { Session } from "./session/session.ts";
+import { type ClientParts, settingsFrom } from "./settings.ts";
+import { Caller } from "./transport/caller.ts";
+import { Channel } from "./transport/channel.ts";
+import { trustFrom } from "./transport/credentials.ts";
+import type { ConnectOptions } from "./types.ts";
+
+export interface Services {
+  readonly sys: Sys;
+  readonly logical: Logical;
+  readonly leases: Leases;
+  readonly tokens: Tokens;
+  kv(mount: string): Kv;
+  transit(mount: string): Transit;
+  database(mount: string): Database;
+  close(): void;
+}
+
+export async function openServices(options: ConnectOptions, given: Partial<ClientParts>): Promise<Services> {
+  const { clock = nodeClock, timers = nodeTimers, random = nodeRandom, entropy = nodeEntropy } = given;
+  const { auth, signal, onError = (error) => process.emitWarning(error) } = options;
+  const settings = settingsFrom(options, given.environment ?? process.env);
+  const trust = await trustFrom(settings, timers, signal);
+  const channels = settings.addresses.map((address) => new Channel(address, trust, settings.identity));
+  const caller = new Caller({ ...settings, channels }, { clock, timers, random });
+  const session = new Session(caller, auth ?? settings.token, {
+    clock,
+    timers,
+    backgroundTimers: given.timers ?? nodeBackgroundTimers,
+    random,
+    entropy,
+    deadlineMs: settings.deadlineMs,
+    report: onError,
+  });
+  await session.open({ signal });
+  const logical = new Logical(session);
+  return {
+    sys: new Sys(caller),
+    logical,
+    leases: new Leases(session, logical),
+    tokens: new Tokens(session),
+    kv: (mount) => new Kv(session, mount, settings.cache),
+    transit: (mount) => new Transit(session, mount),
+    database: (mount) => new Database(session, mount),
+    close: () => session.close(),
+  };
+}

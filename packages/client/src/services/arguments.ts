@@ -1,0 +1,31 @@
+/** Converts the caller's arguments to fields of messages. Each function throws `ClientOptionsError`. */
+import { utf8 } from "@strongroom/runtime";
+import { ClientOptionsError } from "../errors.ts";
+
+const UINT32_MAX = 2 ** 32 - 1;
+
+export function wholeNumber(value: number, name: string): bigint {
+  if (!Number.isSafeInteger(value) || value < 0) {
+    throw new ClientOptionsError(`${name} must be a whole number of at least 0`);
+  }
+  return BigInt(value);
+}
+
+/** Undefined becomes 0, which selects the server's default. */
+export function uint32(value: number | undefined, name: string): number {
+  if (value === undefined) return 0;
+  if (wholeNumber(value, name) > UINT32_MAX) throw new ClientOptionsError(`${name} must be at most ${UINT32_MAX}`);
+  return value;
+}
+
+/** Strings are encoded as UTF-8. */
+export function bytes(value: string | Uint8Array, name: string): Uint8Array {
+  if (typeof value === "string") return utf8(value);
+  if (ArrayBuffer.isView(value)) return value;
+  throw new ClientOptionsError(`${name} must be a string or a Uint8Array`);
+}
+
+/** Bytes pass unchanged. */
+export function jsonBytes(data: object | Uint8Array): Uint8Array {
+  return data instanceof Uint8Array ? data : utf8(JSON.stringify(data));
+}

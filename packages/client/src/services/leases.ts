@@ -1,0 +1,144 @@
+/** Leases of dynamic secrets. */
+import { LeaseService } from "@strongroom/proto";
+import { present } from "@strongroom/runtime";
+import { ClientOptionsError, ResponseError } from "../errors.ts";
+import { waitFor } from "../session/context.ts";
+import { type Grant, Keeper } from "../session/keeper.ts";
+import type { Session } from "../session/session.ts";
+import type { CallOptions, JsonObject, Lease, Leased } from "../types.ts";
+import { uint32 } from "./arguments.ts";
+import { dateFrom, leaseFrom } from "./convert.ts";
+import type { Logical } from "./logical.ts";
+
+/** `deadlineMs` limits each request for a credential. `signal` aborts only the wait for the first one. */
+export interface KeepOptions<Data = JsonObject> extends CallOptions {
+  /**
+   * Receives the first credential and each later one, never two at a time. The previous lease is revoked once this
+   * resolves. If it throws, the new lease is revoked and the previous one stays.
+   */
+  readonly onRotate: (next: Leased<Data>) => unknown;
+  /** Requests the credential by a write with this body. Default: by a read. */
+  readonly body?: object | undefined;
+}
+
+export class Leases {
+  readonly #session: Session;
+  readonly #logical: Logical;
+
+  /** @internal */
+  constructor(session: Session, logical: Logical) {
+    this.#session = session;
+    this.#logical = logical;
+  }
+
+  /**
+   * Requests a credential, renews its lease, and replaces it before it ends. Resolves after the first `onRotate`.
+   *
+   * ```ts
+   * const lease = await client.leases.keep("database/creds/app", { onRotate: ({ data }) => switchPool(data) });
+   * ```
+   */
+  async keep<Data = JsonObject>(path: string, options: KeepOptions<Data>): Promise<KeptLease<Data>> {
+    const { onRotate, body, deadlineMs } = options;
+    if (typeof onRotate !== "function") throw new ClientOptionsError("onRotate must be a function");
+    const issue = async (signal: AbortSignal): Promise<Leased<Data>> => {
+      const limits = { deadlineMs, signal };
+      const response = await (body
+        ? this.#logical.write<Data>(path, body, limits)
+        : this.#logical.read<Data>(path, limits));
+      if (response?.lease === undefined)
+        throw new ResponseError(`${path} returned no lease: it is not a dynamic secret`);
+      return { data: response.data, lease: response.lease };
+    };
+    const kept = new KeptLease(this.#session, this, { issue, onRotate });
+    try {
+      await kept.rotate({ signal: options.signal });
+    } catch (error) {
+      kept.close().catch(this.#session.context.report);
+      throw error;
+    }
+    return kept;
+  }
+
+  async lookup(leaseId: string, options: CallOptions = {}): Promise<Lease & { issueTime: Date; expireTime: Date }> {
+    const { lease, issueTime, expireTime } = await this.#session.call(
+      LeaseService.method.lookupLease,
+      { leaseId },
+      options,
+    );
+    return { ...leaseFrom(lease), issueTime: dateFrom(issueTime), expireTime: dateFrom(expireTime) };
+  }
+
+  /** `incrementSeconds` is the new lifetime from now; by default the original one. */
+  async renew(leaseId: string, options: CallOptions & { readonly incrementSeconds?: number } = {}): Promise<Lease> {
+    const request = { leaseId, incrementSeconds: uint32(options.incrementSeconds, "incrementSeconds") };
+    return leaseFrom((await this.#session.call(LeaseService.method.renewLease, request, options)).lease);
+  }
+
+  /** Resolves when the credential is removed. An unknown lease counts as revoked. */
+  async revoke(leaseId: string, options: CallOptions = {}): Promise<void> {
+    await this.#session.call(LeaseService.method.revokeLease, { leaseId }, options);
+  }
+}
+
+interface LeaseSource<Data> extends Pick<KeepOptions<Data>, "onRotate"> {
+  readonly issue: (signal: AbortSignal) => Promise<Leased<Data>>;
+}
+
+/** A credential that the client renews and replaces. `onRotate` must not await its methods, which wait for it. */
+export class KeptLease<Data = JsonObject> {
+  readonly #session: Session;
+  readonly #leases: Leases;
+  readonly #keeper: Keeper;
+  #current: Leased<Data> | undefined;
+
+  /** @internal */
+  constructor(session: Session, leases: Leases, source: LeaseSource<Data>) {
+    this.#session = session;
+    this.#leases = leases;
+    this.#keeper = new Keeper(session.context, (signal) => this.#acquire(source, signal));
+  }
+
+  /** The last credential that `onRotate` accepted. */
+  get current(): Leased<Data> {
+    return present(this.#current, "the first rotation has finished");
+  }
+
+  /** Replaces the credential now. */
+  rotate(options: CallOptions = {}): Promise<void> {
+    return waitFor(this.#session.context, this.#keeper.replace(), options);
+  }
+
+  /** Stops renewing, and revokes the lease unless the client is closed. Idempotent. */
+  async close(options: CallOptions = {}): Promise<void> {
+    await waitFor(this.#session.context, this.#keeper.stop(), options);
+    await this.#revoke(this.#current, options);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #acquire({ issue, onRotate }: LeaseSource<Data>, signal: AbortSignal): Promise<Grant> {
+    // A lease ends with the token that requested it, so a new login needs a new lease.
+    const superseded = this.#session.tokenReplaced;
+    const next = await issue(signal);
+    const adopt = async (): Promise<void> => {
+      let unused: Leased<Data> | undefined = next;
+      try {
+        await onRotate(next);
+        unused = this.#current;
+        this.#current = next;
+      } finally {
+        // A lease that cannot be revoked still expires.
+        await this.#revoke(unused, {}).catch(this.#session.context.report);
+      }
+    };
+    return { ...next.lease, superseded, adopt, renew: (options) => this.#leases.renew(next.lease.id, options) };
+  }
+
+  async #revoke(leased: Leased<Data> | undefined, options: CallOptions): Promise<void> {
+    if (leased !== undefined && !this.#session.context.closed.aborted)
+      await this.#leases.revoke(leased.lease.id, options);
+  }
+}

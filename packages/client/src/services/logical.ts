@@ -1,0 +1,138 @@
+/** Any path of the HTTP API, such as `pki/issue/web`. */
+import { LogicalService, Operation } from "@strongroom/proto";
+import { fromUtf8 } from "@strongroom/runtime";
+import { ClientOptionsError, ResponseError } from "../errors.ts";
+import type { Session } from "../session/session.ts";
+import { ifFound } from "../transport/failure.ts";
+import type { JsonObject, Lease, WriteOptions } from "../types.ts";
+import { jsonBytes, uint32 } from "./arguments.ts";
+
+export interface RequestOptions extends WriteOptions {
+  readonly query?: Readonly<Record<string, string>> | undefined;
+  /** Returns a single-use token with this lifetime in `wrapInfo`, in place of the response. */
+  readonly wrapTtlSeconds?: number | undefined;
+  /** The type of a body that is not JSON. */
+  readonly contentType?: string | undefined;
+}
+
+/** The contents of Vault's response envelope. */
+export interface ApiResponse<Data = JsonObject> {
+  /** The whole body for paths without an envelope; empty if the response has no data. */
+  readonly data: Data;
+  readonly lease: Lease | undefined;
+  /** With the field names of the HTTP API, as is `wrapInfo`. */
+  readonly auth: JsonObject | undefined;
+  readonly wrapInfo: JsonObject | undefined;
+  readonly warnings: readonly string[];
+}
+
+export interface RawResponse {
+  /** The HTTP status. Errors are thrown, so it is 400 or more only for a response with data, such as a failed batch. */
+  readonly status: number;
+  readonly contentType: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+
+interface Envelope {
+  readonly data?: JsonObject | null;
+  readonly lease_id?: string;
+  readonly lease_duration?: number;
+  readonly renewable?: boolean;
+  readonly auth?: JsonObject | null;
+  readonly wrap_info?: JsonObject | null;
+  readonly warnings?: readonly string[] | null;
+}
+
+const OPERATIONS = {
+  read: Operation.READ,
+  list: Operation.LIST,
+  write: Operation.WRITE,
+  patch: Operation.PATCH,
+  delete: Operation.DELETE,
+};
+
+export class Logical {
+  readonly #session: Session;
+
+  /** @internal */
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  /** Undefined if nothing exists at `path`. The type `Data` is not checked. */
+  async read<Data = JsonObject>(path: string, options: RequestOptions = {}): Promise<ApiResponse<Data> | undefined> {
+    const response = await ifFound(this.raw("read", path, options));
+    return response === undefined || response.status === 404 ? undefined : parse(response);
+  }
+
+  /** The names directly below `path`. */
+  async list(path: string, options: Omit<RequestOptions, "wrapTtlSeconds"> = {}): Promise<readonly string[]> {
+    const response = await ifFound(this.raw("list", path, options));
+    return response === undefined ? [] : (parse<{ keys?: string[] }>(response).data.keys ?? []);
+  }
+
+  async write<Data = JsonObject>(
+    path: string,
+    body: object = {},
+    options: RequestOptions = {},
+  ): Promise<ApiResponse<Data>> {
+    return parse(await this.raw("write", path, { ...options, body }));
+  }
+
+  /** Applies a JSON merge patch (RFC 7396). */
+  async patch<Data = JsonObject>(path: string, body: object, options: RequestOptions = {}): Promise<ApiResponse<Data>> {
+    return parse(await this.raw("patch", path, { ...options, body }));
+  }
+
+  async delete(path: string, options: RequestOptions = {}): Promise<void> {
+    await this.raw("delete", path, options);
+  }
+
+  /** Returns the response unparsed, for bodies that are not JSON and for numbers that a double cannot hold. */
+  async raw(
+    operation: "read" | "list" | "write" | "patch" | "delete",
+    path: string,
+    options: RequestOptions & { readonly body?: object | Uint8Array } = {},
+  ): Promise<RawResponse> {
+    if (!Object.hasOwn(OPERATIONS, operation)) {
+      throw new ClientOptionsError(`the operation must be one of ${Object.keys(OPERATIONS).join(", ")}`);
+    }
+    const { execute } = LogicalService.method;
+    const session = this.#session;
+    const request = {
+      operation: OPERATIONS[operation],
+      path,
+      query: new URLSearchParams(options.query).toString(),
+      contentType: options.contentType ?? "",
+      wrapTtlSeconds: uint32(options.wrapTtlSeconds, "wrapTtlSeconds"),
+      ...(options.body && { body: jsonBytes(options.body) }),
+    };
+    // Some system paths, such as sys/init and sys/step-down, ignore idempotency keys.
+    const atMostOnce = path.startsWith("sys/") && options.requestId === undefined;
+    const { status, contentType, headers, body } =
+      operation === "read" || operation === "list"
+        ? await session.call(execute, request, options)
+        : await session.write(
+            execute,
+            { ...request, requestId: session.requestId(options) },
+            { ...options, atMostOnce },
+          );
+    return { status, contentType, headers, body };
+  }
+}
+
+function parse<Data>({ status, contentType, body }: RawResponse): ApiResponse<Data> {
+  if (status >= 400 || (body.length > 0 && !contentType.includes("json"))) {
+    throw new ResponseError(`the response has status ${status} and type ${contentType}: logical.raw returns its body`);
+  }
+  const envelope = JSON.parse(fromUtf8(body) || "{}") as Envelope;
+  const { data = envelope, lease_id: id, lease_duration: ttlSeconds = 0, renewable = false } = envelope;
+  return {
+    data: (data ?? {}) as Data,
+    lease: id ? { id, ttlSeconds, renewable } : undefined,
+    auth: envelope.auth ?? undefined,
+    wrapInfo: envelope.wrap_info ?? undefined,
+    warnings: envelope.warnings ?? [],
+  };
+}

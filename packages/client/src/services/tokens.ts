@@ -1,0 +1,62 @@
+/** The client's token and its children. */
+import { TokenService } from "@strongroom/proto";
+import type { Session } from "../session/session.ts";
+import type { CallOptions, TokenInfo, WriteOptions } from "../types.ts";
+import { uint32 } from "./arguments.ts";
+import { tokenInfoFrom } from "./convert.ts";
+
+export interface CreateTokenOptions extends WriteOptions {
+  /** A token role whose settings apply. */
+  readonly role?: string;
+  /** Default: the client's policies. */
+  readonly policies?: readonly string[];
+  readonly noDefaultPolicy?: boolean;
+  readonly metadata?: Readonly<Record<string, string>>;
+  readonly displayName?: string;
+  readonly ttlSeconds?: number;
+  /** The maximum lifetime including renewals. */
+  readonly explicitMaxTtlSeconds?: number;
+  /** Default: true. */
+  readonly renewable?: boolean;
+  readonly numUses?: number;
+  readonly type?: "service" | "batch";
+}
+
+export class Tokens {
+  readonly #session: Session;
+
+  /** @internal */
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  /** Creates a child of the client's token. It ends with its parent. */
+  async create(options: CreateTokenOptions = {}): Promise<TokenInfo & { readonly token: string }> {
+    const request = {
+      ...options,
+      policies: [...(options.policies ?? [])],
+      ttlSeconds: uint32(options.ttlSeconds, "ttlSeconds"),
+      explicitMaxTtlSeconds: uint32(options.explicitMaxTtlSeconds, "explicitMaxTtlSeconds"),
+      numUses: uint32(options.numUses, "numUses"),
+      requestId: this.#session.requestId(options),
+    };
+    const { token, info } = await this.#session.write(TokenService.method.createToken, request, options);
+    return { token, ...tokenInfoFrom(info) };
+  }
+
+  async lookupSelf(options: CallOptions = {}): Promise<TokenInfo> {
+    return tokenInfoFrom((await this.#session.call(TokenService.method.lookupSelf, {}, options)).info);
+  }
+
+  /** `incrementSeconds` is the new lifetime from now; by default the original one. */
+  async renewSelf(options: CallOptions & { readonly incrementSeconds?: number } = {}): Promise<TokenInfo> {
+    const request = { incrementSeconds: uint32(options.incrementSeconds, "incrementSeconds") };
+    return tokenInfoFrom((await this.#session.call(TokenService.method.renewSelf, request, options)).info);
+  }
+
+  /** Revokes the token with its children and leases. A client with `auth` logs in again unless it is closed. */
+  async revokeSelf(options: CallOptions = {}): Promise<void> {
+    const { caller, token } = this.#session;
+    await caller.call(TokenService.method.revokeSelf, {}, { write: true, token }, options);
+  }
+}

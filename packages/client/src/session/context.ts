@@ -1,0 +1,54 @@
+/** The surroundings of work that outlives a single call: logins, renewals, watches and the cache. */
+import { status } from "@grpc/grpc-js";
+import { type Clock, type Entropy, type Random, sleep, type Timers } from "@strongroom/runtime";
+import { UnavailableError } from "../errors.ts";
+import { linkedController, throwIfAborted } from "../transport/signals.ts";
+import type { CallOptions } from "../types.ts";
+
+export interface Context {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Timers that do not keep the process running. */
+  readonly backgroundTimers: Pick<Timers, "after">;
+  readonly random: Random;
+  readonly entropy: Entropy;
+  /** The default time limit of a call. */
+  readonly deadlineMs: number;
+  /** Aborts when the client is closed. */
+  readonly closed: AbortSignal;
+  /** Receives failures that no caller waits for. */
+  readonly report: (error: Error) => void;
+}
+
+/** Node runs longer timers at once. */
+export const TIMER_MS_MAX: number = 2 ** 31 - 1;
+const FIRST_BACKOFF_MS = 100;
+
+/** A pause that doubles with each failure. It is random, so that clients do not return all at once after an outage. */
+export function backoffMs({ random }: Context, { failures, maxMs }: { failures: number; maxMs: number }): number {
+  const halfMs = Math.ceil(Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures) / 2);
+  return halfMs + random.below(halfMs);
+}
+
+/** Waits for work that other callers may share. A deadline or signal ends this wait, not the work. */
+export async function waitFor<T>(
+  { timers }: Context,
+  work: Promise<T>,
+  { deadlineMs = TIMER_MS_MAX, signal }: CallOptions,
+): Promise<T> {
+  const waiting = linkedController(signal);
+  const limit = async (): Promise<never> => {
+    await sleep(timers, Math.min(deadlineMs, TIMER_MS_MAX), waiting.signal);
+    throwIfAborted("", signal);
+    throw new UnavailableError("the call timed out", {
+      code: "unavailable",
+      address: "",
+      grpcStatus: status.DEADLINE_EXCEEDED,
+    });
+  };
+  try {
+    return await Promise.race([work, limit()]);
+  } finally {
+    waiting.abort();
+  }
+}

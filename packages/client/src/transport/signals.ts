@@ -1,0 +1,33 @@
+/** Helpers for abort signals. `AbortSignal.any` is avoided: on Node 20 it leaks memory with a long-lived signal. */
+import { setMaxListeners } from "node:events";
+import { status } from "@grpc/grpc-js";
+import type { Cancel } from "@strongroom/runtime";
+import { AbortedError } from "../errors.ts";
+
+/** Calls `action` when `signal` aborts, or at once if it has. */
+export function onAbort(signal: AbortSignal | undefined, action: () => void): Cancel {
+  if (signal?.aborted) action();
+  else signal?.addEventListener("abort", action, { once: true });
+  return () => signal?.removeEventListener("abort", action);
+}
+
+/** A controller that also aborts with any of `parents`. Abort it after use, to detach it from them. */
+export function linkedController(...parents: readonly (AbortSignal | undefined)[]): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  for (const parent of parents) {
+    const detach = onAbort(parent, () => controller.abort(parent?.reason));
+    onAbort(controller.signal, detach);
+  }
+  return controller;
+}
+
+export function throwIfAborted(address: string, signal: AbortSignal | undefined): void {
+  if (signal === undefined || !signal.aborted) return;
+  throw new AbortedError("the call was aborted", {
+    code: "aborted",
+    address,
+    grpcStatus: status.CANCELLED,
+    cause: signal.reason,
+  });
+}
