@@ -119,6 +119,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "output",
     "login",
     "transfer",
+    "run",
     "demo",
     "diagnose",
     "command.ts",

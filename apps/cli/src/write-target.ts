@@ -37,13 +37,18 @@ export function writeTarget(given: string): WriteTarget {
   return { kind: "file", path: realpathSync(given), mode: found.mode & 0o777 };
 }
 
-/** Replaces a file atomically. Throws errors of the file system. */
-export function replaceFile(path: string, text: string, mode: number): void {
+/** Replaces a file atomically; with `flush`, also across a power failure. Throws errors of the file system. */
+export function replaceFile(
+  path: string,
+  text: string,
+  mode: number,
+  { flush = false }: { readonly flush?: boolean } = {},
+): void {
   const part = `${path}.${process.pid}`;
   // A process that died may have left this file under the same process id, above all in a container.
   rmSync(part, { force: true });
   try {
-    writeFileSync(part, text, { mode, flag: "wx" });
+    writeFileSync(part, text, { mode, flag: "wx", flush });
     chmodSync(part, mode);
     renameSync(part, path);
   } catch (error) {

@@ -99,6 +99,33 @@ describe("run", () => {
     for (const args of [["secret/app"], ["secret/app", "--"], ["--", "env"]]) expect((await run(args)).code).toBe(1);
   });
 
+  it("starts from its cache in an outage, but not after a refusal", async () => {
+    const args = [`-cache=${join(home, "cache")}`, "secret/base", "--", "printenv", "password"];
+    const respond = (status: number) => {
+      harness.routes = { [mount("secret/base")[0]]: [status, { errors: ["no"] }] };
+    };
+    expect(await run(args)).toMatchObject({ out: "old\n", err: "" });
+    respond(503);
+    expect(await run(args)).toMatchObject({ code: 0, out: "old\n", err: expect.stringContaining("cached at") });
+    expect(await run(args, { VAULT_TOKEN: "other" })).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("another key"),
+    });
+    respond(403);
+    expect(await run(args)).toMatchObject({ code: 2, out: "" });
+    expect(existsSync(join(home, "cache"))).toBe(false);
+  });
+
+  it.each([
+    "-on-change=reload",
+    "-stop-timeout=1s",
+    "-cache-max-age=1h",
+    "-cache=c -cache-max-age=x",
+    "-cache=c -cache-key-file=/dev/null",
+  ])("refuses %s", async (flags) => {
+    expect(await run([...flags.split(" "), "secret/app", "--", "echo", "ran"])).toMatchObject({ code: 1, out: "" });
+  });
+
   it("reports a command that cannot run as a shell does", async () => {
     expect(await run(["secret/app", "--", "no-such-command"])).toMatchObject({ code: 127 });
     const file = join(home, "not-executable");

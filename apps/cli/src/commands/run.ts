@@ -1,13 +1,20 @@
+import { nodeTimers } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { readSecret } from "../http/kv-secret.ts";
+import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
-import { checkVariableName, type VariableNames, variablesOf, variableText } from "../output/variables.ts";
-import { endAs, runProgram } from "./run-program.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { readFresh, readOrRestore, type SecretReader } from "../run/cached-read.ts";
+import { followSecrets } from "../run/follow-secrets.ts";
+import { cacheFrom, RUN_FLAGS, reactionFrom, stopTimeoutFrom } from "../run/run-flags.ts";
+import { endAs } from "../run/run-program.ts";
+import { SecretFiles } from "../run/secret-files.ts";
+import { pathOf, variablesFrom } from "../run/sources.ts";
+import { Supervisor } from "../run/supervisor.ts";
+
+/** The default timeout with -cache or -on-change: a server that hangs must not delay the start or the end for long. */
+const SHORT_TIMEOUT_MS = 5000;
 
 export const run: Command = defineCommand({
   usage: "[options] PATH… -- COMMAND [ARGUMENT…]",
@@ -17,17 +24,14 @@ With -files the values are in files instead, and the variable NAME_FILE contains
 
 The command receives signals, and its exit code becomes that of strongroom. The token is not passed on.
 
+With -on-change the command is restarted or signalled when a value changes. With -cache it also starts while the cluster is unavailable.
+
   strongroom run secret/app -- node server.js
+  strongroom run -on-change=restart -cache=app.cache secret/app -- node server.js
   strongroom run -prefix=DB_ -upper secret/db -- ./migrate
   strongroom run PGPASSWORD=secret/db#password -- psql -h db
   strongroom run -files secret/tls -- sh -c 'nginx-start "$cert_FILE"'`,
-  flags: {
-    ...CONNECTION_FLAGS,
-    prefix: { kind: "string", value: "TEXT", help: "Text before the names of variables." },
-    upper: { kind: "switch", help: "Convert the names of variables to upper case." },
-    files: { kind: "switch", help: "Pass the values in files." },
-    "keep-token": { kind: "switch", help: "Pass the token in use to the command, as VAULT_TOKEN." },
-  },
+  flags: { ...CONNECTION_FLAGS, ...RUN_FLAGS },
   positional: { min: 1, max: 65_536 },
   async run(context, { flags, positional, afterDashes }) {
     const [program, ...args] = afterDashes ?? [];
@@ -36,56 +40,46 @@ The command receives signals, and its exit code becomes that of strongroom. The 
     }
     const sources = positional.slice(0, positional.length - args.length - 1);
     if (sources.length === 0) throw new LocalError("Give the path of at least one secret before --.");
-    const connection = connectionFrom(context, flags);
-    const secrets = await variablesFrom(new ServerApi(connection), sources, flags);
-    const environment = inherited(context);
-    if (flags["keep-token"] && connection.token !== undefined) environment["VAULT_TOKEN"] = connection.token;
-    if (!flags.files) {
-      return endAs(await runProgram(context, program, args, { ...environment, ...Object.fromEntries(secrets) }));
-    }
-    const files = new SecretFiles(environment);
-    let ended: number | NodeJS.Signals;
-    try {
-      for (const [name, value] of secrets) environment[`${name}_FILE`] = files.write(name, value);
-      ended = await runProgram(context, program, args, environment);
-    } finally {
-      files.remove();
-    }
+    const reaction = reactionFrom(flags);
+    const stopTimeoutMs = stopTimeoutFrom(flags);
+    const cache = cacheFrom(flags, connectionFrom(context, flags), sources);
+    const defaults = cache === undefined && reaction === undefined ? {} : { timeoutMs: SHORT_TIMEOUT_MS };
+    const connection = (): Connection => ({ ...defaults, ...connectionFrom(context, flags) });
+    const warn = (text: string): void => context.terminal.error(`strongroom: ${text}\n`);
+    const reader: SecretReader = {
+      read: () => variablesFrom(new ServerApi(connection()), sources, flags),
+      cache,
+      warn,
+    };
+    const variables = await readOrRestore(reader);
+
+    const environment = (): NodeJS.ProcessEnv => ({
+      ...inherited(context),
+      ...(flags["keep-token"] && { VAULT_TOKEN: connection().token }),
+    });
+    const files = flags.files ? new SecretFiles(context.environment) : undefined;
+    const supervisor = new Supervisor(
+      { program, args, environment, files, stopTimeoutMs, timers: nodeTimers, warn },
+      variables,
+    );
+    const stop = new AbortController();
+    const following =
+      reaction &&
+      followSecrets({
+        connection,
+        paths: sources.map(pathOf),
+        refresh: async () => supervisor.update(await readFresh(reader), reaction),
+        warn,
+        signal: stop.signal,
+      });
+    const ended = await supervisor.run(context).finally(() => {
+      stop.abort();
+      files?.remove();
+    });
+    await following;
     return endAs(ended);
   },
 });
-
-/**
- * Variables that make programs run other code. A key of a secret must not set them by its name alone, since those who may
- * write the secret need not be those who may run code here. NAME=PATH#KEY can set them.
- */
-const CODE =
-  /^(?:LD_.*|DYLD_.*|PATH|IFS|ENV|BASH_ENV|NODE_OPTIONS|NODE_PATH|PYTHON.*|PERL5.*|RUBY.*|JAVA_TOOL_OPTIONS)$/;
-
-async function variablesFrom(
-  api: ServerApi,
-  sources: readonly string[],
-  names: VariableNames,
-): Promise<ReadonlyMap<string, string>> {
-  const found = await Promise.all(
-    sources.map(async (source) => {
-      const [, name, path = "", key = ""] = /^([^/=#]+)=(.+)#(.+)$/s.exec(source) ?? [];
-      if (name === undefined) return [...variablesOf((await readSecret(api, source)).data, names)];
-      checkVariableName(name);
-      const { data, path: read } = await readSecret(api, path);
-      if (!Object.hasOwn(data, key)) throw new LocalError(`${read} has no key ${JSON.stringify(key)}.`);
-      return [[name, variableText(name, data[key])] as const];
-    }),
-  );
-  for (const [i, variables] of found.entries()) {
-    const code = sources[i]?.includes("#") ? undefined : variables.find(([name]) => CODE.test(name));
-    if (code === undefined) continue;
-    throw new LocalError(
-      `${sources[i]} has a key for ${code[0]}, which can change the program that runs. Use -prefix, or pass it explicitly with ${code[0]}=${sources[i]}#KEY.`,
-    );
-  }
-  return new Map(found.flat());
-}
 
 function inherited({ environment }: Context): Record<string, string | undefined> {
   const tokens = new Set(VARIABLE_PREFIXES.map((prefix) => `${prefix}TOKEN`));

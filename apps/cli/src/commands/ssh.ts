@@ -11,8 +11,8 @@ import type { FlagValues } from "../input/flags.ts";
 import { readText } from "../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { printSecret } from "../output/secret-output.ts";
-import { endAs, runProgram } from "./run-program.ts";
-import { SecretFiles } from "./secret-files.ts";
+import { endAs, runProgram } from "../run/run-program.ts";
+import { SecretFiles } from "../run/secret-files.ts";
 import { addressOf, type Destination, destinationOf } from "./ssh-destination.ts";
 
 const FLAGS = {

@@ -86,6 +86,7 @@ export function parseMessage<T>(line: string): T {
   }
 }
 
-function isTemporary(error: unknown): error is RemoteError {
+/** True if the same request may succeed later. */
+export function isTemporary(error: unknown): error is RemoteError {
   return error instanceof RemoteError && (error.status === 0 || error.status === 429 || error.status >= 500);
 }

@@ -18,6 +18,8 @@ const REPEATED: ReadonlySet<string> = new Set(["SIGINT", "SIGTERM", "SIGHUP"]);
 const EXIT = { notExecutable: 126, notFound: 127, signal: 128 } as const;
 const SIGNAL_MS = 1000;
 
+export const TOO_LONG = "The secrets are too long for the environment. Pass them in files with -files.";
+
 /**
  * Resolves with the program's exit code, or the signal that ended it. This process stays: replacing it would leave the
  * program with SIGPIPE ignored and with non-blocking pipes. Throws `LocalError` if the system cannot start it.
@@ -27,17 +29,16 @@ export async function runProgram(
   program: string,
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
+  onSpawn?: (child: ChildProcess) => void,
 ): Promise<number | NodeJS.Signals> {
-  const ended = await outcomeOf(program, args, environment);
+  const ended = await outcomeOf(program, args, environment, onSpawn);
   if (!(ended instanceof Error)) return ended;
   const { code = "", message } = ended;
   if (code === "ENOENT" || code === "EACCES") {
     terminal.error(`Cannot run ${program}: ${code === "ENOENT" ? "command not found" : "permission denied"}.\n`);
     return code === "ENOENT" ? EXIT.notFound : EXIT.notExecutable;
   }
-  if (code === "E2BIG") {
-    throw new LocalError("The secrets are too long for the environment. Pass them in files with -files.");
-  }
+  if (code === "E2BIG") throw new LocalError(TOO_LONG);
   throw new LocalError(`Cannot run ${program}: ${message}.`, { cause: ended });
 }
 
@@ -45,6 +46,7 @@ async function outcomeOf(
   program: string,
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
+  onSpawn?: (child: ChildProcess) => void,
 ): Promise<number | NodeJS.Signals | NodeJS.ErrnoException> {
   let child: ChildProcess;
   try {
@@ -52,6 +54,7 @@ async function outcomeOf(
   } catch (error) {
     return asError(error);
   }
+  onSpawn?.(child);
   const inForeground = ownsTerminal();
   const forward = (signal: NodeJS.Signals): void => {
     if (!inForeground || !FROM_TERMINAL.has(signal)) child.kill(signal);

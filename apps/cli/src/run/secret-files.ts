@@ -1,11 +1,12 @@
 /** Files for one program that are removed with it, in memory where the system has a file system for that. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
+import { replaceFile } from "../write-target.ts";
 
 const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994 /* tmpfs */, 0x858458f6 /* ramfs */]);
 /** Removes the directory when its standard input ends, which happens even if this process is killed. */
@@ -37,15 +38,24 @@ export class SecretFiles {
     this.#guard.on("error", () => {});
   }
 
-  /** Returns the file's path. Throws `LocalError`. */
+  /** Writes a file atomically and returns its path. Throws `LocalError`. */
   write(name: string, value: string, mode: 0o600 | 0o700 = 0o600): string {
     const path = join(this.#directory, name);
     try {
-      writeFileSync(path, value, { mode, flag: "wx" });
+      replaceFile(path, value, mode);
     } catch (cause) {
       throw new LocalError(`Cannot write to ${this.#directory}: ${asError(cause).message}`, { cause });
     }
     return path;
+  }
+
+  /** Writes one file for each value and removes all others. Returns the paths by name. Throws `LocalError`. */
+  replaceAll(values: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+    const paths = new Map([...values].map(([name, value]) => [name, this.write(name, value)]));
+    for (const name of readdirSync(this.#directory)) {
+      if (!paths.has(name)) rmSync(join(this.#directory, name), { recursive: true, force: true });
+    }
+    return paths;
   }
 
   remove(): void {

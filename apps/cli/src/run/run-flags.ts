@@ -1,0 +1,91 @@
+/** The flags of `run`. The functions throw `LocalError` for invalid values. */
+import { readFileSync } from "node:fs";
+import { parseDuration } from "@strongroom/logical";
+import { asError } from "@strongroom/runtime";
+import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
+import { LocalError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
+import type { FlagValues } from "../input/flags.ts";
+import { CacheFile } from "./cache-file.ts";
+import type { Reaction } from "./supervisor.ts";
+
+export const RUN_FLAGS = {
+  prefix: { kind: "string", value: "TEXT", help: "Text before the names of variables." },
+  upper: { kind: "switch", help: "Convert the names of variables to upper case." },
+  files: { kind: "switch", help: "Pass the values in files." },
+  "keep-token": { kind: "switch", help: "Pass the token in use to the command, as VAULT_TOKEN." },
+  "on-change": {
+    kind: "string",
+    value: "ACTION",
+    values: ["restart", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGINT", "SIGQUIT", "SIGTERM"],
+    help: "Reaction to a changed secret: restart, or a signal such as SIGHUP. Only -files gives new values to a command that keeps running.",
+  },
+  "stop-timeout": {
+    kind: "string",
+    value: "DURATION",
+    default: "10s",
+    help: "Time between SIGTERM and SIGKILL in a restart.",
+  },
+  cache: { kind: "string", value: "FILE", help: "Encrypted copy of the secrets, used if the cluster is unavailable." },
+  "cache-key-file": {
+    kind: "string",
+    value: "FILE",
+    help: "File with the key of the cache. Default: the token is the key.",
+  },
+  "cache-max-age": {
+    kind: "string",
+    value: "DURATION",
+    help: "Age at which the cache is no longer used. Default: no limit.",
+  },
+} as const;
+
+type RunFlags = FlagValues<typeof RUN_FLAGS>;
+
+const KEY_BYTES_MIN = 16;
+const STOP_TIMEOUT_MS_MAX = 86_400_000;
+
+export function reactionFrom({ "on-change": given }: RunFlags): Reaction | undefined {
+  if (given === undefined) return undefined;
+  const { values } = RUN_FLAGS["on-change"];
+  const reaction = values.find((value) => value === given || value === `SIG${given}`);
+  if (reaction === undefined) throw new LocalError(`Invalid -on-change "${given}": use one of ${values.join(", ")}.`);
+  return reaction;
+}
+
+export function stopTimeoutFrom({ "stop-timeout": given, "on-change": reaction }: RunFlags): number {
+  if (given !== undefined && reaction !== "restart") throw new LocalError("-stop-timeout needs -on-change=restart.");
+  const timeoutMs = durationMs("stop-timeout", given ?? RUN_FLAGS["stop-timeout"].default);
+  if (timeoutMs > STOP_TIMEOUT_MS_MAX) throw new LocalError("-stop-timeout can be at most 24h.");
+  return timeoutMs;
+}
+
+export function cacheFrom(flags: RunFlags, connection: Connection, sources: readonly string[]): CacheFile | undefined {
+  const { cache: path, "cache-key-file": keyFile, "cache-max-age": maxAge, prefix = "", upper } = flags;
+  if (path === undefined) {
+    if ((keyFile ?? maxAge) !== undefined) throw new LocalError("-cache-key-file and -cache-max-age need -cache=FILE.");
+    return undefined;
+  }
+  const key = keyFile === undefined ? connection.token : readKey(keyFile);
+  if (key === undefined) throw new LocalError("-cache needs a token or -cache-key-file.");
+  const scope = JSON.stringify([connection.address.origin, connection.namespace ?? "", prefix, upper, sources]);
+  const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : durationMs("cache-max-age", maxAge);
+  return new CacheFile({ path, key, scope, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });
+}
+
+function readKey(file: string): Uint8Array {
+  let key: Uint8Array;
+  try {
+    key = readFileSync(file);
+  } catch (cause) {
+    throw new LocalError(`Cannot read -cache-key-file: ${asError(cause).message}.`, { cause });
+  }
+  if (key.length < KEY_BYTES_MIN) throw new LocalError(`-cache-key-file must have at least ${KEY_BYTES_MIN} bytes.`);
+  return key;
+}
+
+function durationMs(flag: string, text: string): number {
+  const seconds = parseDuration(text) ?? 0;
+  if (seconds < 1)
+    throw new LocalError(`Invalid -${flag} "${text}": give a duration of at least 1s, such as 30s or 24h.`);
+  return seconds * 1000;
+}
