@@ -66,6 +66,17 @@ describe("the change feed", () => {
     expect(await resumed.take(2)).toEqual(all.slice(101, 103));
   }, 60_000);
 
+  it("lets other work run while it notifies a thousand subscribers", async () => {
+    const clients = await Promise.all(Array.from({ length: 1000 }, () => world.open("sys/watch/secret")));
+    let notified = 0;
+    const reading = Promise.all(clients.map((client) => client.take(1).then(() => notified++)));
+    await world.pass(0);
+    await world.put("a");
+    await world.pass(0);
+    expect(notified).toBeLessThan(1000);
+    expect(await reading).toHaveLength(1000);
+  }, 60_000);
+
   it("delivers a change that this node's state shows later than its invalidation", async () => {
     const client = await world.open("sys/watch/secret");
     await client.next();

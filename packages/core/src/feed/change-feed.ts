@@ -18,6 +18,7 @@ import { FeedTail, type Subscriber } from "./feed-tail.ts";
 import { endOfEntry, type Position } from "./position.ts";
 import { keepRecording, type Recordings } from "./recordings.ts";
 import { Revisions } from "./revisions.ts";
+import { TurnBudget } from "./turn-budget.ts";
 
 export interface Subscription extends Subscriber {
   /** The UUID of a mount, or `ALL_MOUNTS`. */
@@ -43,6 +44,8 @@ interface ChangeFeedParts {
 }
 
 const BOOKMARK_MS = 5_000;
+/** Deliveries in one turn of the event loop. A write with thousands of subscribers must not block the worker. */
+const CHANGES_PER_TURN = 256;
 const RENEWAL_DEADLINE_MS = 10_000;
 const FOREIGN = "the revision belongs to another mount or cluster";
 const GONE = "the changes after the last revision are no longer kept";
@@ -50,6 +53,7 @@ const GONE = "the changes after the last revision are no longer kept";
 export class ChangeFeed {
   readonly #parts: ChangeFeedParts;
   readonly #resyncs: Counter;
+  readonly #budget: TurnBudget;
   /** By subject, so that subscribers that arrive together share one command. */
   readonly #renewals = new Map<string, Promise<number>>();
   /** Exists while there are subscribers. */
@@ -59,6 +63,7 @@ export class ChangeFeed {
 
   constructor(parts: ChangeFeedParts) {
     this.#parts = parts;
+    this.#budget = new TurnBudget(parts.store.timers, CHANGES_PER_TURN);
     this.#resyncs = resyncCounter(parts.metrics);
   }
 
@@ -101,6 +106,7 @@ export class ChangeFeed {
       yield start.first;
       while (!signal.aborted) {
         const page = await tail.next(subscription, position);
+        await this.#budget.spend(page?.changes.length ?? 0);
         signal.throwIfAborted();
         if (page === undefined || !this.#isRecorded(subject, position)) {
           renewAtMs = await this.#renew(subject);
