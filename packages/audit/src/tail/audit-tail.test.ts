@@ -83,6 +83,13 @@ describe("AuditTail", () => {
     ]);
   });
 
+  it("says when the last records are too large to send", async () => {
+    write(A, 1);
+    write(B, 1, { padding: "x".repeat(16 * 1024 * 1024) });
+    write(B, 2);
+    expect(await read(tail(3))).toEqual([expect.stringContaining("limit"), `${B}:1`, `${B}:2`]);
+  }, 60_000);
+
   it("hides accessors that a device receives in clear text", async () => {
     write(A, 1, { auth: { accessor: "clear" } });
     const { value } = await tail(1).next();

@@ -68,7 +68,8 @@ export class AuditTail {
     const ends = new Map(this.#positions);
     if (typeof from !== "number") yield* this.#rewind(streams, from);
     else if (from > 0) {
-      const lines = await lastRecords(this.#parts, { streams, ends, filter, count: from, signal });
+      const { lines, isCutShort } = await lastRecords(this.#parts, { streams, ends, filter, count: from, signal });
+      if (isCutShort) yield { type: "resync", reason: 'the search for earlier records reached its limit; use "after"' };
       yield* lines.map((line) => this.#record(line));
     }
     yield this.#bookmark();

@@ -20,25 +20,35 @@ interface Candidate {
   readonly isSelected: boolean;
 }
 
+interface LastRecords {
+  /** The oldest first. */
+  readonly lines: readonly Uint8Array[];
+  /** True if the search reached a limit before it had enough. */
+  readonly isCutShort: boolean;
+}
+
 const FOUND_BYTES_MAX = 16 * 1024 * 1024;
+/** The client receives nothing during the search, so it must end within seconds. */
+const SEARCHED_BYTES_MAX = 128 * 1024 * 1024;
 /** Other requests run after each such part. */
 const TURN_BYTES = 256 * 1024;
 
-/** At most `count` lines, the oldest first; fewer if they exceed 16 MiB. */
 export async function lastRecords(
   { disk, timers }: { readonly disk: AuditDisk; readonly timers: Timers },
   search: Search,
-): Promise<Uint8Array[]> {
+): Promise<LastRecords> {
   const { streams, ends, filter, count, signal } = search;
   const readers = [...ends].map(([stream, end]) => {
     const rest = backwards(disk, streams.get(stream) ?? [], { end, filter });
     return { rest, next: rest.next().value };
   });
   const found: Uint8Array[] = [];
-  let [foundBytes, turnBytes] = [0, 0];
-  while (found.length < count && foundBytes < FOUND_BYTES_MAX && !signal.aborted) {
+  let [foundBytes, searchedBytes, turnBytes] = [0, 0, 0];
+  while (found.length < count && !signal.aborted) {
     const [newest] = readers.sort((a, b) => (b.next?.timeMs ?? 0) - (a.next?.timeMs ?? 0));
     if (newest?.next === undefined) break;
+    if (foundBytes >= FOUND_BYTES_MAX || searchedBytes >= SEARCHED_BYTES_MAX)
+      return { lines: found.reverse(), isCutShort: true };
     const { line, isSelected } = newest.next;
     newest.next = newest.rest.next().value;
     if (isSelected) {
@@ -47,10 +57,11 @@ export async function lastRecords(
     }
     turnBytes += line.length;
     if (turnBytes < TURN_BYTES) continue;
+    searchedBytes += turnBytes;
     turnBytes = 0;
     await sleep(timers, 0, signal);
   }
-  return found.reverse();
+  return { lines: found.reverse(), isCutShort: false };
 }
 
 function* backwards(
