@@ -1,7 +1,9 @@
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, parseAddress } from "../http/connection.ts";
-import { fullPath, MOUNT_FLAG } from "../http/kv-path.ts";
+import { endpoint, fullPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
+import { policyFor, RequestPreview } from "../http/request-preview.ts";
+import { ServerApi } from "../http/server-api.ts";
 import { type ChangeMessage, watchSecrets } from "../http/watch.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../output/stream-output.ts";
 
@@ -29,10 +31,12 @@ export const kvWatch: Command = defineCommand({
     if (positional.length === 0 && flags.mount === undefined)
       throw new LocalError("Give the path to watch, such as secret/app.");
     const path = fullPath(positional[0] ?? "", flags.mount);
+    const connection = connectionFrom(context, flags);
+    if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), path);
     const fallbacks = flags["fallback-address"].map(parseAddress);
     const output = new StreamOutput(context.terminal, 1 + fallbacks.length);
     const { after, values } = flags;
-    const messages = watchSecrets(connectionFrom(context, flags), {
+    const messages = watchSecrets(connection, {
       path,
       after,
       values,
@@ -54,6 +58,13 @@ export const kvWatch: Command = defineCommand({
     return EXIT.ok;
   },
 });
+
+/** A watch needs no rule for its own path, but one for the secrets. */
+async function policyPreview(api: ServerApi, path: string): Promise<RequestPreview> {
+  const data = endpoint(await kvPath(api, path, undefined), "data");
+  const patterns = data.endsWith("/") ? [`${data}*`] : [data, `${data}/*`];
+  return new RequestPreview(patterns.map((pattern) => policyFor("GET", pattern, false)).join("\n"));
+}
 
 function changeLine({ revision, time, kind, mount, path, version, data }: ChangeMessage): string {
   const columns = [revision, new Date(time).toISOString(), kind.padEnd(8), mount + path];
