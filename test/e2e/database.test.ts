@@ -1,5 +1,5 @@
 /** Database users of a cluster: any node creates them, and they end with their leases though nodes die. */
-import type { LocalCluster } from "@strongroom/cli";
+import { type LocalCluster, watchSecrets } from "@strongroom/cli";
 import { describe, expect, it } from "vitest";
 import { Postgres } from "../../packages/secrets/src/database/testing/postgres.ts";
 import { churnUsers, mountDatabase } from "../chaos/database-users.ts";
@@ -50,6 +50,21 @@ describe("database users of a cluster", () => {
     const { completed, violations } = await churnUsers({ cluster, postgres }, { users: 40, kills: 1 });
     expect([completed, violations]).toEqual([40, []]);
   }, 400_000);
+
+  it("of static roles reach a watcher on another node with each new password", async () => {
+    await postgres.query("CREATE ROLE watched LOGIN");
+    const watch = watchSecrets(cluster.connection(0), { path: "database/watched", values: true });
+    await watch.next();
+    await post(1, "database/static-roles/watched", { db_name: "main", username: "watched", rotation_period: "1h" });
+    const { password } = await get(2, "database/static-creds/watched");
+    const seen = [];
+    for await (const message of watch) {
+      if (message.type !== "change") continue;
+      if (seen.push(message) === 2) break;
+      await cluster.request(2, { method: "DELETE", path: "database/static-roles/watched" });
+    }
+    expect(seen).toMatchObject([{ operation: "rotate", data: { password } }, { kind: "delete" }]);
+  });
 
   it("of static roles get a new password from the leader at their time", async () => {
     await post(1, "database/static-roles/batch", { db_name: "main", username: "batch", rotation_period: "5s" });

@@ -46,6 +46,7 @@ describe("a command, when disks are nearly full", () => {
     expect(grows([remove("a")])).toBe(false);
     expect(grows([remove("gone")])).toBe(false);
     expect(grows([put("b", 200)])).toBe(false);
+    expect(grows([put("b", 200), put("0", 200, KEY_KIND.feed)])).toBe(false);
     expect(grows([put("a", 1_000)])).toBe(false);
     expect(grows([put("new", 900), remove("a")])).toBe(false);
     // Revoking a lease moves it in its index and makes its row slightly longer.
