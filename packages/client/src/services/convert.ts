@@ -1,6 +1,6 @@
 /** Converts the wire's messages to the client's plain data. */
 import * as proto from "@strongroom/proto";
-import { assert, fromUtf8 } from "@strongroom/runtime";
+import { assert, copyBytes, fromUtf8 } from "@strongroom/runtime";
 import type {
   Lease,
   NodeStatus,
@@ -15,7 +15,8 @@ import type {
 export function secretFrom<Data>({ data, version }: proto.GetResponse): Secret<Data> {
   return {
     data: dataFrom<Data>(data),
-    bytes: data,
+    // A view would keep the whole receive buffer in the cache, with other responses in it.
+    bytes: data && copyBytes(data),
     version: versionFrom(version),
   };
 }
