@@ -15,6 +15,8 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | Uint8Array | undefined;
   readonly tls?: HttpClientTls | undefined;
+  /** With false, a redirect is returned like any other response. */
+  readonly followsRedirects?: boolean | undefined;
   /** Default: 1 MiB. */
   readonly maxResponseBytes?: number | undefined;
   /** Ends the call, including redirects and the response's body. `boundedWait` makes one. */
@@ -64,6 +66,7 @@ export async function sendHttp(request: HttpRequest): Promise<HttpResponse> {
   if (url === undefined) throw new HttpCallError(url, "the address is not an http or https URL", { unsent: true });
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
     const response = await exchange(url, request);
+    if (request.followsRedirects === false) return response;
     const { location } = response.headers;
     if (location === undefined || !repeatsRequest(response.status, request.method)) return response;
     const next = URL.parse(location, url.href);

@@ -1,7 +1,7 @@
 /** The stored connection to AWS, and the lifetimes of IAM users. */
 import { type AwsConnection, type ConnectionRows, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
 import type { LogicalStorage } from "@strongroom/logical";
-import { decodeRow, encodeRow } from "../common/json-row.ts";
+import { decodeRow, encodeRow, readRow } from "../common/json-row.ts";
 
 /** `config/root`. */
 export interface RootRow {
@@ -25,8 +25,7 @@ export const CONNECTION_ROWS: ConnectionRows = {
 };
 
 export function readRoot(storage: Pick<LogicalStorage, "get">): RootRow | undefined {
-  const bytes = storage.get("config/root");
-  return bytes && decodeRow<RootRow>(bytes);
+  return readRow<RootRow>(storage, "config/root");
 }
 
 export function writeRoot(storage: LogicalStorage, row: RootRow): void {

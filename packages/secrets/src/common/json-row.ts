@@ -1,4 +1,5 @@
 /** Rows in JSON with the version of their format. */
+import type { LogicalStorage } from "@strongroom/logical";
 import { assert, fromUtf8, utf8 } from "@strongroom/runtime";
 
 const FORMAT = 1;
@@ -12,4 +13,10 @@ export function decodeRow<T extends object>(bytes: Uint8Array): T {
   const { format, ...row } = JSON.parse(fromUtf8(bytes)) as T & { readonly format: number };
   assert(format === FORMAT, "a row of an engine has an unknown format");
   return row as unknown as T;
+}
+
+/** Reads past the cache of decoded rows: for secrets, and for rows that few requests need. */
+export function readRow<T extends object>(storage: Pick<LogicalStorage, "get">, path: string): T | undefined {
+  const bytes = storage.get(path);
+  return bytes && decodeRow<T>(bytes);
 }

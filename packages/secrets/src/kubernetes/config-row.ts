@@ -1,7 +1,7 @@
 /** The stored connection to the API server: `config`. An empty host stands for the cluster that the node runs in. */
 import type { KubernetesConnection } from "@strongroom/cloud/kubernetes";
 import { LogicalError, type LogicalStorage } from "@strongroom/logical";
-import { decodeRow, encodeRow } from "../common/json-row.ts";
+import { encodeRow, readRow } from "../common/json-row.ts";
 
 /** The variables in which a pod finds the host and the port of its API server. */
 export const POD_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT_HTTPS"] as const;
@@ -9,8 +9,7 @@ export const POD_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_POR
 type Reading = Pick<LogicalStorage, "get">;
 
 export function readConfig(storage: Reading): KubernetesConnection | undefined {
-  const bytes = storage.get("config");
-  return bytes && decodeRow<KubernetesConnection>(bytes);
+  return readRow<KubernetesConnection>(storage, "config");
 }
 
 export function writeConfig(storage: LogicalStorage, row: KubernetesConnection): void {

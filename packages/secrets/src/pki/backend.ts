@@ -1,5 +1,6 @@
 /** A certificate authority for X.509. The API is that of Vault's pki engine. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { acmePaths, maintainAcme } from "./acme/index.ts";
 import { certPaths } from "./certificates/path-cert.ts";
 import { certListPaths } from "./certificates/path-certs.ts";
 import { configPaths } from "./config/path-config.ts";
@@ -58,12 +59,14 @@ function createBackend(): Backend {
       ...signCrlPaths,
       ...ocspPaths,
       ...tidyPaths,
+      ...acmePaths,
     ],
     forget: revokeLeased,
     periodic: {
       everyMs: 1000,
       async run(work) {
         await rotateCrls(work);
+        await maintainAcme(work);
         await scheduleTidy(work);
         await continueTidy(work, TIDY_BUDGET_MS);
       },

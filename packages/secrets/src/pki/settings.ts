@@ -54,10 +54,11 @@ export class SettingsRow<S extends FieldSchemas> {
   readonly #schemas: S;
   readonly #defaults: Settings<S>;
 
-  constructor(path: string, schemas: S) {
+  /** `listDefaults` has the defaults of lists, which a schema cannot declare. */
+  constructor(path: string, schemas: S, listDefaults: Partial<Settings<S>> = {}) {
     this.#path = path;
     this.#schemas = schemas;
-    this.#defaults = defaultsOf(schemas);
+    this.#defaults = { ...defaultsOf(schemas), ...listDefaults };
   }
 
   read(storage: Reader): Settings<S> {

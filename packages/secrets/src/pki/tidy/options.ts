@@ -9,7 +9,7 @@ export const TIDY_FIELDS = {
   tidy_revocation_list: { type: "bool", description: "The former name of tidy_revoked_certs." },
   tidy_revoked_cert_issuer_associations: { type: "bool", description: "Count revocations whose issuer is missing." },
   tidy_expired_issuers: { type: "bool", description: "Delete expired issuers other than the default." },
-  tidy_acme: { type: "bool", description: "Delete expired ACME orders and unused accounts." },
+  tidy_acme: { type: "bool", description: "Delete unused ACME accounts." },
   tidy_invalid_certs: { type: "bool", description: "Has no effect: only valid certificates are stored." },
   tidy_move_legacy_ca_bundle: { type: "bool", description: "Has no effect: there is no legacy bundle." },
   safety_buffer: { type: "duration", description: "How long expired certificates are kept.", default: 259_200 },

@@ -1,5 +1,6 @@
 /** The phases of a tidy operation. Each lists names page by page, and decides about a page in one transaction. */
 import type { LogicalStorage } from "@strongroom/logical";
+import { ACCOUNTS, deleteAccount, readAccount } from "../acme/account-row.ts";
 import { readCertificate } from "../certificates/certificate-row.ts";
 import { listSerials, serialPath } from "../certificates/serial-folder.ts";
 import { ISSUERS } from "../issuers/directory.ts";
@@ -59,6 +60,12 @@ export const PHASES: readonly Phase[] = [
     list: (storage, page) => ISSUERS.page(storage, page).map(({ id }) => id),
     tidy: tidyIssuers,
   },
+  {
+    name: "acme-accounts",
+    isWanted: (options) => options.tidy_acme,
+    list: (storage, page) => storage.list(ACCOUNTS, page),
+    tidy: tidyAcmeAccounts,
+  },
 ];
 
 function tidyCertificates({ storage, nowMs, options, counts }: TidyContext, serials: readonly string[]): void {
@@ -96,5 +103,14 @@ function tidyIssuers(context: TidyContext, ids: readonly string[]): void {
     if (id === defaultId || nowMs <= notAfterMs + options.issuer_safety_buffer * 1000) continue;
     ISSUERS.delete(storage, id);
     republish(context, authority);
+  }
+}
+
+function tidyAcmeAccounts({ storage, nowMs, options, counts }: TidyContext, ids: readonly string[]): void {
+  for (const account of ids.flatMap((id) => readAccount(storage, id) ?? [])) {
+    counts.total_acme_account_count++;
+    if (nowMs <= account.usedUntilMs + options.acme_account_safety_buffer * 1000) continue;
+    deleteAccount(storage, account);
+    counts.acme_account_deleted_count++;
   }
 }

@@ -1,0 +1,84 @@
+/** `new-eab` in each directory, `eab` and `eab/:key_id`: operators manage the keys for external account binding. */
+import {
+  definePath,
+  formatTimestamp,
+  type LogicalRequest,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+} from "@strongroom/logical";
+import { encodeRow } from "../../common/json-row.ts";
+import { detailedList, PAGE_FIELDS, type Page, pageOf } from "../paging.ts";
+import { BINDING_KEYS, type BindingKey, readBindingKey } from "./binding-key.ts";
+import { DIRECTORY_PATTERNS } from "./directory.ts";
+import { capturesOf } from "./endpoint.ts";
+import { newId, randomText } from "./ids.ts";
+
+const ENDPOINT = "new-eab";
+/** Part of the key, and valid base64url. Scanners for leaked secrets know it. */
+const KEY_PREFIX = "vault-eab-0-";
+/** A multiple of three needs no padding, about which clients disagree. */
+const KEY_BYTES = 33;
+
+export const eabPaths: readonly PathDefinition[] = [
+  ...DIRECTORY_PATTERNS.map((directory) =>
+    definePath({
+      pattern: directory + ENDPOINT,
+      fields: capturesOf(directory),
+      operations: { update: { summary: "Create a key for external account binding.", handler: create } },
+      synopsis: "Creates keys for external account binding.",
+      description: "A key admits one account to this directory. It is shown only once.",
+    }),
+  ),
+  definePath({
+    pattern: "eab",
+    fields: PAGE_FIELDS,
+    operations: {
+      list: { summary: "List the unused keys.", handler: (context, _request, fields) => list(context, pageOf(fields)) },
+    },
+    synopsis: "Lists keys for external account binding.",
+    description: "By ID, with their directories.",
+  }),
+  definePath({
+    pattern: "eab/:key_id",
+    fields: { key_id: { type: "string", description: "The ID of the key.", default: "" } },
+    operations: {
+      delete: {
+        summary: "Delete an unused key.",
+        handler: ({ storage }, _request, fields) => {
+          const id = fields.get("key_id");
+          if (readBindingKey(storage, id) === undefined)
+            return { kind: "empty", warnings: ["There is no unused key with this ID."] };
+          storage.delete(BINDING_KEYS + id);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Deletes keys for external account binding.",
+    description: "An account that has used the key is not affected.",
+  }),
+];
+
+function create({ storage, entropy, nowMs }: RequestContext, { path }: LogicalRequest): LogicalResponse {
+  const id = newId(entropy);
+  const row: BindingKey = {
+    key: KEY_PREFIX + randomText(entropy, KEY_BYTES),
+    directory: path.slice(0, -ENDPOINT.length),
+    createdMs: nowMs,
+  };
+  storage.put(BINDING_KEYS + id, encodeRow(row));
+  return { kind: "data", data: { ...describe(row), id, key: row.key } };
+}
+
+async function list({ storage }: RequestContext, page: Page): Promise<LogicalResponse> {
+  const info = new Map<string, Readonly<Record<string, string>>>();
+  for (const id of await storage.list(BINDING_KEYS, page)) {
+    const row = readBindingKey(storage, id);
+    if (row !== undefined) info.set(id, describe(row));
+  }
+  return detailedList(info);
+}
+
+function describe({ directory, createdMs }: BindingKey): Readonly<Record<string, string>> {
+  return { acme_directory: `${directory}directory`, created_on: formatTimestamp(createdMs), key_type: "hs" };
+}

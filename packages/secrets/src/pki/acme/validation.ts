@@ -1,0 +1,108 @@
+/**
+ * The queue of challenges to validate. The node that receives a client's answer makes the first attempt at once. The leader
+ * makes the others, and the first too if that node dies.
+ */
+import type { EngineTransactions, LogicalStorage, RequestContext } from "@strongroom/logical";
+import { encodeRow, readRow } from "../../common/json-row.ts";
+import type { Challenge, Validator } from "./challenges/challenge.ts";
+import { validateDns } from "./challenges/dns-01.ts";
+import { validateHttp } from "./challenges/http-01.ts";
+import { validateTlsAlpn } from "./challenges/tls-alpn-01.ts";
+import type { AcmeSettings } from "./config-row.ts";
+import {
+  type Authorization,
+  type AuthorizationRef,
+  authorizationId,
+  type ChallengeType,
+  readOrder,
+  writeAuthorization,
+} from "./order-row.ts";
+import { AcmeProblem, type ProblemDocument } from "./problem.ts";
+
+export interface Validation {
+  readonly ref: AuthorizationRef;
+  readonly challenge: Challenge;
+  readonly failures: number;
+  readonly dueMs: number;
+}
+
+const QUEUE = "acme/validations/";
+const VALIDATORS: Readonly<Record<ChallengeType, Validator>> = {
+  "http-01": validateHttp,
+  "dns-01": validateDns,
+  "tls-alpn-01": validateTlsAlpn,
+};
+/** Below the ten seconds that the least patient clients wait for a response. */
+const ATTEMPT_LIMIT_MS = 8000;
+const RETRY_MS = 4000;
+const MAX_ATTEMPTS = 5;
+const MAX_PARALLEL = 64;
+
+/** The caller makes the first attempt after its commit. */
+export function enqueueValidation(
+  { storage, nowMs }: RequestContext,
+  ref: AuthorizationRef,
+  challenge: Challenge,
+): Validation {
+  const validation = { ref, challenge, failures: 0, dueMs: nowMs + ATTEMPT_LIMIT_MS + RETRY_MS };
+  storage.put(pathOf(validation), encodeRow(validation));
+  return validation;
+}
+
+/** Returns the authorization afterwards, unless its order has been deleted. */
+export async function attemptValidation(
+  context: EngineTransactions,
+  settings: AcmeSettings,
+  validation: Validation,
+): Promise<Authorization | undefined> {
+  const { challenge } = validation;
+  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(ATTEMPT_LIMIT_MS)]);
+  let error: ProblemDocument | undefined;
+  try {
+    await VALIDATORS[challenge.type](challenge, { settings, signal });
+  } catch (thrown) {
+    // Every failure counts as an attempt: a challenge that stayed due would block the queue.
+    error = (
+      thrown instanceof AcmeProblem
+        ? thrown
+        : new AcmeProblem("incorrectResponse", "the response to the challenge cannot be read")
+    ).document;
+  }
+  return context.write((storage) => record(storage, validation, { error, nowMs: context.nowMs() }));
+}
+
+export async function retryValidations(context: EngineTransactions, settings: AcmeSettings): Promise<void> {
+  const oldest = await context.read(async (storage) => {
+    const names = await storage.list(QUEUE, { limit: MAX_PARALLEL });
+    return names.flatMap((name) => readRow<Validation>(storage, QUEUE + name) ?? []);
+  });
+  const due = oldest.filter(({ dueMs }) => dueMs <= context.nowMs());
+  await Promise.all(due.map((validation) => attemptValidation(context, settings, validation)));
+}
+
+function record(
+  storage: LogicalStorage,
+  validation: Validation,
+  { error, nowMs }: { readonly error: ProblemDocument | undefined; readonly nowMs: number },
+): Authorization | undefined {
+  const { ref } = validation;
+  const order = readOrder(storage, ref);
+  const before = order?.authorizations[ref.index];
+  // Another node has recorded this attempt.
+  if (storage.get(pathOf(validation)) === undefined) return before;
+  storage.delete(pathOf(validation));
+  if (order === undefined || before?.status !== "pending") return before;
+  const next = { ...validation, failures: validation.failures + 1, dueMs: nowMs + RETRY_MS };
+  const after: Authorization =
+    error === undefined
+      ? { ...before, error, status: "valid", validatedMs: nowMs }
+      : { ...before, error, status: next.failures < MAX_ATTEMPTS ? "pending" : "invalid" };
+  if (after.status === "pending") storage.put(pathOf(next), encodeRow(next));
+  writeAuthorization(storage, order, ref.index, after);
+  return after;
+}
+
+/** The queue is in the order of the times. */
+function pathOf({ ref, dueMs }: Validation): string {
+  return `${QUEUE}${String(Math.floor(dueMs)).padStart(15, "0")}-${authorizationId(ref)}`;
+}
