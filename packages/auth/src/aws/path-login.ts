@@ -6,7 +6,6 @@ import {
   type FieldSchemas,
   type Fields,
   type HeldLogin,
-  LogicalError,
   type LogicalStorage,
   type PathDefinition,
   type PrepareContext,
@@ -15,6 +14,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
+import { refused } from "../common/refused.ts";
 import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
 import { dependsOnPath, isBound } from "./binding.ts";
 import { type Caller, identifyCaller } from "./caller-identity.ts";
@@ -115,8 +115,4 @@ function grantFor(storage: LogicalStorage, { roleId, token }: RoleEntry, login: 
     metadata: new Map([...aliasMetadata, ["role_id", roleId]]),
     internal: login,
   });
-}
-
-function refused(message: string): LogicalError {
-  return new LogicalError("invalid_request", message, { fromState: true });
 }

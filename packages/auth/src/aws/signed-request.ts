@@ -4,7 +4,8 @@
  * STS repeat a text that looks like an identity (CVE-2020-16250).
  */
 import { endpointUrl, isRegion, SERVER_ID_HEADER, stsUrl } from "@strongroom/cloud/aws";
-import { type Fields, type JsonNode, LogicalError, parseJson } from "@strongroom/logical";
+import { type Fields, type JsonNode, parseJson } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import type { ClientEntry } from "./client-entry.ts";
 
 export const SIGNED_REQUEST_FIELDS = {
@@ -50,9 +51,9 @@ const MAX_PART_LENGTH = 32 * 1024;
 export function rebuildRequest(client: ClientEntry, fields: Fields<typeof SIGNED_REQUEST_FIELDS>): SignedRequest {
   const method = fields.get("iam_http_request_method");
   if (method !== "POST" && method !== "GET")
-    throw invalid("iam_http_request_method must be POST or GET: only logins with IAM are supported");
+    throw refused("iam_http_request_method must be POST or GET: only logins with IAM are supported");
   const signedUrl = URL.parse(decoded(fields.get("iam_request_url")));
-  if (signedUrl?.pathname !== "/") throw invalid("iam_request_url must be the address of STS in base64");
+  if (signedUrl?.pathname !== "/") throw refused("iam_request_url must be the address of STS in base64");
   const body = decoded(fields.get("iam_request_body"));
   checkAction(method, signedUrl, body);
   const given = headersOf(fields.get("iam_request_headers"));
@@ -60,12 +61,12 @@ export function rebuildRequest(client: ClientEntry, fields: Fields<typeof SIGNED
   const allowed = [...KNOWN_HEADERS, ...client.allowedHeaders.map((name) => name.toLowerCase())];
   const unknown = signedHeaders.find((name) => !allowed.includes(name) && !DERIVED_HEADERS.includes(name));
   if (unknown !== undefined)
-    throw invalid(`the signed header ${unknown.slice(0, 64)} is not in allowed_sts_header_values`);
+    throw refused(`the signed header ${unknown.slice(0, 64)} is not in allowed_sts_header_values`);
   if (
     client.serverId !== "" &&
     (given.get(SERVER_ID_HEADER) !== client.serverId || !signedHeaders.includes(SERVER_ID_HEADER))
   ) {
-    throw invalid("error validating X-Vault-AWS-IAM-Server-ID header: it must be signed and have this server's value");
+    throw refused("error validating X-Vault-AWS-IAM-Server-ID header: it must be signed and have this server's value");
   }
   const { host, search } = signedUrl;
   const url = endpointFor(client, { host, region });
@@ -84,7 +85,7 @@ function checkAction(method: "GET" | "POST", url: URL, body: string): void {
   // Some parsers also split at semicolons.
   const isAmbiguous = new Set(names).size !== names.length || query.includes(";");
   if (unused !== "" || isAmbiguous || parameters.sort().join("&") !== ACTION)
-    throw invalid(`the signed request must be ${ACTION} and nothing else`);
+    throw refused(`the signed request must be ${ACTION} and nothing else`);
 }
 
 /** The signature is in the header or in the query, never in both. */
@@ -95,7 +96,7 @@ function signatureOf({ searchParams: query }: URL, authorization: string | undef
     : (AUTHORIZATION.exec(authorization ?? "")?.slice(1) ?? []);
   const [, , region = "", service] = credential?.split("/") ?? [];
   if (!headers || service !== "sts" || !isRegion(region) || (isPresigned && authorization !== undefined)) {
-    throw invalid("the request must have one signature of version 4 for STS");
+    throw refused("the request must have one signature of version 4 for STS");
   }
   return { region, signedHeaders: headers.split(";") };
 }
@@ -109,7 +110,7 @@ function endpointFor(
   const url =
     stsEndpoint === "" ? stsUrl(regionFromClient ? signed.region : stsRegion || region) : endpointUrl(stsEndpoint);
   if ([url, stsUrl(""), stsUrl(signed.region)].some(({ host }) => host === signed.host)) return url;
-  throw invalid("iam_request_url must be a public address of STS, or sts_endpoint");
+  throw refused("iam_request_url must be a public address of STS, or sts_endpoint");
 }
 
 /** By lower-case name. A value is a text, a number, or a list of one. */
@@ -119,7 +120,7 @@ function headersOf(field: JsonNode | undefined): ReadonlyMap<string, string> {
     const [first, ...others] = value.kind === "array" ? value.elements() : [value];
     const text = first?.asString() ?? first?.asNumberText();
     if (text === undefined || others.length > 0 || /[^ -~]/.test(text) || headers.has(key.toLowerCase())) {
-      throw invalid("each of iam_request_headers must have one printable value");
+      throw refused("each of iam_request_headers must have one printable value");
     }
     headers.set(key.toLowerCase(), text);
   }
@@ -127,20 +128,16 @@ function headersOf(field: JsonNode | undefined): ReadonlyMap<string, string> {
 }
 
 function headerObject(field: JsonNode | undefined): JsonNode {
-  if (field === undefined) throw invalid("missing iam_request_headers");
+  if (field === undefined) throw refused("missing iam_request_headers");
   const text = field.asString();
   const object =
     text === undefined ? field : parseJson(Buffer.from(text.startsWith("{") ? text : decoded(text))).object();
   if (object?.kind === "object" && object.bytes().length <= MAX_PART_LENGTH) return object;
-  throw invalid(`iam_request_headers must be a JSON object of at most ${MAX_PART_LENGTH} bytes`);
+  throw refused(`iam_request_headers must be a JSON object of at most ${MAX_PART_LENGTH} bytes`);
 }
 
 function decoded(base64: string): string {
   if (base64.length > MAX_PART_LENGTH)
-    throw invalid(`a part of the signed request is longer than ${MAX_PART_LENGTH} characters`);
+    throw refused(`a part of the signed request is longer than ${MAX_PART_LENGTH} characters`);
   return Buffer.from(base64, "base64").toString();
-}
-
-function invalid(message: string): LogicalError {
-  return new LogicalError("invalid_request", message, { fromState: true });
 }

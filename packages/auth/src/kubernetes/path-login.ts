@@ -14,6 +14,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
+import { refused } from "../common/refused.ts";
 import { parsePublicKey, verifiedClaims } from "../common/signed-jwt.ts";
 import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
 import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
@@ -73,8 +74,7 @@ export function renewLogin({ storage }: RequestContext, { internal, policies }: 
   const login = internal as Login;
   const { role } = readRules(storage, login.roleName);
   checkBinding(role, login.account);
-  if (!hasPolicies(policies, role.token))
-    throw new LogicalError("invalid_request", "policies have changed, not renewing", { fromState: true });
+  if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
   return grantFor(role, login);
 }
 
@@ -82,7 +82,7 @@ function readRules(storage: PrepareContext["storage"], roleName: string): Rules 
   const [config, role] = [readConfig(storage), readRole(storage, roleName)];
   if (config !== undefined && role !== undefined) return { config, role };
   const message = role === undefined ? `invalid role name "${roleName}"` : "no API server is configured: write config";
-  throw new LogicalError("invalid_request", message, { fromState: true });
+  throw refused(message);
 }
 
 async function review(
