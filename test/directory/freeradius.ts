@@ -1,18 +1,16 @@
-/** FreeRADIUS for a test file. */
+/** FreeRADIUS for tests. */
 import { execFileSync } from "node:child_process";
-import { SERVICE_PASSWORD, Service } from "../../packages/secrets/src/testing/service.ts";
+import { SERVICE_PASSWORD, type Service } from "../../packages/secrets/src/testing/service.ts";
 import { PASSWORD } from "./slapd.ts";
 
-export class FreeRadius extends Service {
-  /** Has ada with the Filter-Id Admins, and `entries` in the syntax of the file `users`. */
-  constructor(entries: readonly string[] = []) {
-    const ada = `ada Cleartext-Password := "${PASSWORD}"\n\tFilter-Id := "Admins", Message-Authenticator := 0x00`;
-    super("freeradius", probe, { users: `${[ada, ...entries].join("\n\n")}\n` });
-  }
+/** Has ada with the Filter-Id Admins, and `entries` in the syntax of the file `users`. */
+export function radiusService(entries: readonly string[]): ConstructorParameters<typeof Service> {
+  const ada = `ada Cleartext-Password := "${PASSWORD}"\n\tFilter-Id := "Admins", Message-Authenticator := 0x00`;
+  return ["freeradius", probe, { users: `${[ada, ...entries].join("\n\n")}\n` }];
+}
 
-  get config(): object {
-    return { host: "127.0.0.1", port: this.port, secret: SERVICE_PASSWORD };
-  }
+export function radiusConfig(port: number): object {
+  return { host: "127.0.0.1", port, secret: SERVICE_PASSWORD };
 }
 
 async function probe(port: number): Promise<void> {

@@ -4,12 +4,13 @@ import { once } from "node:events";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { decodeReply, encodeRequest } from "../../packages/auth/src/radius/packet.ts";
-import { FreeRadius } from "./freeradius.ts";
+import { Service } from "../../packages/secrets/src/testing/service.ts";
+import { radiusConfig, radiusService } from "./freeradius.ts";
 import { PASSWORD } from "./slapd.ts";
 import { World } from "./world.ts";
 
 const PASSWORDS = ["x", "x".repeat(16), "x".repeat(17), "é".repeat(64)];
-const radius = new FreeRadius(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`));
+const radius = new Service(...radiusService(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`)));
 let world: World;
 
 const configure = (settings: object) => world.write("auth/radius/config", settings);
@@ -18,7 +19,7 @@ const login = (username: string, password = PASSWORD) => world.login("radius/log
 describe("a RADIUS login", () => {
   beforeEach(async () => {
     world = await World.open();
-    await configure({ ...radius.config, unregistered_user_policies: "guest" });
+    await configure({ ...radiusConfig(radius.port), unregistered_user_policies: "guest" });
   });
 
   it("grants the policies of the user, or those for unregistered users", async () => {

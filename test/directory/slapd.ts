@@ -36,15 +36,24 @@ export function membership(operation: "add" | "delete", uid: string): string {
   return `dn: cn=Admins,${GROUPS}\nchangetype: modify\n${operation}: member\nmember: ${dnOf(uid)}\n-`;
 }
 
-export class Slapd extends Service {
-  /** Has ada, who is in the group Admins, and `entries`. */
-  constructor(entries: readonly string[] = []) {
+/** Has ada, who is in the group Admins, and `entries`. */
+export function slapdService(entries: readonly string[]): ConstructorParameters<typeof Service> {
     const seed = `${[...SEED, ...entries].join("\n\n")}\n`;
-    super("slapd", async (port) => asAdmin(port, "ldapwhoami", []), {
+    return ["slapd", async (port) => asAdmin(port, "ldapwhoami", []), {
       "seed.ldif": seed,
       "tls.crt": LOCALHOST_CERTIFICATE,
       "tls.key": LOCALHOST_KEY,
-    });
+    }];
+}
+
+export function loginConfig(port: number): object {
+    const account = { binddn: `cn=admin,${SUFFIX}`, bindpass: SERVICE_PASSWORD };
+    return { url: `ldap://127.0.0.1:${port}`, ...account, userdn: PEOPLE, userattr: "uid", groupdn: GROUPS };
+}
+
+export class Slapd extends Service {
+    constructor(entries: readonly string[] = []) {
+super(...slapdService(entries));
   }
 
   get url(): string {
@@ -56,8 +65,7 @@ export class Slapd extends Service {
   }
 
   get loginConfig(): object {
-    const account = { binddn: `cn=admin,${SUFFIX}`, bindpass: SERVICE_PASSWORD };
-    return { url: this.url, ...account, userdn: PEOPLE, userattr: "uid", groupdn: GROUPS };
+return loginConfig(this.port);
   }
 
   apply(ldif: string): void {

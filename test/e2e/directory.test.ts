@@ -2,7 +2,8 @@
 import { execFileSync } from "node:child_process";
 import type { LocalCluster } from "@strongroom/cli";
 import { describe, expect, it } from "vitest";
-import { FreeRadius } from "../directory/freeradius.ts";
+import { Service } from "../../packages/secrets/src/testing/service.ts";
+import { radiusConfig, radiusService } from "../directory/freeradius.ts";
 import { Kdc, SERVICE } from "../directory/kdc.ts";
 import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd } from "../directory/slapd.ts";
 import { STRONGROOM } from "../guarantees/server-process.ts";
@@ -10,7 +11,7 @@ import { threeNodes } from "./three-nodes.ts";
 
 const slapd = new Slapd([person("lent")]);
 const kdc = new Kdc();
-const radius = new FreeRadius();
+const radius = new Service(...radiusService([]));
 let cluster: LocalCluster;
 
 const post = (index: number, path: string, body: object = {}) =>
@@ -26,7 +27,7 @@ threeNodes(async (up) => {
     "sys/auth/radius": { type: "radius" },
     "sys/mounts/ldap": { type: "openldap" },
     "auth/ldap/config": slapd.loginConfig,
-    "auth/radius/config": radius.config,
+    "auth/radius/config": radiusConfig(radius.port),
     "auth/kerberos/config": { keytab: kdc.newKeytab(), service_account: SERVICE },
     "auth/kerberos/config/ldap": slapd.loginConfig,
     "ldap/config": slapd.engineConfig,

@@ -81,7 +81,7 @@ async function searchDn(
 }
 
 function bindName({ binddn, upndomain }: ConfigRow): string {
-  return upndomain === "" || /[=@]/.test(binddn) ? binddn : `${binddn}@${upndomain}`;
+  return upndomain === "" || /[=@\\]/.test(binddn) ? binddn : `${binddn}@${upndomain}`;
 }
 
 function readRoot(storage: Reading): { readonly config: ConfigRow; readonly passwords: readonly string[] } {

@@ -16,8 +16,8 @@ import type { UserPlan } from "./user-plan.ts";
 /** `deletion` is LDIF, so the user is deleted even if the role has changed or is gone. */
 export type UserLease = { readonly kind: "user"; readonly role: string; readonly deletion: string };
 
-/** Active Directory's explanation for removing a member that a group does not have. */
-const NOT_A_MEMBER = /\b00000561:/;
+/** Windows and Samba have no result code of their own for removing a member that a group does not have. */
+const NOT_A_MEMBER = /\b00000561:|member already deleted/;
 
 /** For a new user and for its renewal. Throws `LogicalError` if the role was deleted. */
 export function userGrant(storage: Reading, lease: UserLease): LeaseGrant {
