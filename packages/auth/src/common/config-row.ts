@@ -1,6 +1,7 @@
 /** The configuration of a method that calls another system between reading it and granting a token. */
 import { isDeepStrictEqual } from "node:util";
-import { LogicalError, type LogicalStorage, PreparedStaleError } from "@strongroom/logical";
+import { type LogicalStorage, PreparedStaleError } from "@strongroom/logical";
+import { refused } from "./refused.ts";
 import { readRow, writeRow } from "./rows.ts";
 
 type Reading = Pick<LogicalStorage, "get">;
@@ -22,7 +23,7 @@ export class ConfigRow<T extends object> {
     const config = this.read(storage);
     if (config !== undefined) return config;
     const message = `the auth method is not configured: write its ${this.path} first`;
-    throw new LogicalError("invalid_request", message, { fromState: true });
+    throw refused(message);
   }
 
   /** Throws `PreparedStaleError` if the configuration has changed since `prepared` was read. */

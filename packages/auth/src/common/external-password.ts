@@ -13,6 +13,7 @@ import {
 import { fromUtf8 } from "@strongroom/runtime";
 import { type Lockout, lockedNames, unlock, unlockUnconfirmed } from "./lockout.ts";
 import { passwordOf } from "./password-field.ts";
+import { refused } from "./refused.ts";
 import { hasPolicies } from "./token-settings.ts";
 
 /** Stored with the token's lease, so that a renewal fails once the account is disabled or its password has changed. */
@@ -62,5 +63,5 @@ export function concludeLogin(
 export function concludeRenewal(login: HeldLogin, grant: TokenGrant | undefined): TokenGrant {
   if (grant !== undefined && hasPolicies(login.policies, grant)) return grant;
   const reason = grant === undefined ? "the user's password is no longer accepted" : "policies have changed";
-  throw new LogicalError("invalid_request", `${reason}, not renewing`, { fromState: true });
+  throw refused(`${reason}, not renewing`);
 }

@@ -1,5 +1,6 @@
 /** `config`: the keys of the service. */
-import { definePath, LogicalError, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import { definePath, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import { refused } from "../common/refused.ts";
 import { serviceKeys } from "./keytab.ts";
 import { CONFIG, KERBEROS_FIELDS } from "./rows.ts";
 
@@ -22,7 +23,7 @@ export const pathConfig: PathDefinition = definePath({
         const settings = updatedSettings(KERBEROS_FIELDS, CONFIG.read(storage), fields);
         const missing = (["service_account", "keytab"] as const).find((name) => settings[name] === "");
         if (missing !== undefined) {
-          throw new LogicalError("invalid_request", `data does not contain ${missing}`, { fromState: true });
+          throw refused(`data does not contain ${missing}`);
         }
         serviceKeys(settings);
         CONFIG.write(storage, settings);

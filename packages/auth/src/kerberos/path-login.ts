@@ -12,6 +12,7 @@ import {
 } from "@strongroom/logical";
 import { groupAliasesOf } from "../common/external-names.ts";
 import { readMappings } from "../common/mappings.ts";
+import { refused } from "../common/refused.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { findGroups } from "../ldap/group-search.ts";
 import type { LdapConfig } from "../ldap/settings.ts";
@@ -99,5 +100,5 @@ function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): Logi
 }
 
 function denied(reason: string): LogicalError {
-  return new LogicalError("invalid_request", `kerberos login refused: ${reason}`, { fromState: true });
+  return refused(`kerberos login refused: ${reason}`);
 }
