@@ -13,7 +13,8 @@ const USERS = "CN=Users,DC=example,DC=org";
 const DOMAIN = { url: "ldaps://127.0.0.1", insecure_tls: true, userdn: USERS, upndomain: "example.org" };
 const USER_DN = `CN={{.Username}},${USERS}`;
 
-const membership = (operation: string) => `dn: CN=Team,${USERS}\nchangetype: modify\n${operation}: member\nmember: ${USER_DN}`;
+const membership = (operation: string) =>
+  `dn: CN=Team,${USERS}\nchangetype: modify\n${operation}: member\nmember: ${USER_DN}`;
 
 const ROLE = {
   username_template: "v_{{random 18}}",
@@ -35,7 +36,8 @@ async function check(name: string, body: () => Promise<unknown>): Promise<void> 
 }
 
 async function checkDomain(world: World): Promise<void> {
-  const login = (name: unknown, password: unknown = PASSWORD) => world.login(`ldap/login/${String(name)}`, { password });
+  const login = (name: unknown, password: unknown = PASSWORD) =>
+    world.login(`ldap/login/${String(name)}`, { password });
   const isStaffWith = async (settings: object) => {
     await world.write("auth/ldap/config", settings);
     assert.deepEqual((await login("Ada")).policies, ["default", "staff"]);
@@ -43,7 +45,13 @@ async function checkDomain(world: World): Promise<void> {
   await world.write("auth/ldap/groups/staff", { policies: "staff" });
   await check("a login by user principal name, with nested groups by filter", () => {
     const groupfilter = "(member:1.2.840.113556.1.4.1941:={{.UserDN}})";
-    return isStaffWith({ ...DOMAIN, userattr: "sAMAccountName", groupdn: "DC=example,DC=org", groupfilter, max_page_size: 1 });
+    return isStaffWith({
+      ...DOMAIN,
+      userattr: "sAMAccountName",
+      groupdn: "DC=example,DC=org",
+      groupfilter,
+      max_page_size: 1,
+    });
   });
   await check("nested groups from tokenGroups", () => isStaffWith({ groupdn: "", use_token_groups: true }));
   await check("a login by sAMAccountName", async () => {

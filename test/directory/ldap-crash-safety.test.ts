@@ -1,3 +1,4 @@
+import type { LogicalStorage } from "@strongroom/logical";
 import { beforeAll, describe, expect, it } from "vitest";
 import { ldapFactory } from "../../packages/secrets/src/ldap/backend.ts";
 import { EffectMount } from "../../packages/secrets/src/testing/effect-mount.ts";
@@ -65,6 +66,20 @@ describe("a node that dies between any two steps at a directory", () => {
   it("knows the password of a static role, despite a password history", async () => {
     const check = async () => expect(slapd.accepts(dnOf("app"), await passwordOf("GET static-cred/app"))).toBe(true);
     expect(await dieAtEachStep(() => mount.ask("POST rotate-role/app"), check)).toBe(9);
+  });
+
+  it("announces each new password of a static role once", async () => {
+    const announced = () => mount.storage.list("announced/");
+    // As rows, announcements are undone with a transaction that does not commit.
+    const announce: LogicalStorage["announce"] = ([change]) =>
+      mount.storage.put(`announced/${change?.name}-${mount.storage.rows.size}`, new Uint8Array());
+    Object.assign(mount.storage, { announce });
+    const passwords = new Set([await passwordOf("GET static-cred/app")]);
+    await dieAtEachStep(
+      () => mount.ask("POST rotate-role/app"),
+      async () => passwords.add(await passwordOf("GET static-cred/app")),
+    );
+    expect(await announced()).toEqual(Array(passwords.size - 1).fill(expect.stringMatching(/^app-/)));
   });
 
   it("knows the password of the bind account", async () => {

@@ -9,14 +9,21 @@ const TRIES = 1000;
 const CLIENTS = 8;
 const TOLERANCE = 0.05;
 
-const median = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 
 async function measure(server: DevServer, type: string, config: object): Promise<void> {
-  await server.ask("POST", `sys/auth/${type}`, { type, config: { user_lockout_config: { lockout_threshold: "1000000" } } });
+  await server.ask("POST", `sys/auth/${type}`, {
+    type,
+    config: { user_lockout_config: { lockout_threshold: "1000000" } },
+  });
   await server.ask("POST", `auth/${type}/config`, { ...config });
   const timeMs = async (name: string): Promise<number> => {
     const startMs = performance.now();
-    await assert.rejects(server.ask("POST", `auth/${type}/login/${name}`, { password: "wrong" }, ""), /as user|access denied/);
+    await assert.rejects(
+      server.ask("POST", `auth/${type}/login/${name}`, { password: "wrong" }, ""),
+      /as user|access denied/,
+    );
     return performance.now() - startMs;
   };
   const known: number[] = [];

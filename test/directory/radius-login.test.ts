@@ -10,7 +10,9 @@ import { PASSWORD } from "./slapd.ts";
 import { World } from "./world.ts";
 
 const PASSWORDS = ["x", "x".repeat(16), "x".repeat(17), "é".repeat(64)];
-const radius = new Service(...radiusService(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`)));
+const radius = new Service(
+  ...radiusService(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`)),
+);
 let world: World;
 
 const configure = (settings: object) => world.write("auth/radius/config", settings);

@@ -38,22 +38,26 @@ export function membership(operation: "add" | "delete", uid: string): string {
 
 /** Has ada, who is in the group Admins, and `entries`. */
 export function slapdService(entries: readonly string[]): ConstructorParameters<typeof Service> {
-    const seed = `${[...SEED, ...entries].join("\n\n")}\n`;
-    return ["slapd", async (port) => asAdmin(port, "ldapwhoami", []), {
+  const seed = `${[...SEED, ...entries].join("\n\n")}\n`;
+  return [
+    "slapd",
+    async (port) => asAdmin(port, "ldapwhoami", []),
+    {
       "seed.ldif": seed,
       "tls.crt": LOCALHOST_CERTIFICATE,
       "tls.key": LOCALHOST_KEY,
-    }];
+    },
+  ];
 }
 
 export function loginConfig(port: number): object {
-    const account = { binddn: `cn=admin,${SUFFIX}`, bindpass: SERVICE_PASSWORD };
-    return { url: `ldap://127.0.0.1:${port}`, ...account, userdn: PEOPLE, userattr: "uid", groupdn: GROUPS };
+  const account = { binddn: `cn=admin,${SUFFIX}`, bindpass: SERVICE_PASSWORD };
+  return { url: `ldap://127.0.0.1:${port}`, ...account, userdn: PEOPLE, userattr: "uid", groupdn: GROUPS };
 }
 
 export class Slapd extends Service {
-    constructor(entries: readonly string[] = []) {
-super(...slapdService(entries));
+  constructor(entries: readonly string[] = []) {
+    super(...slapdService(entries));
   }
 
   get url(): string {
@@ -65,7 +69,7 @@ super(...slapdService(entries));
   }
 
   get loginConfig(): object {
-return loginConfig(this.port);
+    return loginConfig(this.port);
   }
 
   apply(ldif: string): void {

@@ -38,6 +38,11 @@ function createBackend(): Backend {
       pathCheckIn({ forced: false }),
       pathCheckIn({ forced: true }),
     ],
+    watchable: {
+      family: "ldap",
+      dataPrefix: "static-cred/",
+      endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-role/"),
+    },
     renew: ({ storage }, { internal }) => {
       const lease = internal as UserLease | LoanLease;
       return lease.kind === "user" ? userGrant(storage, lease) : loanGrant(storage, lease);

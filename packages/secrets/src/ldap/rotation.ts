@@ -10,6 +10,7 @@ import { type AccountRow, busyError, isBusy, ROOT, readAccount, writeAccount } f
 import { requireConfig } from "./config-row.ts";
 import { newPassword, setPassword } from "./passwords.ts";
 import { asRoot, type RootSession, requireDn, requireRootDn } from "./root-session.ts";
+import { announceRotation } from "./static/role-row.ts";
 
 /** By then the claiming node has closed its connection, and the directory has finished. */
 const CLAIM_MS = WAIT_LIMIT_MS + 15_000;
@@ -106,7 +107,9 @@ function settle(context: Transactions, claim: Claim, change: (account: AccountRo
     const stored = readAccount(storage, claim.id);
     if (stored?.pending?.busyUntilMs !== claim.busyUntilMs) return;
     const { pending: _claim, ...account } = stored;
-    writeAccount(storage, claim.id, change(account));
+    const changed = change(account);
+    writeAccount(storage, claim.id, changed);
+    if (changed.password !== account.password) announceRotation(storage, changed, context.nowMs());
   });
 }
 

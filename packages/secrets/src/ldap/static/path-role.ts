@@ -125,6 +125,7 @@ function remove(context: Pick<RequestContext, "storage" | "nowMs">, name: string
   if (role === undefined) return;
   removeAccount(context, role.accountId);
   context.storage.delete(STATIC_ROLES.path(name));
+  context.storage.announce?.([{ name, kind: "delete", operation: "static-role-delete" }], context.nowMs);
 }
 
 function accountOf(fields: RoleFields): AccountName & { readonly periodSeconds: number } {

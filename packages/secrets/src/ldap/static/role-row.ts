@@ -1,5 +1,5 @@
 /** `static-role/NAME`: names an account, which has the password and its schedule. */
-import { formatTimestamp, type JsonValue } from "@strongroom/logical";
+import { formatTimestamp, type JsonValue, type LogicalStorage } from "@strongroom/logical";
 import type { AccountRow } from "../account-row.ts";
 import { NamedRows } from "../named-rows.ts";
 
@@ -11,4 +11,11 @@ export const STATIC_ROLES: NamedRows<{ readonly accountId: string }> = new Named
 export function roleBody({ dn, username, periodSeconds = 0, rotatedMs }: AccountRow): Record<string, JsonValue> {
   const rotation = rotatedMs === undefined ? "0001-01-01T00:00:00Z" : formatTimestamp(rotatedMs);
   return { dn, last_vault_rotation: rotation, rotation_period: periodSeconds, username };
+}
+
+/** Notifies watchers if the account belongs to a static role. */
+export function announceRotation(storage: LogicalStorage, { owner }: AccountRow, nowMs: number): void {
+  const folder = STATIC_ROLES.path("");
+  if (!owner.startsWith(folder)) return;
+  storage.announce?.([{ name: owner.slice(folder.length), kind: "put", operation: "rotate" }], nowMs);
 }
