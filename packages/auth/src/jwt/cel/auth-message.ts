@@ -1,12 +1,7 @@
 /** `pb.Auth`, the message with which a program grants a login. Names and units are those of OpenBao's programs. */
-import { create, createFileRegistry, type FileRegistry } from "@bufbuild/protobuf";
-import {
-  FileDescriptorSetSchema,
-  FieldDescriptorProto_Label as Label,
-  FieldDescriptorProto_Type as Type,
-  file_google_protobuf_timestamp as timestampFile,
-} from "@bufbuild/protobuf/wkt";
+
 import type { TokenGrant, TokenType } from "@strongroom/logical";
+import { CelDialect, message, SCALAR } from "@strongroom/logical/cel";
 import { grantOf } from "../../common/token-settings.ts";
 
 interface Alias {
@@ -15,7 +10,7 @@ interface Alias {
 }
 
 /** Durations are nanoseconds. */
-export interface AuthMessage {
+interface AuthMessage {
   readonly displayName: string;
   readonly policies: readonly string[];
   readonly noDefaultPolicy: boolean;
@@ -30,55 +25,38 @@ export interface AuthMessage {
   readonly tokenType: number;
 }
 
-/** A scalar, the name of a message, or a list of either. */
-type FieldType = Type | string | readonly [Type | string];
-
 const TOKEN_TYPES: readonly TokenType[] = ["default", "service", "batch", "default-service", "default-batch"];
-const STRING_MAP = {
-  ...message("MetadataEntry", { key: Type.STRING, value: Type.STRING }),
-  options: { mapEntry: true },
-};
-const ALIAS = message("Alias", { name: Type.STRING, metadata: [".logical.Alias.MetadataEntry"] });
+const STRING_MAP = message("MetadataEntry", { key: SCALAR.STRING, value: SCALAR.STRING });
+const ALIAS = message("Alias", { name: SCALAR.STRING, metadata: [".logical.Alias.MetadataEntry"] }, STRING_MAP);
 const LEASE_OPTIONS = message("LeaseOptions", {
-  TTL: Type.INT64,
-  MaxTTL: Type.INT64,
-  renewable: Type.BOOL,
+  TTL: SCALAR.INT64,
+  MaxTTL: SCALAR.INT64,
+  renewable: SCALAR.BOOL,
   issue_time: ".google.protobuf.Timestamp",
 });
-const AUTH = message("Auth", {
-  display_name: Type.STRING,
-  policies: [Type.STRING],
-  no_default_policy: Type.BOOL,
-  metadata: [".pb.Auth.MetadataEntry"],
-  alias: ".logical.Alias",
-  group_aliases: [".logical.Alias"],
-  lease_options: ".pb.LeaseOptions",
-  explicit_max_ttl: Type.INT64,
-  period: Type.INT64,
-  num_uses: Type.INT64,
-  bound_cidrs: [Type.STRING],
-  token_type: Type.UINT32,
-});
-
-export const AUTH_REGISTRY: FileRegistry = createFileRegistry(
-  create(FileDescriptorSetSchema, {
-    file: [
-      timestampFile.proto,
-      {
-        name: "alias.proto",
-        package: "logical",
-        syntax: "proto3",
-        messageType: [{ ...ALIAS, nestedType: [STRING_MAP] }],
-      },
-      {
-        name: "auth.proto",
-        package: "pb",
-        syntax: "proto3",
-        messageType: [LEASE_OPTIONS, { ...AUTH, nestedType: [STRING_MAP] }],
-      },
-    ],
-  }),
+const AUTH = message(
+  "Auth",
+  {
+    display_name: SCALAR.STRING,
+    policies: [SCALAR.STRING],
+    no_default_policy: SCALAR.BOOL,
+    metadata: [".pb.Auth.MetadataEntry"],
+    alias: ".logical.Alias",
+    group_aliases: [".logical.Alias"],
+    lease_options: ".pb.LeaseOptions",
+    explicit_max_ttl: SCALAR.INT64,
+    period: SCALAR.INT64,
+    num_uses: SCALAR.INT64,
+    bound_cidrs: [SCALAR.STRING],
+    token_type: SCALAR.UINT32,
+  },
+  STRING_MAP,
 );
+
+export const AUTH_DIALECT: CelDialect<AuthMessage> = new CelDialect({
+  packages: { logical: { messageType: [ALIAS] }, pb: { messageType: [LEASE_OPTIONS, AUTH] } },
+  result: "pb.Auth",
+});
 
 /** Throws `RangeError` for a number that no token can have. */
 export function authGrant(auth: AuthMessage, roleName: string): TokenGrant {
@@ -109,17 +87,4 @@ export function authGrant(auth: AuthMessage, roleName: string): TokenGrant {
 function seconds(nanoseconds = 0n): number {
   if (nanoseconds < 0n) throw new RangeError("a duration is negative");
   return Math.ceil(Number(nanoseconds) / 1e9);
-}
-
-function message(name: string, fields: Readonly<Record<string, FieldType>>) {
-  const field = Object.entries(fields).map(([fieldName, declared], index) => {
-    const [type, label] = typeof declared === "object" ? [declared[0], Label.REPEATED] : [declared, Label.OPTIONAL];
-    return {
-      name: fieldName,
-      number: index + 1,
-      label,
-      ...(typeof type === "string" ? { type: Type.MESSAGE, typeName: type } : { type }),
-    };
-  });
-  return { name, field };
 }
