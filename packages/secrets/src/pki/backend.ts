@@ -1,6 +1,8 @@
 /** A certificate authority for X.509. The API is that of Vault's pki engine. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { acmePaths, maintainAcme } from "./acme/index.ts";
+import { celIssuePaths } from "./cel/path-issue.ts";
+import { celRolePaths } from "./cel/path-roles.ts";
 import { certPaths } from "./certificates/path-cert.ts";
 import { certListPaths } from "./certificates/path-certs.ts";
 import { configPaths } from "./config/path-config.ts";
@@ -52,6 +54,8 @@ function createBackend(): Backend {
       ...issuePaths,
       ...signPaths,
       ...signVerbatimPaths,
+      ...celRolePaths,
+      ...celIssuePaths,
       ...certPaths,
       ...certListPaths,
       ...revokePaths,

@@ -25,12 +25,14 @@ export function validityOf(context: Context, role: Role, request: CertificateReq
   if (/^\d/.test(role.not_after_bound) && notAfterMs > timestampMs("not_after_bound", role.not_after_bound)) {
     throw refused(`the certificate would expire after ${role.not_after_bound}, the role's not_after_bound`);
   }
-  const warnings =
-    fixedMs === undefined && ttl > maxTtl
-      ? [
-          `TTL "${formatDuration(ttl)}" is longer than permitted maxTTL "${formatDuration(maxTtl)}", so maxTTL is being used`,
-        ]
-      : [];
+  const warnings: string[] = [];
+  if (fixedMs === undefined && ttl > maxTtl) {
+    warnings.push(
+      `TTL "${formatDuration(ttl)}" is longer than permitted maxTTL "${formatDuration(maxTtl)}", so maxTTL is being used`,
+    );
+  } else if (request.not_after !== "" && notAfterMs < timestampMs("not_after", request.not_after)) {
+    warnings.push(`not_after is later than the role allows, so ${formatTimestamp(notAfterMs)} is being used`);
+  }
   return checkOrder({ notBeforeMs: startMs(role, request, nowMs), notAfterMs, warnings });
 }
 
@@ -53,7 +55,7 @@ export function withinIssuer(
   );
 }
 
-/** The end that the role or the request gives as a timestamp. A request cannot extend the role's. */
+/** The end that the role or the request gives as a timestamp. A request can exceed the mount's limit, never the role's. */
 function fixedEndMs(role: Role, request: CertificateRequest, ttlLimitMs: number): number | undefined {
   if (role.not_after === "" && request.not_after === "") return undefined;
   if (request.ttl > 0)
@@ -65,7 +67,7 @@ function fixedEndMs(role: Role, request: CertificateRequest, ttlLimitMs: number)
   if (bound === "forbid" || (bound === "ttl-limited" && ms > ttlLimitMs)) {
     throw refused(`not_after ${request.not_after} not allowed by this role: not_after_bound is set to ${bound}`);
   }
-  return Math.min(ms, roleMs);
+  return Math.min(ms, roleMs, role.max_ttl > 0 ? ttlLimitMs : ms);
 }
 
 function startMs(role: Role, request: CertificateRequest, nowMs: number): number {

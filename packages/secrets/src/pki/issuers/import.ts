@@ -3,7 +3,7 @@ import { createHash, type KeyObject } from "node:crypto";
 import type { RequestContext } from "@strongroom/logical";
 import { equalBytes, toHex, toUuid } from "@strongroom/runtime";
 import { republish } from "../revocation/crl-state.ts";
-import { revocationOf } from "../revocation/revocation-row.ts";
+import { recordRevocation, revocationOf } from "../revocation/revocation-row.ts";
 import { isIssuedBy, partsOf } from "../x509/certificate.ts";
 import { invalid } from "../x509/invalid.ts";
 import { checkStrength, isPrivateKeyOf, publicKeyOf } from "../x509/key-pair.ts";
@@ -83,8 +83,9 @@ export function importIssuer(
     ...row,
     settings: { ...DEFAULT_SETTINGS, usage: possibleUsages(row), revocation_signature_algorithm: algorithm },
   });
-  for (const other of others) {
-    if (other.signedBy === "" && isIssuedBy(other.der, parts)) writeIssuer(storage, { ...other, signedBy: authority });
+  for (const child of others.filter((other) => other.signedBy === "" && isIssuedBy(other.der, parts))) {
+    writeIssuer(storage, { ...child, signedBy: authority });
+    if (child.revokedMs !== undefined) recordRevocation({ storage, nowMs: child.revokedMs }, { ...child, authority });
   }
   if (row.keyId !== "" && ISSUERS.read(storage).defaultId === "") ISSUERS.change(storage, { defaultId: id });
   republish(context, authority);

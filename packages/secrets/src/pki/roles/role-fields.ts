@@ -6,7 +6,7 @@ import { SUBJECT_FIELDS } from "../x509/subject.ts";
 const OWN_FIELDS = {
   issuer_ref: { type: "string", description: "The id or name of the issuer that signs.", default: "default" },
   ttl: { type: "duration", description: "The default lifetime; 0 for the mount's." },
-  max_ttl: { type: "duration", description: "The maximum for a request's ttl; 0 for the mount's." },
+  max_ttl: { type: "duration", description: "The maximum lifetime; 0 for the mount's." },
   not_before_duration: { type: "duration", description: "How far the start of validity is backdated.", default: 30 },
   not_before: { type: "string", description: "A fixed start of validity (RFC 3339)." },
   not_after: { type: "string", description: "A fixed end of validity (RFC 3339)." },

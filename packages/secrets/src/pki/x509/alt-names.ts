@@ -21,7 +21,7 @@ export interface AltNames {
 export const NAME_TAG = { other: 0, email: 1, dns: 2, uri: 6, ip: 7 } as const;
 
 const ASCII = /^[\x20-\x7e]*$/;
-const LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i;
+const HOSTNAME = /^(?:(?!-)[a-z0-9-]{1,63}(?<!-)(?:\.|$))+$/i;
 
 /** Throws `LogicalError` for a name that its type cannot hold. */
 export function generalNames({ dns, emails, ips, uris, others }: AltNames): Uint8Array[] {
@@ -72,6 +72,5 @@ export function asciiName(name: string): string {
 
 /** RFC 1123 §2.1, with at most one wildcard, in the first label (RFC 6125 §6.4.3). */
 export function isHostname(name: string): boolean {
-  const plain = name.replace(/^([^.*]*)\*/, "$1x").replace(/\.$/, "");
-  return plain.length <= 253 && plain.split(".").every((label) => LABEL.test(label));
+  return name.length <= 253 && HOSTNAME.test(name.includes("*") ? name.replace(/^([^.*]*)\*/, "$1x") : name);
 }

@@ -105,5 +105,8 @@ function base128(value: bigint): number[] {
 }
 
 function timeDigits(ms: number): string {
-  return new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, "");
+  const date = new Date(ms);
+  const day = date.getUTCFullYear() * 10_000 + (date.getUTCMonth() + 1) * 100 + date.getUTCDate();
+  const clock = date.getUTCHours() * 10_000 + date.getUTCMinutes() * 100 + date.getUTCSeconds();
+  return `${String(day).padStart(8, "0")}${String(clock).padStart(6, "0")}Z`;
 }

@@ -3,10 +3,12 @@ import {
   createECDH,
   createPrivateKey,
   createPublicKey,
+  type ECDH,
   generateKeyPair,
   generateKeyPairSync,
   hash,
   type KeyObject,
+  randomBytes,
   sign,
   verify,
 } from "node:crypto";
@@ -48,6 +50,8 @@ const CURVES = [
 ];
 const SPKI = { type: "spki", format: "der" } as const;
 const PKCS8 = { type: "pkcs8", format: "der" } as const;
+/** By curve. Setting up a curve costs almost as much as generating a key on it. */
+const generators = new Map<string, ECDH>();
 
 /** A `size` of 0 selects the type's default. Throws `LogicalError`. */
 export function keySpecOf(type: string, size: number): KeySpec {
@@ -86,13 +90,14 @@ export function generateEcKey(size: number): KeyPair {
     CURVES.find((curve) => curve.size === size),
     "the size is that of a curve",
   );
-  const generator = createECDH(name);
-  const point = bits(generator.generateKeys());
-  const scalar = generator.getPrivateKey();
-  const padded = element(DER_TAG.octetString, new Uint8Array(Math.ceil(size / 8) - scalar.length), scalar);
-  const der = element(DER_TAG.sequence, integer(1), padded, explicit(0, oid(id)), explicit(1, point));
+  const generator = generators.get(name) ?? createECDH(name);
+  generators.set(name, generator);
+  const scalar = chooseScalar(generator, size);
+  const point = bits(generator.getPublicKey());
+  const secret = element(DER_TAG.octetString, scalar);
+  const der = element(DER_TAG.sequence, integer(1), secret, explicit(0, oid(id)), explicit(1, point));
   scalar.fill(0);
-  padded.fill(0);
+  secret.fill(0);
   const spki = sequence(sequence(oid(EC_PUBLIC_KEY), oid(id)), point);
   return { type: "ec", bits: size, spki, secret: { label: "EC PRIVATE KEY", der } };
 }
@@ -147,4 +152,18 @@ export function checkStrength(key: KeySpec): void {
 /** The hash of the key's bits. With SHA-1 this is the key identifier of RFC 5280 §4.2.1.2. */
 export function keyHashOf(spki: Uint8Array, algorithm = "sha1"): Uint8Array {
   return Buffer.from(hash(algorithm, memberOf(spki, 1).contents.subarray(1), "latin1"), "latin1");
+}
+
+/** Rejection sampling (FIPS 186-5 §A.2.2): `setPrivateKey` refuses zero and numbers that are not below the curve's order. */
+function chooseScalar(generator: ECDH, size: number): Buffer {
+  for (;;) {
+    const scalar = randomBytes(Math.ceil(size / 8));
+    scalar[0] = (scalar[0] ?? 0) >> (8 * scalar.length - size);
+    try {
+      generator.setPrivateKey(scalar);
+      return scalar;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ERR_CRYPTO_INVALID_KEYTYPE") throw error;
+    }
+  }
 }

@@ -2,16 +2,16 @@
 import { oid } from "./asn1.ts";
 
 /** In the order of their bits (RFC 5280 §4.2.1.3). */
-const USAGES = [
-  "digitalsignature",
-  "contentcommitment",
-  "keyencipherment",
-  "dataencipherment",
-  "keyagreement",
-  "certsign",
-  "crlsign",
-  "encipheronly",
-  "decipheronly",
+export const USAGE_NAMES: readonly string[] = [
+  "DigitalSignature",
+  "ContentCommitment",
+  "KeyEncipherment",
+  "DataEncipherment",
+  "KeyAgreement",
+  "CertSign",
+  "CRLSign",
+  "EncipherOnly",
+  "DecipherOnly",
 ];
 
 export const KEY_USAGE = {
@@ -22,22 +22,28 @@ export const KEY_USAGE = {
   crlSign: 64,
 } as const;
 
-const PURPOSES: ReadonlyMap<string, string> = new Map([
-  ["any", "2.5.29.37.0"],
-  ["serverauth", "1.3.6.1.5.5.7.3.1"],
-  ["clientauth", "1.3.6.1.5.5.7.3.2"],
-  ["codesigning", "1.3.6.1.5.5.7.3.3"],
-  ["emailprotection", "1.3.6.1.5.5.7.3.4"],
-  ["ipsecendsystem", "1.3.6.1.5.5.7.3.5"],
-  ["ipsectunnel", "1.3.6.1.5.5.7.3.6"],
-  ["ipsecuser", "1.3.6.1.5.5.7.3.7"],
-  ["timestamping", "1.3.6.1.5.5.7.3.8"],
-  ["ocspsigning", "1.3.6.1.5.5.7.3.9"],
-  ["microsoftservergatedcrypto", "1.3.6.1.4.1.311.10.3.3"],
-  ["netscapeservergatedcrypto", "2.16.840.1.113730.4.1"],
-  ["microsoftcommercialcodesigning", "1.3.6.1.4.1.311.2.1.22"],
-  ["microsoftkernelcodesigning", "1.3.6.1.4.1.311.61.1.1"],
+/** In the order of their numbers in CEL programs. */
+const PURPOSE_IDS: ReadonlyMap<string, string> = new Map([
+  ["Any", "2.5.29.37.0"],
+  ["ServerAuth", "1.3.6.1.5.5.7.3.1"],
+  ["ClientAuth", "1.3.6.1.5.5.7.3.2"],
+  ["CodeSigning", "1.3.6.1.5.5.7.3.3"],
+  ["EmailProtection", "1.3.6.1.5.5.7.3.4"],
+  ["IPSECEndSystem", "1.3.6.1.5.5.7.3.5"],
+  ["IPSECTunnel", "1.3.6.1.5.5.7.3.6"],
+  ["IPSECUser", "1.3.6.1.5.5.7.3.7"],
+  ["TimeStamping", "1.3.6.1.5.5.7.3.8"],
+  ["OCSPSigning", "1.3.6.1.5.5.7.3.9"],
+  ["MicrosoftServerGatedCrypto", "1.3.6.1.4.1.311.10.3.3"],
+  ["NetscapeServerGatedCrypto", "2.16.840.1.113730.4.1"],
+  ["MicrosoftCommercialCodeSigning", "1.3.6.1.4.1.311.2.1.22"],
+  ["MicrosoftKernelCodeSigning", "1.3.6.1.4.1.311.61.1.1"],
 ]);
+
+export const PURPOSE_NAMES: readonly string[] = [...PURPOSE_IDS.keys()];
+
+const USAGES = USAGE_NAMES.map((name) => name.toLowerCase());
+const PURPOSES = new Map([...PURPOSE_IDS].map(([name, id]) => [name.toLowerCase(), id]));
 
 export const USAGE_FIELDS = {
   key_usage: { type: "comma-string-slice", description: "Key usages, such as DigitalSignature and KeyEncipherment." },

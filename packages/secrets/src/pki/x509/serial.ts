@@ -32,7 +32,9 @@ export function plainHex(given: string): string {
 
 /** `aa:bb`, the form of responses. */
 export function withColons(hex: string): string {
-  return hex.replaceAll(/..(?!$)/g, "$&:");
+  let text = hex.slice(0, 2);
+  for (let at = 2; at < hex.length; at += 2) text += `:${hex.slice(at, at + 2)}`;
+  return text;
 }
 
 function withoutZeros(hex: string): string {

@@ -99,7 +99,8 @@ export function isSignedBy(der: Uint8Array, key: KeyObject): boolean {
   const algorithm = algorithmOf(memberOf(der, 1).bytes);
   if (algorithm === undefined || algorithm.keyType !== key.asymmetricKeyType) return false;
   const input = algorithm.pss ? { key, padding: constants.RSA_PKCS1_PSS_PADDING } : key;
-  return verify(algorithm.hash, memberOf(der, 0).bytes, input, memberOf(der, 2).contents.subarray(1));
+  const { contents } = memberOf(der, 2);
+  return contents[0] === 0 && verify(algorithm.hash, memberOf(der, 0).bytes, input, contents.subarray(1));
 }
 
 function algorithmOf(identifier: Uint8Array): SignatureAlgorithm | undefined {

@@ -1,0 +1,164 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { describe, expect, it } from "vitest";
+import { pemBlocks, toPem } from "../../common/pem.ts";
+import { START_MS } from "../../testing/test-mount.ts";
+import { certificateText, newCsr, verdict } from "../testing/openssl.ts";
+import { PkiMount } from "../testing/pki-mount.ts";
+import { derOfField } from "../x509/parse.ts";
+
+const NAME = { common_name: "www.example.com" };
+
+describe("issue", () => {
+  it.each([
+    [{ key_type: "rsa" }, "sha256WithRSAEncryption"],
+    [{ key_type: "rsa", use_pss: true, signature_bits: 384 }, "rsassaPss Hash Algorithm: sha384"],
+    [{ key_type: "ec", key_bits: 224 }, "ecdsa-with-SHA256"],
+    [{ key_type: "ec", key_bits: 384 }, "ecdsa-with-SHA384"],
+    [{ key_type: "ec", key_bits: 521 }, "ecdsa-with-SHA512"],
+    [{ key_type: "ed25519" }, "ED25519"],
+  ])("with %o returns a key and a chain that OpenSSL accepts", async (key, algorithm) => {
+    const { mount, root } = await PkiMount.withRoot(key);
+    await mount.ok("PATCH roles/any", key);
+    const { certificate, private_key } = await mount.issue();
+    const trust = async () => ({ root: root.certificate, crls: (await mount.ok("GET issuer/root/crl")).crl });
+    expect(verdict(certificate, await trust())).toBe("OK");
+    expect(certificateText(certificate)).toContain(`Signature Algorithm: ${algorithm}`);
+    await mount.ok("POST revoke-with-key", { certificate, private_key });
+    expect(verdict(certificate, await trust())).toBe("certificate revoked");
+  });
+
+  it("writes the subject, names, usages, policies and URLs", async () => {
+    const { mount, root } = await PkiMount.withRoot();
+    await mount.ok("PATCH roles/any", {
+      organization: ["Acme, CN=admin"],
+      country: "DE",
+      key_usage: "DigitalSignature,DecipherOnly",
+      client_flag: false,
+      ext_key_usage: "TimeStamping",
+      ext_key_usage_oids: "2.999.16384",
+      policy_identifiers: '[{"oid":"1.2.3","cps":"https://example.com/cps","notice":"Test, only"}]',
+      basic_constraints_valid_for_non_ca: true,
+    });
+    await mount.ok("POST config/urls", {
+      enable_templating: true,
+      ocsp_servers: "{{cluster_path}}/ocsp",
+      crl_distribution_points: "{{cluster_aia_path}}/{{issuer_id}}",
+    });
+    expect(await mount.error("POST issue/any", NAME)).toContain("config/cluster");
+    await mount.ok("POST config/cluster", { path: "https://ca.test/v1/pki", aia_path: "http://aia.test" });
+    const text = certificateText(
+      (await mount.issue({ alt_names: "bücher.test,ada@example.com", ip_sans: "2001:db8::a:1,::ffff:10.0.0.1" }))
+        .certificate,
+    );
+    for (const part of [
+      "Subject: CN=www.example.com,O=Acme\\, CN=admin,C=DE",
+      "DNS:www.example.com, DNS:xn--bcher-kva.test, email:ada@example.com, IP Address:2001:DB8:0:0:0:0:A:1, IP Address:10.0.0.1",
+      "critical Digital Signature, Decipher Only",
+      "TLS Web Server Authentication, Time Stamping, 2.999.16384",
+      "Policy: 1.2.3 CPS: https://example.com/cps User Notice: Explicit Text: Test, only",
+      "CA:FALSE",
+      "OCSP - URI:https://ca.test/v1/pki/ocsp",
+      `URI:http://aia.test/${root.issuer_id}`,
+    ])
+      expect(text).toContain(part);
+  });
+
+  it("returns each format", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const der = await mount.issue({ format: "der", private_key_format: "pkcs8" });
+    const key = createPrivateKey({ key: Buffer.from(der.private_key, "base64"), format: "der", type: "pkcs8" });
+    expect(new X509Certificate(Buffer.from(der.certificate, "base64")).checkPrivateKey(key)).toBe(true);
+    const labels = async (more: object) =>
+      pemBlocks((await mount.issue({ format: "pem_bundle", ...more })).certificate).map(({ label }) => label);
+    expect(await labels({})).toEqual(["EC PRIVATE KEY", "CERTIFICATE", "CERTIFICATE"]);
+    expect(await labels({ remove_roots_from_chain: true })).toEqual(["EC PRIVATE KEY", "CERTIFICATE"]);
+  });
+
+  it("gives each certificate its own key", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const [first, second] = [await mount.issue(), await mount.issue()];
+    const fits = ({ private_key }: typeof first) =>
+      new X509Certificate(second.certificate).checkPrivateKey(createPrivateKey(private_key));
+    expect([fits(first), fits(second)]).toEqual([false, true]);
+  });
+
+  it("adds one row and changes no other", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const before = new Map(mount.storage.rows);
+    await mount.issue();
+    expect([...mount.storage.rows].filter(([path, row]) => before.get(path) !== row)).toHaveLength(1);
+  });
+
+  it("takes another issuer than the role's from the path only", async () => {
+    const { mount, root } = await PkiMount.withRoot();
+    const other = await mount.root({ issuer_name: "other" });
+    expect((await mount.issue({ issuer_ref: "other" })).issuing_ca).toBe(root.certificate);
+    expect((await mount.issue({}, "issuer/other/issue/any")).issuing_ca).toBe(other.certificate);
+  });
+
+  it("follows the issuer's rule for a certificate that would outlive it", async () => {
+    const { mount, root } = await PkiMount.withRoot({ ttl: "30m" });
+    expect(await mount.error("POST issue/any", NAME)).toContain("beyond the expiration of the CA certificate");
+    await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "truncate" });
+    expect((await mount.issue()).expiration).toBe(root.expiration);
+    await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "permit" });
+    expect(certificateText((await mount.issue({ not_after: "9999-12-31T23:59:59Z" })).certificate)).toContain(
+      "Dec 31 23:59:59 9999",
+    );
+  });
+
+  it("shortens not_after to the role's max_ttl", async () => {
+    const { mount } = await PkiMount.withRoot();
+    await mount.ok("PATCH roles/any", { max_ttl: 60 });
+    expect((await mount.issue({ not_after: "2030-06-01T00:00:00Z" })).expiration).toBe(START_MS / 1000 + 60);
+  });
+
+  it.each([
+    [{ not_after_bound: "forbid" }, { not_after: "2030-01-02T00:00:00Z" }, "not_after_bound"],
+    [{ not_after_bound: "ttl-limited", max_ttl: "1h" }, { not_after: "2030-01-02T00:00:00Z" }, "not_after_bound"],
+    [{ not_after_bound: "2030-01-02T00:00:00Z" }, { ttl: "24h" }, "not_after_bound"],
+    [{ not_before_bound: "duration" }, { not_before: "2030-01-01T11:00:00Z" }, "not_before_bound"],
+    [{}, { not_after: "2030-02-30T00:00:00Z" }, "must be a timestamp"],
+    [{}, { not_after: "2029-01-01T00:00:00Z" }, "before it becomes valid"],
+    [{}, { ip_sans: "10.0.0" }, "not a valid IP address"],
+    [{}, { alt_names: Array.from({ length: 1001 }, (_, i) => `n${i}`) }, "at most 1000 names"],
+    [{ enforce_hostnames: false }, { common_name: "bank.test\0.example.com" }, "control character"],
+    [{ enforce_hostnames: false }, { alt_names: "bank.test\0.example.com" }, "printable ASCII"],
+    [{ key_type: "any" }, {}, "without key_type"],
+  ])("refuses bad request %#", async (role, request, reason) => {
+    const { mount } = await PkiMount.withRoot();
+    await mount.ok("PATCH roles/any", role);
+    expect(await mount.error("POST issue/any", { ...NAME, ...request })).toContain(reason);
+  });
+});
+
+describe("a CSR", () => {
+  const options = "-subj /O=admins/CN=db.test -addext basicConstraints=CA:TRUE -addext 1.2.3.4=ASN1:UTF8:extra";
+
+  it("keeps its subject and extensions with sign-verbatim only, and never becomes a CA", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const copied = async (path: string) =>
+      certificateText((await mount.ok(`POST ${path}`, { csr: newCsr(options) })).certificate).match(
+        /O=admins|extra|CA:TRUE/g,
+      );
+    expect(await copied("sign/any")).toBeNull();
+    expect(await copied("sign-verbatim")).toEqual(["O=admins", "extra"]);
+  });
+
+  it("is refused for a weak key, or another type than the role's", async () => {
+    const { mount } = await PkiMount.withRoot();
+    expect(await mount.error("POST sign-verbatim", { csr: newCsr(options, "rsa:1024") })).toContain("unsafe");
+    expect(await mount.error("POST sign/any", { csr: newCsr(options, "rsa:2048 -sigopt rsa_padding_mode:pss") })).toBe(
+      "role requires keys of type ec",
+    );
+  });
+
+  it("is refused if any bit is changed", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const der = derOfField("csr", newCsr(options, "ed25519"));
+    for (const [at, byte] of der.entries()) {
+      const csr = toPem("CERTIFICATE REQUEST", der.with(at, byte ^ (1 << (at % 8))));
+      expect((await mount.ask("POST sign/any", { csr })).status, `byte ${at}`).toBe(400);
+    }
+  });
+});
