@@ -120,6 +120,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "login",
     "transfer",
     "run",
+    "pki",
     "demo",
     "diagnose",
     "command.ts",

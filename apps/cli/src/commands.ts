@@ -348,6 +348,26 @@ export const COMMANDS: Commands = {
     summary: "Check a server's configuration",
     load: async () => (await import("./commands/operator-validate-config.ts")).operatorValidateConfig,
   },
+  "pki health-check": {
+    summary: "Check a PKI mount for problems",
+    load: async () => (await import("./commands/pki-health-check.ts")).pkiHealthCheck,
+  },
+  "pki issue": {
+    summary: "Create an intermediate CA",
+    load: async () => (await import("./commands/pki-issue.ts")).pkiIssue,
+  },
+  "pki list-intermediates": {
+    summary: "List the issuers that a CA signed",
+    load: async () => (await import("./commands/pki-list-intermediates.ts")).pkiListIntermediates,
+  },
+  "pki reissue": {
+    summary: "Create a CA like an existing one",
+    load: async () => (await import("./commands/pki-issue.ts")).pkiReissue,
+  },
+  "pki verify-sign": {
+    summary: "Check whether one issuer signed another",
+    load: async () => (await import("./commands/pki-verify-sign.ts")).pkiVerifySign,
+  },
   "policy delete": {
     summary: "Delete a policy",
     load: async () => (await import("./commands/policy-delete.ts")).policyDelete,
