@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { createServerCertificates } from "@strongroom/cluster";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import type { Subject } from "./subject.ts";
+import type { Servers } from "./subject.ts";
 
 const SCRIPT = fileURLToPath(new URL("./bare-server-process.ts", import.meta.url));
 
@@ -15,7 +15,7 @@ export async function startBareServer(options: {
   readonly directory: string;
   readonly port: number;
   readonly clear?: boolean;
-}): Promise<Subject> {
+}): Promise<Servers> {
   const { directory, port, clear = false } = options;
   const child = spawn(process.execPath, [SCRIPT, String(port), ...(clear ? [] : certificateFiles(directory))], {
     stdio: ["ignore", "pipe", "inherit"],
@@ -28,9 +28,6 @@ export async function startBareServer(options: {
     name: "bare",
     targets: [`${clear ? "http" : "https"}://127.0.0.1:${port}`],
     pids: () => (child.pid === undefined ? [] : [child.pid]),
-    token: "",
-    roleId: "",
-    secretId: "",
     close: () => ended(child),
   };
 }

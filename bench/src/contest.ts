@@ -1,6 +1,6 @@
 /** Several servers under the same load, row by row, with what each request costs them. */
 import { processCpuUs } from "./process-cpu.ts";
-import type { Subject } from "./subject.ts";
+import type { Servers } from "./subject.ts";
 import { type LoadResult, type Recipe, wrkRecipe } from "./wrk.ts";
 
 export interface Row extends LoadResult {
@@ -13,7 +13,7 @@ export interface Row extends LoadResult {
 
 /** A server that takes part in the comparison. */
 export interface Entrant {
-  readonly subject: Subject;
+  readonly subject: Servers;
   readonly work: string;
   readonly recipe: Recipe;
 }

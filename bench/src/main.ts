@@ -10,6 +10,7 @@ import { leasesBench } from "./leases.ts";
 import { memoryBench } from "./memory.ts";
 import { oneCoreBench } from "./one-core.ts";
 import { UsageError } from "./options.ts";
+import { pkiBench } from "./pki.ts";
 import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
 import { transitBench } from "./transit.ts";
@@ -26,6 +27,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   memory: memoryBench,
   "one-core": oneCoreBench,
   failover: failoverBench,
+  pki: pkiBench,
   policy: policyBench,
   raft: raftBench,
   transit: transitBench,

@@ -1,15 +1,20 @@
 /** A server or cluster under load. */
-export interface Subject {
+export interface Servers {
   readonly name: string;
   /** `https://host:port` of each node. */
   readonly targets: readonly string[];
   /** Of all its processes. */
   pids(): readonly number[];
+  close(): Promise<void>;
+}
+
+/** Servers that `prepare` has set up. */
+export interface Subject extends Servers {
+  readonly asRoot: Call;
   /** A token whose one policy allows what the benchmark does. */
   readonly token: string;
   readonly roleId: string;
   readonly secretId: string;
-  close(): Promise<void>;
 }
 
 /** The policy of the benchmark's token and role. */
@@ -23,7 +28,7 @@ export type Call = (method: "GET" | "POST", path: string, body?: object) => Prom
 export async function prepare(
   call: Call,
   auditFile: string | undefined,
-): Promise<Pick<Subject, "token" | "roleId" | "secretId">> {
+): Promise<Pick<Subject, "asRoot" | "token" | "roleId" | "secretId">> {
   if (auditFile !== undefined) {
     await call("POST", "sys/audit/file", { type: "file", options: { file_path: auditFile } });
   }
@@ -38,6 +43,7 @@ export async function prepare(
   const dataOf = (answer: Readonly<Record<string, unknown>>) => answer["data"] as Readonly<Record<string, string>>;
   const auth = made["auth"] as Readonly<Record<string, string>>;
   return {
+    asRoot: call,
     token: String(auth["client_token"]),
     roleId: String(dataOf(role)["role_id"]),
     secretId: String(dataOf(secret)["secret_id"]),

@@ -12,7 +12,7 @@ import { startBareServer } from "./bare-server.ts";
 import { comparison, contest, HEADER, type Row, rowOf } from "./contest.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { startStrongroom } from "./strongroom.ts";
-import type { Subject } from "./subject.ts";
+import type { Servers, Subject } from "./subject.ts";
 import { kvBody, type Recipe, requireWrk } from "./wrk.ts";
 
 const CLIENTS = [1, 16, 64];
@@ -32,8 +32,8 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
   const port = values["base-port"];
   const rows: Row[] = [];
-  const open: Subject[] = [];
-  const started = async (starting: Promise<Subject>): Promise<Subject> => {
+  const open: Servers[] = [];
+  const started = async <S extends Servers>(starting: Promise<S>): Promise<S> => {
     const subject = await starting;
     open.push(subject);
     return subject;
