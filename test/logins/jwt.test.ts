@@ -184,7 +184,7 @@ describe("invalid settings", () => {
     ["role/ci", { bound_audiences: [] }, "at least one bound constraint"],
     ["role/ci", { claim_mappings: { a: "role" } }, "reserved"],
     ["role/ci", { bound_claims: { id: 2 ** 60 } }, "below 2^53"],
-    ["role/ci", { bound_claims_type: "regex" }, "string or glob"],
+    ["role/ci", { bound_claims_type: "regex" }, "string, glob"],
     ["cel/role/ci", { cel_program: { expression: "1 +" } }, "invalid cel_program"],
   ])("of %s are refused, and the old ones stay (%#)", async (path, body, reason) => {
     await expect(mount.write(path, body)).rejects.toThrow(reason);

@@ -1,10 +1,9 @@
 /** `certs/:name`: creates, shows and deletes roles. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, type PathDefinition, updatedSettings } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { nameOf } from "../common/names.ts";
 import { refused } from "../common/refused.ts";
 import { writeRow } from "../common/rows.ts";
-import { storedFields } from "../common/stored-fields.ts";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { REQUIRED_EXTENSION } from "./constraints.ts";
 import { type CertRole, certificatesOf, ROLE_FIELDS, ROLES, readRole } from "./role-entry.ts";
@@ -37,7 +36,7 @@ export const pathCerts: PathDefinition = definePath({
         const before = readRole(storage, name);
         const token = before?.token ?? DEFAULT_TOKEN_SETTINGS;
         const role = {
-          ...storedFields(ROLE_FIELDS, fields, before),
+          ...updatedSettings(ROLE_FIELDS, before, fields),
           token: changedSettings({ ...token, ttlSeconds: fields.get("lease") ?? token.ttlSeconds }, fields),
         };
         role.display_name ||= name;

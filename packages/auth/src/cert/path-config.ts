@@ -1,8 +1,14 @@
 /** `config`: the settings that all roles of a mount share. */
-import { definePath, type LogicalStorage, type PathDefinition } from "@strongroom/logical";
+import {
+  defaultSettings,
+  definePath,
+  type LogicalStorage,
+  type PathDefinition,
+  type SettingsOf,
+  updatedSettings,
+} from "@strongroom/logical";
 import { refused } from "../common/refused.ts";
 import { readSharedRow, writeRow } from "../common/rows.ts";
-import { type StoredFields, storedFields } from "../common/stored-fields.ts";
 
 const FIELDS = {
   disable_binding: { type: "bool", description: "Renew tokens without the certificate that logged in." },
@@ -10,17 +16,12 @@ const FIELDS = {
   ocsp_cache_size: { type: "int", description: "Number of OCSP responses that each worker keeps.", default: 100 },
 } as const;
 
-type CertConfig = StoredFields<typeof FIELDS>;
+type CertConfig = SettingsOf<typeof FIELDS>;
 
-const DEFAULTS: CertConfig = {
-  disable_binding: false,
-  enable_identity_alias_metadata: false,
-  ocsp_cache_size: FIELDS.ocsp_cache_size.default,
-};
 const MAX_CACHE_SIZE = 100_000;
 
 export function readConfig(storage: Pick<LogicalStorage, "decoded">): CertConfig {
-  return readSharedRow<CertConfig>(storage, "config") ?? DEFAULTS;
+  return readSharedRow<CertConfig>(storage, "config") ?? defaultSettings(FIELDS);
 }
 
 export const pathConfig: PathDefinition = definePath({
@@ -31,7 +32,7 @@ export const pathConfig: PathDefinition = definePath({
     update: {
       summary: "Change the settings; omitted ones are kept.",
       handler: ({ storage }, _request, fields) => {
-        const config = storedFields(FIELDS, fields, readConfig(storage));
+        const config = updatedSettings(FIELDS, readConfig(storage), fields);
         if (config.ocsp_cache_size < 0 || config.ocsp_cache_size > MAX_CACHE_SIZE)
           throw refused(`'ocsp_cache_size' must be from 0 to ${MAX_CACHE_SIZE}`);
         writeRow(storage, "config", config);

@@ -1,7 +1,6 @@
 /** A role: the certificates that it trusts, what a client's certificate must contain, and the settings of its tokens. */
-import type { LogicalStorage } from "@strongroom/logical";
+import type { LogicalStorage, SettingsOf } from "@strongroom/logical";
 import { readSharedRow } from "../common/rows.ts";
-import type { StoredFields } from "../common/stored-fields.ts";
 import type { TokenSettings } from "../common/token-settings.ts";
 import { Certificate } from "./x509/certificate.ts";
 
@@ -27,7 +26,7 @@ export const ROLE_FIELDS = {
   ocsp_this_update_max_age: { type: "duration", description: "Maximum age of a response (0: until its nextUpdate)." },
 } as const;
 
-export type CertRole = StoredFields<typeof ROLE_FIELDS> & { readonly token: TokenSettings };
+export type CertRole = SettingsOf<typeof ROLE_FIELDS> & { readonly token: TokenSettings };
 
 export const ROLES = "cert/";
 

@@ -1,9 +1,8 @@
 /** The configuration of a mount: where the signing keys come from, and the OIDC client. */
 import { isDeepStrictEqual } from "node:util";
-import { type LogicalStorage, PreparedStaleError } from "@strongroom/logical";
+import { type LogicalStorage, PreparedStaleError, type SettingsOf } from "@strongroom/logical";
 import { refused } from "../common/refused.ts";
 import { readSharedRow } from "../common/rows.ts";
-import type { StoredFields } from "../common/stored-fields.ts";
 
 export const CONFIG_FIELDS = {
   oidc_discovery_url: { type: "string", description: "The provider's issuer, without /.well-known/…." },
@@ -31,7 +30,7 @@ export const CONFIG_FIELDS = {
   },
 } as const;
 
-export type JwtConfig = StoredFields<typeof CONFIG_FIELDS>;
+export type JwtConfig = SettingsOf<typeof CONFIG_FIELDS>;
 
 export const CONFIG_PATH = "config";
 

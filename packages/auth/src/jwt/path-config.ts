@@ -1,10 +1,9 @@
 /** `config`: the source of the signing keys, which is tried before it is stored. */
-import { definePath, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { definePath, LogicalError, type PathDefinition, updatedSettings, withWarnings } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { refused } from "../common/refused.ts";
 import { writeRow } from "../common/rows.ts";
 import { JWT_ALGORITHMS, parsePublicKey } from "../common/signed-jwt.ts";
-import { storedFields } from "../common/stored-fields.ts";
 import {
   CONFIG_FIELDS,
   CONFIG_PATH,
@@ -46,7 +45,7 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
       update: {
         summary: "Replace the configuration.",
         prepare: async ({ nowMs }, _request, fields) => {
-          const config = storedFields(CONFIG_FIELDS, fields);
+          const config = updatedSettings(CONFIG_FIELDS, undefined, fields);
           checkKeys(config);
           checkClient(config);
           const problems = await problemsOf(new Provider(config), nowMs);
@@ -54,7 +53,7 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
           return problems;
         },
         handler: ({ storage, prepared }, _request, fields) => {
-          writeRow(storage, CONFIG_PATH, storedFields(CONFIG_FIELDS, fields));
+          writeRow(storage, CONFIG_PATH, updatedSettings(CONFIG_FIELDS, undefined, fields));
           return withWarnings({ kind: "empty" }, prepared as readonly string[]);
         },
       },

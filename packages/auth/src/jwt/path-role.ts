@@ -1,16 +1,17 @@
 /** `role/:name`: creates, shows and deletes roles. */
 import {
+  checkChoice,
   definePath,
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
+  updatedSettings,
 } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
 import { refused } from "../common/refused.ts";
 import { writeRow } from "../common/rows.ts";
-import { storedFields } from "../common/stored-fields.ts";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
@@ -66,13 +67,12 @@ function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fi
   const name = roleName(fields);
   const before = readRole(storage, name);
   const role = {
-    ...storedFields(SETTINGS, fields, before),
+    ...updatedSettings(SETTINGS, before, fields),
     token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
   };
   for (const [field, choices] of CHOICES) {
     role[field] ||= ROLE_FIELDS[field].default;
-    if (!choices.some((choice) => choice === role[field]))
-      throw refused(`invalid '${field}': use ${choices.join(" or ")}`);
+    checkChoice(role, field, choices);
   }
   checkClaims(role);
   if (role.role_type === "jwt") checkBound(role);

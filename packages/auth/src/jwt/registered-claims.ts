@@ -1,8 +1,7 @@
 /** The lifetime and audience of a token (RFC 7519 §4.1), which every kind of role checks. */
-import type { LogicalError } from "@strongroom/logical";
+import type { LogicalError, SettingsOf } from "@strongroom/logical";
 import { refused } from "../common/refused.ts";
 import type { Claims } from "../common/signed-jwt.ts";
-import type { StoredFields } from "../common/stored-fields.ts";
 
 export const VALIDITY_FIELDS = {
   bound_audiences: { type: "comma-string-slice", description: "The aud claim must contain one of these." },
@@ -14,7 +13,7 @@ export const VALIDITY_FIELDS = {
   },
 } as const;
 
-export type Validity = StoredFields<typeof VALIDITY_FIELDS>;
+export type Validity = SettingsOf<typeof VALIDITY_FIELDS>;
 
 export function invalidToken(reason: string): LogicalError {
   return refused(`error validating token: ${reason}`);

@@ -1,9 +1,8 @@
 /** A role: the claims that it requires, how they name the user, and the settings of its tokens. */
-import type { LogicalStorage } from "@strongroom/logical";
+import type { LogicalStorage, SettingsOf } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
 import { refused } from "../common/refused.ts";
 import { readSharedRow } from "../common/rows.ts";
-import type { StoredFields } from "../common/stored-fields.ts";
 import type { TokenSettings } from "../common/token-settings.ts";
 import type { JwtConfig } from "./config-entry.ts";
 import type { Validity } from "./registered-claims.ts";
@@ -28,7 +27,7 @@ export const ROLE_FIELDS = {
   verbose_oidc_logging: { type: "bool", description: "Has no effect: tokens and claims are never logged." },
 } as const;
 
-export type JwtRole = StoredFields<typeof ROLE_FIELDS> & Validity & { readonly token: TokenSettings };
+export type JwtRole = SettingsOf<typeof ROLE_FIELDS> & Validity & { readonly token: TokenSettings };
 
 export const ROLES = "role/";
 

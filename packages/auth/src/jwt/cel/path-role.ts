@@ -5,10 +5,11 @@ import {
   type LogicalResponse,
   type LogicalStorage,
   type PathDefinition,
+  type SettingsOf,
+  updatedSettings,
 } from "@strongroom/logical";
 import { nameOf } from "../../common/names.ts";
 import { readSharedRow, writeRow } from "../../common/rows.ts";
-import { type StoredFields, storedFields } from "../../common/stored-fields.ts";
 import { VALIDITY_FIELDS, type Validity } from "../registered-claims.ts";
 
 const PROGRAM_FIELDS = {
@@ -18,7 +19,7 @@ const PROGRAM_FIELDS = {
 const SETTINGS = { ...PROGRAM_FIELDS, ...VALIDITY_FIELDS };
 const FIELDS = { name: { type: "string", description: "The role's name; case-insensitive." }, ...SETTINGS } as const;
 
-type CelRole = StoredFields<typeof PROGRAM_FIELDS> & Validity;
+type CelRole = SettingsOf<typeof PROGRAM_FIELDS> & Validity;
 
 export const CEL_ROLES = "cel-role/";
 
@@ -41,14 +42,17 @@ export const pathCelRole: PathDefinition = definePath({
     },
     update: {
       summary: "Create or replace a CEL role.",
-      handler: ({ storage }, _request, fields) => write(storage, roleName(fields), storedFields(SETTINGS, fields)),
+      handler: ({ storage }, _request, fields) =>
+        write(storage, roleName(fields), updatedSettings(SETTINGS, undefined, fields)),
     },
     patch: {
       summary: "Change a CEL role; omitted settings are kept.",
       handler: ({ storage }, _request, fields) => {
         const before = readCelRole(storage, roleName(fields));
         if (before === undefined) return { kind: "not-found" };
-        const role = storedFields(SETTINGS, fields, before);
+        // In a merge patch, null restores the default.
+        const kept = Object.entries(before).filter(([name]) => !fields.isNull(name as keyof CelRole));
+        const role = updatedSettings(SETTINGS, Object.fromEntries(kept) as CelRole, fields);
         return write(storage, roleName(fields), {
           ...role,
           cel_program: { ...before.cel_program, ...role.cel_program },
