@@ -13,7 +13,7 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
     load: async () => (await import("./approle.ts")).approleLogin,
   },
   aws: {
-    usage: "[role=NAME] [region=REGION] [header_value=SERVER-ID]",
+    usage: "[role=NAME] [region=REGION] [header_value=ID]",
     load: async () => (await import("./aws.ts")).awsLogin,
   },
   cert: {
@@ -33,7 +33,7 @@ export const LOGIN_METHODS: Readonly<Record<string, Entry>> = {
     load: async () => (await import("./password.ts")).passwordLogin,
   },
   oidc: {
-    usage: "[role=NAME] [port=8250] [skip_browser=true] [callbackmode=direct|device]",
+    usage: "[role=NAME] [port=8250] [skip_browser=true]",
     load: async () => (await import("./oidc.ts")).oidcLogin,
   },
   radius: {
