@@ -23,6 +23,9 @@ const text = (description: string) => ({ type: "string", description, default: "
 const flag = (description: string) => ({ type: "bool", description, default: false }) as const;
 const templated = (field: string) => flag(`If true, ${field} can contain templates such as {{identity.entity.name}}.`);
 
+/** hvac sends these with every role, and does not expect a warning. */
+const OBSOLETE = text("Ignored: a setting of dynamic keys, which Vault has removed.");
+
 const FIELDS = {
   role: ROLE,
   key_type: text("ca for certificates, or otp for one-time passwords."),
@@ -52,6 +55,11 @@ const FIELDS = {
   cidr_list: text("otp: The networks of the hosts, separated by commas."),
   exclude_cidr_list: text("otp: Networks that are left out."),
   port: { type: "int", description: "otp: The port of sshd, for information.", default: SSH_PORT },
+  key: OBSOLETE,
+  admin_user: OBSOLETE,
+  key_bits: OBSOLETE,
+  install_script: OBSOLETE,
+  key_option_specs: OBSOLETE,
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;
