@@ -16,12 +16,16 @@ export class DevServer {
   }
 
   /** `program`: the server's program and its first arguments; Strongroom's by default. */
-  static async start(home: string, program: readonly string[] = [process.execPath, STRONGROOM]): Promise<DevServer> {
+  static async start(
+    home: string,
+    program: readonly string[] = [process.execPath, STRONGROOM],
+    { flags = [], environment }: { readonly flags?: readonly string[]; readonly environment?: NodeJS.ProcessEnv } = {},
+  ): Promise<DevServer> {
     const [command = "", ...args] = program;
     const listen = `127.0.0.1:${await freePort()}`;
     const options = ["server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=${listen}`];
-    const env = { PATH: process.env["PATH"], HOME: home, ...WITHOUT_METADATA_SERVERS };
-    const child = spawn(command, [...args, ...options], { stdio: ["ignore", "pipe", "ignore"], env });
+    const env = { PATH: process.env["PATH"], HOME: home, ...environment, ...WITHOUT_METADATA_SERVERS };
+    const child = spawn(command, [...args, ...options, ...flags], { stdio: ["ignore", "pipe", "ignore"], env });
     await listening(child);
     return new DevServer(child, `http://${listen}`);
   }

@@ -1,4 +1,4 @@
-/** The second step of a login that needs another factor: prompts for the codes of authenticator apps. */
+/** The second step of a login that needs another factor: prompts for codes, and waits for approvals on a phone. */
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody, ServerApi } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
@@ -24,27 +24,34 @@ export async function completeLogin(context: Context, api: ServerApi, body: ApiB
   const { mfa_request_id: id, mfa_constraints: constraints } = requirement;
   const methods = new Map<string, Method>();
   for (const [name, { any }] of Object.entries(constraints)) {
-    const method = any.find((each) => methods.has(each.id)) ?? any.find((each) => each.uses_passcode);
+    const method = any.find((each) => methods.has(each.id)) ?? any.find((each) => each.uses_passcode) ?? any[0];
     if (method === undefined) {
-      throw new LocalError(`The login needs a method of ${name}, none of which has codes that can be entered here.`);
+      throw new LocalError(`The login needs a method of ${name}, which has none.`);
     }
     methods.set(method.id, method);
   }
+  // A push message that was denied is not sent again.
+  const hasOnlyCodes = [...methods.values()].every((method) => method.uses_passcode);
   for (let attempt = 1; ; attempt++) {
     const payload: Record<string, readonly string[]> = {};
-    for (const { id: method, name, type } of methods.values()) {
-      const code = await context.terminal.promptHidden(
-        `Code for ${name || `${type} method ${method}`} (will be hidden): `,
-      );
-      payload[method] = [code.trim()];
-    }
+    for (const method of methods.values()) payload[method.id] = await codesFor(context, method);
     const request = { mfa_request_id: id, mfa_payload: payload };
     try {
       return (await api.call({ method: "POST", path: "sys/mfa/validate", body: JSON.stringify(request) })).json ?? {};
     } catch (error) {
       const wrong = error instanceof RemoteError && error.status === 403;
-      if (!wrong || !context.terminal.interactive || attempt === ATTEMPTS) throw error;
+      if (!wrong || !hasOnlyCodes || !context.terminal.interactive || attempt === ATTEMPTS) throw error;
       context.terminal.error("The code is wrong or was used before. Try again.\n");
     }
   }
+}
+
+async function codesFor(
+  { terminal }: Context,
+  { id, name, type, uses_passcode: usesPasscode }: Method,
+): Promise<readonly string[]> {
+  const label = name || `${type} method ${id}`;
+  if (usesPasscode) return [(await terminal.promptHidden(`Code for ${label} (will be hidden): `)).trim()];
+  terminal.error(`Approve the login for ${label} on your phone.\n`);
+  return [];
 }

@@ -177,7 +177,7 @@ export class Attempt {
       const loginRole = this.#loginRole(target);
       const login = loginResult(
         this.#tx,
-        { ...this.#grantee(target), mfaHeaders, loginRole },
+        { ...this.#grantee(target), mfaHeaders, loginRole, approvals: this.#state.approvals },
         response,
         this.#services,
       );
@@ -259,6 +259,7 @@ export class Attempt {
       transaction,
       bearer,
       prepared: this.#state.prepared?.value,
+      approvals: this.#state.approvals,
     });
   }
 

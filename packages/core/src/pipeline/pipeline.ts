@@ -9,6 +9,7 @@ import { runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
+import { ApprovalNeeded } from "../identity/mfa/approvals.ts";
 import { IDENTITY_MOUNT, type MountEntry } from "../mounts/mount-entry.ts";
 import { findMount } from "../mounts/mounts.ts";
 import { QuotaError } from "../quotas/quota-error.ts";
@@ -151,6 +152,9 @@ export class Pipeline {
         } else if (error instanceof Rerouted) {
           const route = routeTo(this.#systems, state.sent, error.place);
           Object.assign(state, route, { once: this.#once(route), prepared: undefined });
+        } else if (error instanceof ApprovalNeeded) {
+          await state.trail.written();
+          state.approvals = [...(state.approvals ?? []), await error.ask(state.request, this.#services.dependencies)];
         } else if (error instanceof PreparedStaleError && clock.monotonicMs() < state.request.deadlineMs) {
           state.prepared = undefined;
           state.stale = true;

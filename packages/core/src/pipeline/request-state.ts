@@ -2,6 +2,7 @@
 import type { EffectResponse, LogicalRequest, MountInfo, Operation } from "@strongroom/logical";
 import type { Revision } from "@strongroom/storage";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
+import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { CoreResult } from "../request/request.ts";
 import type { AfterCommit, SystemContext } from "../system/system-context.ts";
 import type { SystemTarget } from "../system/target.ts";
@@ -19,6 +20,8 @@ export interface RequestState extends RoutedRequest {
   prepared: { readonly value: unknown } | undefined;
   /** True if a handler has found its `prepared` missing or outdated. */
   stale: boolean;
+  /** Set once an MFA service has decided on the login. */
+  approvals?: Approvals;
   /** The response before wrapping. */
   unwrapped: CoreResult | undefined;
   /** True if something was changed: in the replicated state, or by an effect that has started. */

@@ -51,10 +51,10 @@ function authJson(auth: AuthInfo): string {
 /** A login that needs a second factor. */
 function pendingJson({ requestId, constraints }: MfaRequirement): string {
   const any = Object.entries(constraints).map(([rule, methods]) => {
-    const options = methods.map(({ id, name }) => ({
-      type: "totp",
+    const options = methods.map(({ id, name, type, usesPasscode }) => ({
+      type,
       id,
-      uses_passcode: true,
+      uses_passcode: usesPasscode,
       ...(name !== "" && { name }),
     }));
     return [rule, { any: options }] as const;

@@ -86,7 +86,14 @@ export interface AuthInfo {
 export interface MfaRequirement {
   readonly requestId: string;
   /** By the name of the rule: the methods, one of which the login needs. */
-  readonly constraints: Readonly<Record<string, readonly { readonly id: string; readonly name: string }[]>>;
+  readonly constraints: Readonly<Record<string, readonly MfaOption[]>>;
+}
+
+interface MfaOption {
+  readonly id: string;
+  readonly name: string;
+  readonly type: string;
+  readonly usesPasscode: boolean;
 }
 
 export interface LeaseInfo {

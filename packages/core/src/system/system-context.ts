@@ -4,6 +4,7 @@ import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
+import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { AuthInfo, CoreRequest, LeaseInfo, WrapInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
@@ -17,6 +18,7 @@ export class SystemContext implements RequestContext {
   readonly entropy: Entropy;
   readonly request: CoreRequest;
   readonly prepared: unknown;
+  readonly approvals: Approvals | undefined;
   readonly #transaction: Transaction | undefined;
   readonly #bearer: Bearer | undefined;
   #sudo = false;
@@ -33,12 +35,14 @@ export class SystemContext implements RequestContext {
     readonly transaction?: Transaction | undefined;
     readonly bearer?: Bearer | undefined;
     readonly prepared?: unknown;
+    readonly approvals?: Approvals | undefined;
   }) {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
     this.entropy = parts.entropy;
     this.request = parts.request;
     this.prepared = parts.prepared;
+    this.approvals = parts.approvals;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }

@@ -9,6 +9,7 @@ import { ExpiringRows } from "../identity/expiring-rows.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { entityOfLogin } from "../identity/login-entity.ts";
+import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
 import { withIdentity } from "../identity/token-identity.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
@@ -34,6 +35,7 @@ export interface LoginRequest {
   readonly entropy: Entropy;
   /** The values of the header `X-Vault-MFA`. */
   readonly mfaHeaders: readonly string[];
+  readonly approvals: Approvals | undefined;
   /** The role of the login, if a quota for a role may apply. */
   readonly loginRole?: string | undefined;
 }
@@ -74,7 +76,12 @@ export function logIn(
   if (requirements.size === 0) return issue(tx, services, { grant, identity, request });
   if (mfaHeaders.length > 0) {
     const passcodes = new Map(mfaHeaders.map(codeInHeader));
-    const name = identities.mfa.unsatisfied(tx, requirements, { entityId, passcodes, nowMs });
+    const name = identities.mfa.unsatisfied(tx, requirements, {
+      ...request,
+      identity,
+      mountAccessor: mount.accessor,
+      passcodes,
+    });
     return name === undefined ? issue(tx, services, { grant, identity, request }) : new MfaRefusal("permission denied");
   }
   const { aliasMetadata: _reported, metadata, ...rest } = grant;
@@ -119,7 +126,12 @@ export function completeLogin(
   const { entityId, path, loginRole, tries } = pending;
   const identity = requireEnabled(identities, tx, entityId);
   const requirements = identities.mfa.requirements(tx, mount, identity);
-  const name = identities.mfa.unsatisfied(tx, requirements, { entityId, passcodes, nowMs });
+  const name = identities.mfa.unsatisfied(tx, requirements, {
+    ...request,
+    identity,
+    mountAccessor: mount.accessor,
+    passcodes,
+  });
   if (name !== undefined) {
     if (tries + 1 >= MAX_TRIES) identities.expiring.delete(tx, id);
     else identities.expiring.put(tx, id, { ...pending, tries: tries + 1 });
@@ -167,7 +179,12 @@ function pendingAuth(wanted: { readonly requestId: string; readonly constraints:
     constraints: Object.fromEntries(
       [...wanted.constraints].map(([name, methods]) => [
         name,
-        methods.map(({ id, name: label }) => ({ id, name: label })),
+        methods.map((method) => ({
+          id: method.id,
+          name: method.name,
+          type: method.type,
+          usesPasscode: method.type === "totp" || method.settings["use_passcode"] === true,
+        })),
       ]),
     ),
   };

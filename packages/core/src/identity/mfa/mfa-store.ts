@@ -7,13 +7,16 @@ import { equalBytes, utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { Identity } from "../identity.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity-rows.ts";
+import { type ApprovalLogin, isApproved, type ProviderMethod } from "./approvals.ts";
 
 const SETTINGS = "mfa/settings";
 /** After too many wrong codes in a row, all codes of the entity are refused for this time. */
 const LOCKOUT_MS = 300_000;
 
-/** A method of the type `totp`. */
-export interface MfaMethod {
+export type MfaMethod = TotpMethod | ProviderMethod;
+
+export interface TotpMethod {
+  readonly type: "totp";
   readonly id: string;
   /** Empty if it has none. */
   readonly name: string;
@@ -92,12 +95,12 @@ export class MfaStore {
     );
   }
 
-  secret(tx: Transaction, method: MfaMethod, entityId: string): MfaSecret | undefined {
+  secret(tx: Transaction, method: TotpMethod, entityId: string): MfaSecret | undefined {
     if (entityId === "") return undefined;
     return readJson<MfaSecret>(this.#rows.view(tx), secretPath(method.id, entityId));
   }
 
-  setSecret(tx: Transaction, method: MfaMethod, entityId: string, secret: Uint8Array): void {
+  setSecret(tx: Transaction, method: TotpMethod, entityId: string, secret: Uint8Array): void {
     const row: MfaSecret = {
       secret: Buffer.from(secret).toString("base64"),
       usedPeriods: [],
@@ -113,25 +116,24 @@ export class MfaStore {
 
   /**
    * The name of the first rule that the codes do not satisfy, or undefined. Counts wrong codes and used ones, so the
-   * transaction must be committed in any case.
+   * transaction must be committed in any case. Throws `ApprovalNeeded`.
    */
   unsatisfied(
     tx: Transaction,
     requirements: Requirements,
-    {
-      entityId,
-      passcodes,
-      nowMs,
-    }: { readonly entityId: string; readonly passcodes: Passcodes; readonly nowMs: number },
+    { passcodes, nowMs, ...login }: ApprovalLogin & { readonly passcodes: Passcodes; readonly nowMs: number },
   ): string | undefined {
+    const entityId = login.identity.entity?.id ?? "";
     // A code satisfies all rules that name its method, but is valid only once.
     const right = new Set<string>();
     for (const [name, methods] of requirements) {
       const method = methods.find((each) => passcodes.has(each.id) || passcodes.has(each.name));
       if (method === undefined) return name;
       if (right.has(method.id)) continue;
-      const code = passcodes.get(method.id) ?? passcodes.get(method.name) ?? "";
-      if (!this.#accepts(tx, method, { entityId, code, nowMs })) return name;
+      const code = (passcodes.get(method.id) ?? passcodes.get(method.name) ?? "").replace(/^passcode=/, "");
+      const isRight =
+        method.type === "totp" ? this.#accepts(tx, method, { entityId, code, nowMs }) : isApproved(method, code, login);
+      if (!isRight) return name;
       right.add(method.id);
     }
     return undefined;
@@ -139,7 +141,7 @@ export class MfaStore {
 
   #accepts(
     tx: Transaction,
-    method: MfaMethod,
+    method: TotpMethod,
     { entityId, code, nowMs }: { readonly entityId: string; readonly code: string; readonly nowMs: number },
   ): boolean {
     const row = this.secret(tx, method, entityId);

@@ -9,6 +9,8 @@ import { groupAliasPaths } from "./group-alias.ts";
 import { lookupPaths } from "./lookup.ts";
 import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
 import { mfaMethodPaths } from "./mfa-method.ts";
+import { mfaProviderPaths } from "./mfa-providers.ts";
+import { mfaTotpPaths } from "./mfa-totp.ts";
 import { providerPaths } from "./oidc/provider.ts";
 import { providerSettingsPaths } from "./oidc/provider-settings.ts";
 import { identityTokenPaths } from "./oidc/token.ts";
@@ -22,6 +24,8 @@ export function identityPaths(services: CoreServices): readonly SystemPath[] {
     groupPaths,
     groupAliasPaths,
     mfaMethodPaths,
+    mfaTotpPaths,
+    mfaProviderPaths,
     mfaEnforcementPaths,
     lookupPaths,
     tokenSettingsPaths,

@@ -28,6 +28,7 @@ export function mfaValidatePath(services: CoreServices): SystemPath {
           const outcome = completeLogin(transaction, services, {
             id,
             passcodes,
+            approvals: context.approvals,
             mountOf: (uuid) => (table.uuids.has(uuid) ? table.byUuid.get(uuid)?.info : undefined),
             remoteAddress: request.remoteAddress,
             entropy,

@@ -1,0 +1,64 @@
+/** Okta's Factors API: a push message to Okta Verify. */
+import type { JsonNode, SettingsOf } from "@strongroom/logical";
+import { sleep } from "@strongroom/runtime";
+import { HOST, type MfaProvider, providerFailure, requestJson } from "./provider.ts";
+
+const FIELDS = {
+  org_name: { type: "string", description: "The organisation, as in its host name." },
+  base_url: { type: "string", description: "The domain after org_name (default: okta.com)." },
+  production: { type: "bool", description: "False makes oktapreview.com the default domain.", default: true },
+  api_token: { type: "string", description: "An API token; never shown." },
+  primary_email: { type: "bool", description: "Find users by their email address, not by their login." },
+} as const;
+
+const POLL_MS = 1000;
+
+export const okta: MfaProvider<typeof FIELDS> = {
+  title: "Okta",
+  fields: FIELDS,
+  problem(settings) {
+    if (!HOST.test(hostOf(settings))) return "org_name and base_url must form a host name";
+    return settings.api_token === "" ? "api_token must be set" : undefined;
+  },
+  shown: ({ api_token: _secret, ...settings }) => settings,
+  async approves(settings, { username, signal, timers }) {
+    const origin = `https://${hostOf(settings)}`;
+    const headers = {
+      authorization: `SSWS ${settings.api_token}`,
+      accept: "application/json",
+      "content-type": "application/json",
+    };
+    const call = (method: string, target: string) => requestJson({ method, url: origin + target, headers, signal });
+    const filter = `profile.${settings.primary_email ? "email" : "login"} eq ${JSON.stringify(username)}`;
+    const [user, other] = listOf(await call("GET", `/api/v1/users?filter=${encodeURIComponent(filter)}`));
+    if (user === undefined || other !== undefined) return false;
+    const factors = `/api/v1/users/${idOf(user)}/factors`;
+    const push = listOf(await call("GET", factors)).find(isActivePush);
+    if (push === undefined) return false;
+    let state = await call("POST", `${factors}/${idOf(push)}/verify`);
+    // Only the path of the link is used, so that the API token stays with the configured host.
+    const path = URL.parse(state.at("_links", "poll", "href")?.asString() ?? "")?.pathname ?? "";
+    while (state.at("factorResult")?.asString() === "WAITING") {
+      if (!path.startsWith("/")) throw providerFailure(origin, "the response has no link to poll");
+      await sleep(timers, POLL_MS, signal);
+      state = await call("GET", path);
+    }
+    return state.at("factorResult")?.asString() === "SUCCESS";
+  },
+};
+
+function hostOf({ org_name: name, base_url: domain, production }: SettingsOf<typeof FIELDS>): string {
+  return `${name}.${domain || (production ? "okta.com" : "oktapreview.com")}`;
+}
+
+function isActivePush(factor: JsonNode): boolean {
+  return factor.at("factorType")?.asString() === "push" && factor.at("status")?.asString() === "ACTIVE";
+}
+
+function listOf(node: JsonNode): readonly JsonNode[] {
+  return node.kind === "array" ? node.elements() : [];
+}
+
+function idOf(node: JsonNode): string {
+  return encodeURIComponent(node.at("id")?.asString() ?? "");
+}
