@@ -7,6 +7,7 @@ import { commandBench } from "./command-bench.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { identityBench } from "./identity.ts";
 import { leasesBench } from "./leases.ts";
+import { loginTimingBench } from "./login-timing.ts";
 import { memoryBench } from "./memory.ts";
 import { oneCoreBench } from "./one-core.ts";
 import { UsageError } from "./options.ts";
@@ -24,6 +25,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   audit: auditBench,
   identity: identityBench,
   leases: leasesBench,
+  "login-timing": loginTimingBench,
   memory: memoryBench,
   "one-core": oneCoreBench,
   failover: failoverBench,
