@@ -3,7 +3,7 @@
  * every stored version once, in the same order, with the value that was acknowledged.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ChangeMessage, type LocalCluster, watchSecrets } from "@strongroom/cli";
+import { type ChangeMessage, type LocalCluster, ServerApi, watchSecrets } from "@strongroom/cli";
 
 export interface WatchedWrites {
   /** Versions that the cluster has: the acknowledged writes, and those whose response was lost. */
@@ -16,7 +16,8 @@ const WRITERS = 16;
 const MOUNT = "watched";
 const LAST = "last";
 const RETRY_MS = 50;
-const LIMIT_MS = 600_000;
+/** For one write, and for the watchers to catch up after the last one. */
+const LIMIT_MS = 240_000;
 
 export async function watchWrites(
   cluster: LocalCluster,
@@ -39,16 +40,20 @@ export async function watchWrites(
       acknowledged.set(`${name}@${Number(version)}`, value);
     }
   };
-  for (let round = 1; round <= kills; round++) {
-    const leader = await cluster.leader();
-    const writing = Promise.all(Array.from({ length: WRITERS }, () => writeUntil((writes * round) / kills)));
-    await writeUntil((writes * (round - 0.5)) / kills);
-    await cluster.kill(leader);
-    await Promise.all([writing, cluster.restart(leader).then(() => cluster.openNode(leader))]);
-    await cluster.waitUntilServing(leader);
+  try {
+    for (let round = 1; round <= kills; round++) {
+      const leader = await cluster.leader();
+      const writing = Promise.all(Array.from({ length: WRITERS }, () => writeUntil((writes * round) / kills)));
+      await writeUntil((writes * (round - 0.5)) / kills);
+      await cluster.kill(leader);
+      await Promise.all([writing, cluster.restart(leader).then(() => cluster.openNode(leader))]);
+      await cluster.waitUntilServing(leader);
+    }
+    await client.call(`${MOUNT}/data/${LAST}`, { data: {} });
+    await Promise.race([Promise.all(watchers.map(({ ended }) => ended)), sleep(LIMIT_MS, undefined, { ref: false })]);
+  } finally {
+    for (const watcher of watchers) watcher.stop();
   }
-  await client.call(`${MOUNT}/data/${LAST}`, { data: {} });
-  await Promise.all(watchers.map(({ ended }) => ended));
   const versions = new Map<string, number>();
   for (const name of names)
     versions.set(name, Number((await client.call(`${MOUNT}/metadata/${name}`))["current_version"]));
@@ -68,11 +73,16 @@ class Watcher {
   readonly ended: Promise<void>;
   connections = 0;
   #resyncs = 0;
+  readonly #abort = new AbortController();
 
   constructor(cluster: LocalCluster, node: number) {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.started = promise;
     this.ended = this.#watch(cluster, node, resolve);
+  }
+
+  stop(): void {
+    this.#abort.abort();
   }
 
   *violations(stored: ReadonlyMap<string, number>, acknowledged: ReadonlyMap<string, number>): Generator<string> {
@@ -96,7 +106,7 @@ class Watcher {
       path: MOUNT,
       values: true,
       fallbacks,
-      signal: AbortSignal.timeout(LIMIT_MS),
+      signal: this.#abort.signal,
       onOpen: () => void this.connections++,
     };
     for await (const message of watchSecrets(cluster.connection(node), options)) {
@@ -111,12 +121,11 @@ class Watcher {
 
 /** Sends each request to one node after another until one serves it. */
 class RetryingClient {
-  readonly #cluster: LocalCluster;
-  readonly #limit = AbortSignal.timeout(LIMIT_MS);
+  readonly #nodes: readonly ServerApi[];
   #turn = 0;
 
   constructor(cluster: LocalCluster) {
-    this.#cluster = cluster;
+    this.#nodes = cluster.nodes.map((_, node) => new ServerApi({ ...cluster.connection(node), keepAlive: true }));
   }
 
   async call(path: string, body?: object): Promise<Readonly<Record<string, unknown>>> {
@@ -124,12 +133,11 @@ class RetryingClient {
       body === undefined
         ? ({ method: "GET", path } as const)
         : ({ method: "POST", path, body: JSON.stringify(body) } as const);
+    const signal = AbortSignal.timeout(LIMIT_MS);
     for (;;) {
-      const response = await this.#cluster
-        .request(this.#turn++ % this.#cluster.nodes.length, request)
-        .catch(() => undefined);
+      const response = await this.#nodes[this.#turn++ % this.#nodes.length]?.send(request).catch(() => undefined);
       if (response !== undefined && response.status < 300) return response.json?.data ?? {};
-      await sleep(RETRY_MS, undefined, { signal: this.#limit });
+      await sleep(RETRY_MS, undefined, { signal });
     }
   }
 }
