@@ -10,8 +10,9 @@ export default defineConfig({
     isolate: false,
     include: ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "test/**/*.test.ts"],
     env: WITHOUT_METADATA_SERVERS,
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     reporters: ["default", "./test/closing-line-reporter.ts"],
   },
 });
