@@ -138,3 +138,21 @@ describe("a login with IAM", () => {
     expect(await api.send("POST auth/aws/role/ada", fields)).toMatchObject({ status: 400 });
   });
 });
+
+describe("a mount in a namespace", () => {
+  it("cannot use the credentials of the node", async () => {
+    const withoutKey = { ...moto.fields(ada), access_key: "", secret_key: "" };
+    await api.write("sys/namespaces/team");
+    await api.write("team/sys/auth/aws", { type: "aws" });
+    await api.write("team/auth/aws/config/client", withoutKey);
+    await api.write("team/sys/mounts/aws", { type: "aws" });
+    await api.write("team/aws/config/root", withoutKey);
+    await api.write("team/aws/roles/session", { credential_type: "session_token" });
+    const refused = refusal(400, "only the root namespace");
+    expect(await api.send("GET team/aws/creds/session")).toMatchObject(refused);
+    const role = { bound_iam_principal_arn: `${ACCOUNT}:user/Ada` };
+    expect(await api.send("POST team/auth/aws/role/ada", role)).toMatchObject(refused);
+    await api.write("team/auth/aws/config/client", moto.fields(ada));
+    await api.write("team/auth/aws/role/ada", role);
+  });
+});

@@ -15,6 +15,8 @@ export interface MountInfo {
   readonly uuid: string;
   readonly options: ReadonlyMap<string, string>;
   readonly config: MountConfig;
+  /** Missing in the root namespace. The mount of a tenant must not act with the node's own cloud credentials. */
+  readonly namespaceId?: string | undefined;
 }
 
 /** The effective settings: the mount's own, else the system's. */

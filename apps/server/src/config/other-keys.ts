@@ -33,7 +33,7 @@ export const IGNORED_KEYS: KeyNotes = {
   enable_response_header_raft_node_id: "responses do not name the node",
   experiments: "there are none",
   ha_storage: 'storage "raft" is highly available',
-  imprecise_lease_role_tracking: "leases record their role only if a quota needs it",
+  imprecise_lease_role_tracking: "recording the role of a login costs nothing",
   introspection_endpoint: "there is none",
   license_path: "no licence is needed",
   log_file: STDERR,

@@ -101,6 +101,7 @@ function grant(
     // Without the metadata of the secret id: the role's other tokens share the alias.
     aliasMetadata: new Map([["role_name", name]]),
     metadata,
+    role: name,
     internal: { name, number: role.number },
   });
   const own = secret?.tokenBoundCidrs ?? [];

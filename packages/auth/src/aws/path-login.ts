@@ -78,7 +78,7 @@ async function identify(context: PrepareContext, fields: Fields<typeof FIELDS>):
   const role = requireRole(storage, roleName);
   let fullArn = caller.type === "user" ? caller.arn : "";
   if (fullArn === "" && !isBound(role, caller, fullArn) && dependsOnPath(role, caller)) {
-    fullArn = (await lookUpPrincipal(storage, caller, signal)).fullArn;
+    fullArn = (await lookUpPrincipal(context, caller, signal)).fullArn;
   }
   return { login: { roleName, caller, fullArn }, client };
 }
@@ -113,6 +113,7 @@ function grantFor(storage: LogicalStorage, { roleId, token }: RoleEntry, login: 
     aliasName: aliases[alias],
     aliasMetadata,
     metadata: new Map([...aliasMetadata, ["role_id", roleId]]),
+    role: login.roleName,
     internal: login,
   });
 }

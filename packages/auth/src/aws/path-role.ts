@@ -149,7 +149,7 @@ async function uniqueIdsOf(context: PrepareContext, principals: readonly Princip
   const ids: string[] = [];
   for (const principal of principals) {
     try {
-      ids.push((await lookUpPrincipal(context.storage, principal, signal)).uniqueId);
+      ids.push((await lookUpPrincipal(context, principal, signal)).uniqueId);
     } catch (error) {
       if (!(error instanceof LogicalError)) throw error;
       throw invalid(`unable to resolve ARN "${principal.canonicalArn}" to its unique ID: ${error.message}`);

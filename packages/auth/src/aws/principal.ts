@@ -1,6 +1,6 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
-import { type AwsConnection, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
-import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { type AwsConnection, keysOf, usableBy, withIam, withSts } from "@strongroom/cloud/aws";
+import { LogicalError, type PrepareContext } from "@strongroom/logical";
 import { type AccountEntry, CONNECTION_ROWS, readAccount } from "./client-entry.ts";
 
 export type Principal = {
@@ -23,11 +23,11 @@ export function parsePrincipal(arn: string): Principal | undefined {
 
 /** The unique ID, and the ARN with its path. Throws `LogicalError`. */
 export async function lookUpPrincipal(
-  storage: Pick<LogicalStorage, "get">,
+  { storage, mount }: PrepareContext,
   { accountId, type, name }: Principal,
   signal: AbortSignal,
 ): Promise<{ readonly uniqueId: string; readonly fullArn: string }> {
-  const [own, account] = [CONNECTION_ROWS.read(storage), readAccount(storage, accountId)];
+  const [own, account] = [usableBy(mount, CONNECTION_ROWS.read(storage)), readAccount(storage, accountId)];
   const connection = account === undefined ? own : await assumeRole(own, account, signal);
   const [uniqueId, fullArn = ""] = await withIam(connection, signal, async (iam) =>
     type === "user"

@@ -57,6 +57,7 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
     aliasName: certificate.commonName,
     ...(readConfig(storage).enable_identity_alias_metadata && { aliasMetadata: metadata }),
     metadata,
+    role: name,
     internal: { name, fingerprint: certificate.x509.fingerprint256 },
   });
   return {

@@ -191,6 +191,7 @@ export function settingsBody(settings: TokenSettings): { readonly [key: string]:
 export function grantOf(
   settings: TokenSettings,
   who: {
+    readonly role?: string;
     readonly displayName: string;
     readonly aliasName: string;
     readonly aliasMetadata?: ReadonlyMap<string, string>;

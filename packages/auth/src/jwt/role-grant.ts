@@ -35,6 +35,7 @@ export function roleGrant(claims: Claims, { config, roleName, role, remoteAddres
     // A role without groups must not inherit those of an earlier login, which the user may have left since.
     groupAliases: role.groups_claim === "" ? [] : groupsOf(claims, role, config),
     metadata,
+    role: roleName,
     internal: { role: roleName },
   });
 }

@@ -140,6 +140,7 @@ function grantFor(role: RoleEntry, login: Login): TokenGrant {
     aliasName: role.aliasSource === "serviceaccount_uid" ? uid : `${namespace}/${name}`,
     aliasMetadata,
     metadata: new Map([["role", login.roleName], ...aliasMetadata]),
+    role: login.roleName,
     internal: login,
   });
 }

@@ -1,5 +1,5 @@
 /** The addresses of IAM and STS and the credentials for them: as declared, stored and shown. */
-import { type Fields, type JsonValue, LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { type Fields, type JsonValue, LogicalError, type LogicalStorage, type MountInfo } from "@strongroom/logical";
 import { serverUrl } from "../server-url.ts";
 
 /** An empty text stands for the default. */
@@ -77,6 +77,13 @@ export function changedConnection(before: AwsConnection, fields: Fields<typeof C
   if (connection.maxRetries < -1) throw new LogicalError("invalid_field", "max_retries must be -1 or more");
   for (const endpoint of [connection.iamEndpoint, connection.stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
   return connection;
+}
+
+/** Returns the connection if the mount may use it. Throws `LogicalError` if a tenant would act as the node. */
+export function usableBy(mount: MountInfo, connection: AwsConnection): AwsConnection {
+  if (mount.namespaceId === undefined || connection.accessKey !== "") return connection;
+  const message = "only the root namespace can use the node's AWS credentials: configure access_key and secret_key";
+  throw new LogicalError("invalid_request", message, { fromState: true });
 }
 
 /** The settings without the secret key. */

@@ -10,6 +10,7 @@ export {
   endpointUrl,
   isRegion,
   stsUrl,
+  usableBy,
 } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
 export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";

@@ -34,7 +34,7 @@ export interface LeaseEntry {
   readonly madeAtIndex: number;
   /** The lease-count quota that counts it, if there is one. */
   readonly quotaId?: string | undefined;
-  /** The role of the login, if a quota for a role may apply. */
+  /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
 }
 

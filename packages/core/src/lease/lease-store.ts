@@ -21,7 +21,7 @@ export interface NewLease {
   /** As the backend granted it, for renewals; 0 or missing: the mount's. */
   readonly ttlSeconds?: number;
   readonly maxTtlSeconds?: number;
-  /** The role of the login, if a quota for a role may apply. */
+  /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
 }
 

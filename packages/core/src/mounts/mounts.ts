@@ -372,6 +372,7 @@ function mountInfoOf(entry: MountEntry, system: SystemTtls, lockouts: LockoutDef
     type: entry.type,
     accessor: entry.accessor,
     uuid: entry.uuid,
+    namespaceId: entry.namespaceId,
     options: new Map(Object.entries(entry.options)),
     config: {
       defaultLeaseTtlSeconds: Math.min(defaultLeaseTtlSeconds, maxLeaseTtlSeconds),

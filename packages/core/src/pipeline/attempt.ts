@@ -174,10 +174,9 @@ export class Attempt {
     const { tokens } = this.#services;
     if (response.kind === "auth") {
       const mfaHeaders = this.#state.request.header?.("x-vault-mfa") ?? [];
-      const loginRole = this.#loginRole(target);
       const login = loginResult(
         this.#tx,
-        { ...this.#grantee(target), mfaHeaders, loginRole, approvals: this.#state.approvals },
+        { ...this.#grantee(target), mfaHeaders, approvals: this.#state.approvals },
         response,
         this.#services,
       );
@@ -199,15 +198,6 @@ export class Attempt {
     const granted = grantLease(this.#tx, this.#grantee(target), lease, tokens);
     const warnings = [...(result.warnings ?? []), ...granted.warnings];
     return { ...withHeaders, lease: granted.info, ...(warnings.length === 0 ? undefined : { warnings }) };
-  }
-
-  /** Undefined unless the auth method has a lease-count quota for a role. */
-  #loginRole({ backend, engine }: EngineTarget): string | undefined {
-    const { leaseQuotas, mounts } = this.#services;
-    const { namespace, request } = this.#state;
-    if (!leaseQuotas.rules(this.#tx).needsRole({ namespace, path: request.path })) return undefined;
-    const body = this.#body("update");
-    return body && backend.roleOfLogin?.(mounts.storage(this.#tx, engine), body);
   }
 
   #grantee({ mount }: Target): Grantee {
@@ -252,6 +242,7 @@ export class Attempt {
     // An effect runs after the transaction.
     const transaction = target.declared?.run === "effect" ? undefined : this.#tx;
     return new SystemContext({
+      namespace: this.#state.namespace,
       nowMs,
       mount,
       entropy,

@@ -31,7 +31,7 @@ export interface GrantedLease {
 /** An error if the codes of a second factor were wrong. Throws `LogicalError` for a grant that no token can have. */
 export function loginResult(
   tx: Transaction,
-  grantee: Grantee & Pick<LoginRequest, "mfaHeaders" | "approvals" | "loginRole">,
+  grantee: Grantee & Pick<LoginRequest, "mfaHeaders" | "approvals">,
   { grant, warnings = [] }: AuthResponse,
   services: Pick<CoreServices, "identities" | "tokens" | "dependencies">,
 ): CoreResult | LogicalError {

@@ -4,6 +4,7 @@
  */
 import { dispatch, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { AuditTrail } from "../audit/audit-trail.ts";
+import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import { SYSTEM_MOUNT } from "../mounts/mount-entry.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { systemResult } from "../request/result.ts";
@@ -33,7 +34,7 @@ export async function runOpenRequest(
     const asked: LogicalRequest = { id, operation, path, query, body, contentType, remoteAddress };
     const { store, entropy } = services.dependencies;
     const { mount, backend } = target;
-    const context = new SystemContext({ nowMs: store.logTimeMs(), mount, entropy, request });
+    const context = new SystemContext({ nowMs: store.logTimeMs(), mount, entropy, request, namespace: ROOT_NAMESPACE });
     executed = changes;
     const response = await dispatch(backend, context, asked);
     result = systemResult(response, mount.type, declaredOf(target).reply);

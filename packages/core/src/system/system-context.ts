@@ -2,10 +2,10 @@
 import type { LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
-import { namespaceOf, ownerId } from "../common/namespace.ts";
+import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
-import type { AuthInfo, CoreRequest, LeaseInfo, WrapInfo } from "../request/request.ts";
+import { type AuthInfo, type CoreRequest, type LeaseInfo, namespacePrefix, type WrapInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
@@ -17,6 +17,8 @@ export class SystemContext implements RequestContext {
   readonly mount: MountInfo;
   readonly entropy: Entropy;
   readonly request: CoreRequest;
+  /** The namespace that the request runs in. */
+  readonly namespace: Namespace;
   readonly prepared: unknown;
   readonly approvals: Approvals | undefined;
   readonly #transaction: Transaction | undefined;
@@ -32,6 +34,7 @@ export class SystemContext implements RequestContext {
     readonly mount: MountInfo;
     readonly entropy: Entropy;
     readonly request: CoreRequest;
+    readonly namespace: Namespace;
     readonly transaction?: Transaction | undefined;
     readonly bearer?: Bearer | undefined;
     readonly prepared?: unknown;
@@ -41,6 +44,7 @@ export class SystemContext implements RequestContext {
     this.mount = parts.mount;
     this.entropy = parts.entropy;
     this.request = parts.request;
+    this.namespace = parts.namespace;
     this.prepared = parts.prepared;
     this.approvals = parts.approvals;
     this.#transaction = parts.transaction;
@@ -69,9 +73,14 @@ export class SystemContext implements RequestContext {
     return this.bearer.entry;
   }
 
+  /** For an endpoint that follows its capture `path`: the namespaces at the start of that path. */
+  get followedPrefix(): string {
+    return this.namespace.path.slice(namespacePrefix(this.request).length);
+  }
+
   /** The token's identity in the request's namespace: a token of a namespace above has none here. */
   get identity(): Identity {
-    return ownerId(this.token) === namespaceOf(this.transaction).id ? this.bearer.identity : EMPTY_IDENTITY;
+    return ownerId(this.token) === this.namespace.id ? this.bearer.identity : EMPTY_IDENTITY;
   }
 
   /** True if the token has the sudo capability, or root's, on this path. */

@@ -17,8 +17,6 @@ export interface LoginContext {
   readonly remoteAddress: string;
   /** Empty if the login has no entity. */
   readonly entityId: string;
-  /** The role of the login, if a quota for a role may apply. */
-  readonly loginRole?: string | undefined;
 }
 
 /** Throws `LogicalError` for a grant that no token can have. */
@@ -26,7 +24,7 @@ export function issueLogin(
   tx: Transaction,
   issuer: TokenIssuer,
   grant: TokenGrant,
-  { mount, path, nowMs, remoteAddress, entityId, loginRole }: LoginContext,
+  { mount, path, nowMs, remoteAddress, entityId }: LoginContext,
 ): { readonly auth: AuthInfo; readonly warnings: readonly string[] } {
   const policies = cleanPolicies(grant.policies, !grant.noDefaultPolicy);
   if (policies.includes(ROOT_POLICY)) {
@@ -71,7 +69,7 @@ export function issueLogin(
       noDefaultPolicy: grant.noDefaultPolicy,
       mountUuid: mount.uuid,
       internal: grant.internal,
-      loginRole,
+      loginRole: grant.role,
     },
     nowMs,
   );

@@ -36,8 +36,6 @@ export interface LoginRequest {
   /** The values of the header `X-Vault-MFA`. */
   readonly mfaHeaders: readonly string[];
   readonly approvals: Approvals | undefined;
-  /** The role of the login, if a quota for a role may apply. */
-  readonly loginRole?: string | undefined;
 }
 
 export interface LoggedIn {
@@ -45,7 +43,7 @@ export interface LoggedIn {
   readonly warnings: readonly string[];
 }
 
-interface PendingLogin extends Pick<LoginRequest, "loginRole"> {
+interface PendingLogin {
   readonly grant: Omit<TokenGrant, "metadata" | "aliasMetadata"> & {
     readonly metadata: Readonly<Record<string, string>>;
   };
@@ -90,7 +88,6 @@ export function logIn(
     entityId,
     mountUuid: mount.uuid,
     path: request.path,
-    loginRole: request.loginRole,
     tries: 0,
   };
   const id = ExpiringRows.newId(entropy, nowMs + PENDING_MS);
@@ -123,7 +120,7 @@ export function completeLogin(
   if (pending === undefined || mount === undefined) {
     throw new LogicalError("invalid_request", "invalid request ID", { fromState: true });
   }
-  const { entityId, path, loginRole, tries } = pending;
+  const { entityId, path, tries } = pending;
   const identity = requireEnabled(identities, tx, entityId);
   const requirements = identities.mfa.requirements(tx, mount, identity);
   const name = identities.mfa.unsatisfied(tx, requirements, {
@@ -139,7 +136,7 @@ export function completeLogin(
   }
   identities.expiring.delete(tx, id);
   const grant: TokenGrant = { ...pending.grant, metadata: new Map(Object.entries(pending.grant.metadata)) };
-  return issue(tx, services, { grant, identity, request: { ...request, mount, path, loginRole, mfaHeaders: [] } });
+  return issue(tx, services, { grant, identity, request: { ...request, mount, path, mfaHeaders: [] } });
 }
 
 /** A wrong or missing code. */

@@ -31,7 +31,7 @@ export interface NewToken
   readonly leasePath?: string;
   /** For the auth method's `renewLogin`. */
   readonly internal: Internal;
-  /** The role of the login, if a quota for a role may apply. */
+  /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
   /** A service token's id if the client has chosen it; the caller has checked that it is unused. */
   readonly id?: Uint8Array;

@@ -1,5 +1,13 @@
 /** IAM users with one access key, which live as long as their leases. */
-import { type AwsConnection, AwsError, type Iam, ignoreMissing, keysOf, withIam } from "@strongroom/cloud/aws";
+import {
+  type AwsConnection,
+  AwsError,
+  type Iam,
+  ignoreMissing,
+  keysOf,
+  usableBy,
+  withIam,
+} from "@strongroom/cloud/aws";
 import {
   boundedWait,
   type EffectResponse,
@@ -57,11 +65,13 @@ export function renewUser({ storage }: RequestContext, { internal }: HeldLease):
 
 /** The lease of a session names no user, and AWS cannot revoke a session. */
 export async function revokeUser(
-  { storage, signal }: PrepareContext,
+  { storage, mount, signal }: PrepareContext,
   { internal: { username } }: HeldLease,
 ): Promise<void> {
   if (typeof username !== "string") return;
-  await withIam(CONNECTION_ROWS.read(storage), boundedWait(signal).signal, (iam) => deleteUser(iam, username));
+  await withIam(usableBy(mount, CONNECTION_ROWS.read(storage)), boundedWait(signal).signal, (iam) =>
+    deleteUser(iam, username),
+  );
 }
 
 function grantFor(storage: LogicalStorage, internal: Internal): LeaseGrant {

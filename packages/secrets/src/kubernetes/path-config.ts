@@ -17,7 +17,7 @@ export const pathConfig: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Configure the connection to the API server.",
-      handler: ({ storage }, _request, fields) => {
+      handler: ({ storage, mount }, _request, fields) => {
         const before = readConfig(storage);
         const host = fields.get("kubernetes_host") ?? before?.host ?? "";
         if (host !== "") hostUrl(host);
@@ -25,7 +25,9 @@ export const pathConfig: PathDefinition = definePath({
           host,
           caCert: fields.get("kubernetes_ca_cert") ?? before?.caCert ?? "",
           token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
-          ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
+          // A tenant must not get the permissions of the node's pod.
+          ignoresPod:
+            mount.namespaceId !== undefined || (fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false),
         });
         return { kind: "empty" };
       },

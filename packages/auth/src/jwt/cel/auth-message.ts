@@ -78,6 +78,7 @@ export function authGrant(auth: AuthMessage, roleName: string): TokenGrant {
     aliasMetadata: new Map(Object.entries(auth.alias?.metadata ?? {})),
     groupAliases: auth.groupAliases.map(({ name }) => name),
     metadata: new Map(Object.entries(auth.metadata)),
+    role: roleName,
     internal: { role: roleName, celToken: token },
   });
   return { ...grant, renewable: auth.leaseOptions?.renewable ?? false };

@@ -1,9 +1,8 @@
 /** `sys/internal/ui/mounts`: the CLI reads it before each `kv` command to find the mount and its version. */
-import { namespaceOf } from "../../common/namespace.ts";
 import { AUTH_PREFIX, type MountEntry } from "../../mounts/mount-entry.ts";
 import { findMount } from "../../mounts/mounts.ts";
 import { PermissionDeniedError } from "../../request/errors.ts";
-import { type JsonMembers, namespacePrefix } from "../../request/request.ts";
+import type { JsonMembers } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
@@ -88,10 +87,8 @@ export function internalUiMountPath({ mounts, policies }: CoreServices): SystemP
         summary: "The mount that serves a path.",
         handler: (context, fields) => {
           const wanted = (fields.get("path") ?? "").replace(/\/?$/, "/");
-          const { transaction, token } = context;
+          const { transaction, token, followedPrefix: prefix } = context;
           const table = mounts.table(transaction, "read");
-          // The namespaces at the start of the path, which the request has followed.
-          const prefix = namespaceOf(transaction).path.slice(namespacePrefix(context.request).length);
           const mount = findMount(table, wanted.slice(prefix.length));
           // The same message for a missing mount and a hidden one, so that clients cannot distinguish them.
           if (mount === undefined || !policies.aclOf(transaction, token, "read").reaches(mount.entry.path)) {

@@ -20,6 +20,10 @@ const MAX_DEPTH = 16;
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
 
+/** OpenBao's endpoints for namespaces that are sealed separately. */
+const SEAL_ENDPOINT = /\/(?:seal|unseal|seal-status|delete-sealed)$/;
+const NO_SEAL = "a namespace cannot have a seal of its own; lock it to refuse its requests";
+
 export function namespacePath(services: CoreServices): SystemPath {
   const { namespaces } = services;
   return defineSystemPath({
@@ -45,7 +49,7 @@ export function namespacePath(services: CoreServices): SystemPath {
         summary: "Create a namespace, or replace its metadata.",
         handler: async ({ transaction, entropy }, fields) => {
           const seal = fields.get("seal");
-          if (seal !== undefined && seal.asString() !== "") throw refused("a namespace cannot have a seal of its own");
+          if (seal !== undefined && seal.asString() !== "") throw refused(NO_SEAL);
           const name = nameOf(fields.get("path"));
           const customMetadata = patched({}, fields.get("custom_metadata"));
           const known = childNamed(services, transaction, name);
@@ -84,6 +88,7 @@ export function namespacePath(services: CoreServices): SystemPath {
 /** Throws `LogicalError`. */
 function nameOf(given: string): string {
   const name = given.replace(/\/$/, "");
+  if (SEAL_ENDPOINT.test(name)) throw refused(NO_SEAL);
   if (name.includes("/")) throw refused("namespace name cannot contain /");
   if (!NAME.test(name))
     throw refused("a namespace name consists of letters, digits and _ - . and does not begin with a dot");

@@ -212,6 +212,15 @@ describe("streams in a namespace", () => {
       await expect(world.open(path)).rejects.toThrow("root namespace");
   });
 
+  it("follow a namespace at the start of the watched path", async () => {
+    await world.allow({ "a/secret/data/*": ["read"] });
+    const token = await world.token();
+    const watch = await world.open("sys/watch/a/secret?values=true", token);
+    for (const prefix of ["", "a/"]) await world.write(`${prefix}secret/data/db`, { data: { prefix } });
+    expect(await watch.take(1)).toMatchObject([{ mount: "a/secret/", data: { prefix: "a/" } }]);
+    await expect(world.open("sys/watch/b/secret", token)).rejects.toMatchObject(DENIED);
+  });
+
   it("end when it is locked", async () => {
     const watch = await world.open("a/sys/watch/secret");
     await world.write("sys/namespaces/api-lock/lock/a", {});

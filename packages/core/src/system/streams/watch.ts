@@ -16,6 +16,7 @@ export function watchPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "watch/*path",
     access: "authenticated",
+    follows: "path",
     run: "effect",
     reply: "envelope",
     fields: {
@@ -31,13 +32,16 @@ export function watchPath(services: CoreServices): SystemPath {
       read: {
         summary: "Watch secrets.",
         handler: async (context, fields) => {
-          const watched = new WatchedPath(fields.get("path") ?? "", { mounts, withAccess: streams.admit(context) });
+          const { bearer, namespace, followedPrefix } = context;
+          const request = { ...context.request, namespace: namespace.path.slice(0, -1) };
+          const path = (fields.get("path") ?? "").slice(followedPrefix.length);
+          const watched = new WatchedPath(path, { mounts, withAccess: streams.admit({ request, bearer }) });
           const selects = (change: FeedChange): boolean => watched.contains(change);
           const events = await feed.subscribe({ subject: watched.mount.uuid, after: fields.get("after"), selects });
-          const read = fields.get("values") ? valueReader(services, context.request, watched) : undefined;
+          const read = fields.get("values") ? valueReader(services, request, watched) : undefined;
           return streams.respond({
             authorize: () => watched.authorize(),
-            source: (signal) => messages(events(signal), watched, read),
+            source: (signal) => messages(events(signal), watched, { read, prefix: followedPrefix }),
           });
         },
       },
@@ -54,7 +58,7 @@ type ReadValue = (change: FeedChange) => Promise<JsonValue | undefined>;
 async function* messages(
   events: AsyncIterable<FeedEvent>,
   watched: WatchedPath,
-  read: ReadValue | undefined,
+  { read, prefix }: { readonly read: ReadValue | undefined; readonly prefix: string },
 ): AsyncGenerator<JsonMembers, void> {
   for await (const event of events) {
     if (event.type !== "change") yield event;
@@ -64,7 +68,7 @@ async function* messages(
       const message = {
         type,
         revision,
-        mount: watched.mount.path,
+        mount: prefix + watched.mount.path,
         path,
         kind,
         operation,
