@@ -29,7 +29,7 @@ function defaultCrlPath(crls: SignedCrls, kind: CrlKind, pattern: string, format
     { pattern, noun: `the default issuer's ${kind} CRL in ${format}`, fields: {} },
     async (context, request) => {
       const issuer = (format === "JSON" ? requireIssuer : findIssuer)(context.storage, "default");
-      const crl = issuer && (await crls.get(context, issuer.authority, kind));
+      const crl = issuer && (await crls.get(context, issuer, kind));
       if (crl === undefined) return { kind: format === "JSON" ? "not-found" : "empty" };
       if (isUnmodified(request, crl)) return NOT_MODIFIED;
       if (format === "DER") return download(MEDIA_TYPE.crl, crl.der);
@@ -45,10 +45,10 @@ function issuerCrlPath(crls: SignedCrls, kind: CrlKind, ending: string, format: 
     fields: { issuer_ref: ISSUER_REF },
   };
   return publicPath(path, async (context, request, fields) => {
-    const { id, authority } = requireIssuer(context.storage, fields.get("issuer_ref"));
-    const crl = await crls.get(context, authority, kind);
+    const issuer = requireIssuer(context.storage, fields.get("issuer_ref"));
+    const crl = await crls.get(context, issuer, kind);
     if (crl === undefined)
-      throw refused(`unable to find CRL for issuer ${id}: it lacks its key or the usage crl-signing`);
+      throw refused(`unable to find CRL for issuer ${issuer.id}: it lacks its key or the usage crl-signing`);
     if (isUnmodified(request, crl)) return NOT_MODIFIED;
     if (format === "DER") return download(MEDIA_TYPE.crl, crl.der);
     return format === "PEM" ? download(MEDIA_TYPE.crlPem, crl.pem()) : { kind: "data", data: { crl: crl.pem() } };

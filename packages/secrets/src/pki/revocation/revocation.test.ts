@@ -79,6 +79,17 @@ describe("a CRL", () => {
     expect(readCrl(await crlOf(mount, "crl/delta")).serials).toEqual([]);
   });
 
+  it("keeps its issuer's key identifier after a cross-signing with another one", async () => {
+    const [{ mount, root }, { mount: other }] = [
+      await PkiMount.withRoot(),
+      await PkiMount.withRoot({ common_name: "Other" }),
+    ];
+    const { csr } = await mount.ok("POST intermediate/cross-sign", { common_name: "Test Root" });
+    await mount.ok("POST intermediate/set-signed", await other.ok("POST root/sign-intermediate", { csr, skid: "01" }));
+    const { certificate } = await mount.revoked();
+    expect(verdict(certificate, { root: root.certificate, crls: await crlOf(mount) })).toBe("certificate revoked");
+  });
+
   it("is empty while it is disabled, and loses nothing", async () => {
     const { mount } = await PkiMount.withRoot();
     await mount.ok("POST config/crl", { disable: true });

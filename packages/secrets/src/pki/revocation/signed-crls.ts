@@ -16,20 +16,26 @@ export interface SignedCrl {
 
 /** One for each mount. */
 export class SignedCrls {
-  /** By authority and kind. Concurrent requests for an edition share one signature. */
-  readonly #latest = new Map<string, { readonly version: string; readonly crl: Promise<SignedCrl> }>();
+  /** By issuer and kind. Concurrent requests for an edition share one signature. */
+  readonly #latest = new Map<string, { readonly number: number; readonly crl: Promise<SignedCrl> }>();
 
-  /** Undefined if no issuer of the authority can sign CRLs. */
-  async get(context: RequestContext, authority: string, kind: CrlKind): Promise<SignedCrl | undefined> {
+  /**
+   * The requested issuer signs if it can, because another one of its authority may have a different key identifier.
+   * Undefined if none of them can sign CRLs.
+   */
+  async get(context: RequestContext, requested: Issuer, kind: CrlKind): Promise<SignedCrl | undefined> {
     const { storage } = context;
-    const issuer = allIssuers(storage).findLast((one) => one.authority === authority && canSign(one, "crl-signing"));
+    const { authority } = requested;
+    const issuer = [requested, ...allIssuers(storage)].find(
+      (one) => one.authority === authority && canSign(one, "crl-signing"),
+    );
     if (issuer === undefined) return undefined;
-    const key = `${authority}/${kind}`;
-    const version = `${issuer.id}/${crlNumber(currentEditions(storage, authority)[kind])}`;
+    const key = `${issuer.id}/${kind}`;
+    const number = crlNumber(currentEditions(storage, authority)[kind]);
     const known = this.#latest.get(key);
-    if (known?.version === version) return known.crl;
+    if (known?.number === number) return known.crl;
     const crl = signCrl(context, issuer, kind);
-    this.#latest.set(key, { version, crl });
+    this.#latest.set(key, { number, crl });
     try {
       return await crl;
     } catch (error) {
