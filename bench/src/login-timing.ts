@@ -39,6 +39,7 @@ const METHODS: readonly Method[] = [
 export async function loginTimingBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
     tries: [1000, "of each kind"],
+    methods: ["userpass,approle", "separated by commas"],
     "base-port": [18_940, "first of the server's ports"],
     json: ["bench/results/login-timing.json", "where the figures are written"],
   });
@@ -49,7 +50,7 @@ export async function loginTimingBench(args: readonly string[]): Promise<void> {
     await cluster.up();
     process.stdout.write("medians       wrong secret, ms  unknown name, ms  difference\n");
     const rows = [];
-    for (const method of METHODS) {
+    for (const method of METHODS.filter(({ type }) => values.methods.split(",").includes(type))) {
       await enable(cluster, method);
       const { wrongMs, unknownMs } = await measure(values.tries, (name) =>
         failedLogin(cluster, agent, method.login(name)),

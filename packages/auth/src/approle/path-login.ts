@@ -23,6 +23,8 @@ import {
   type SecretIdEntry,
 } from "./secret-id-entry.ts";
 
+const NO_ROLE = { number: "none" };
+
 export const pathLogin: PathDefinition = definePath({
   pattern: "login",
   fields: {
@@ -53,8 +55,9 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   // A client with correct credentials in the wrong network is not guessing, and must not lock the role for others.
   const outside = new LogicalError("invalid_request", unauthorized(request), { fromState: true });
   if (found === undefined) {
-    // The same response as for an existing role that requires a secret id.
+    // The same work and response as for an existing role that requires a secret id.
     if (secretId === "") throw missingSecretId();
+    readSecretId(context.storage, NO_ROLE, hashSecretId(context.storage, NO_ROLE, secretId));
     return refusal("invalid role or secret ID");
   }
   const { name, role } = found;

@@ -31,7 +31,11 @@ export function createHmacKey({ storage, entropy }: RequestContext): void {
 }
 
 /** The storage name of a role's secret id: 64 hexadecimal digits. */
-export function hashSecretId(storage: Pick<LogicalStorage, "get">, role: RoleEntry, secretId: string): string {
+export function hashSecretId(
+  storage: Pick<LogicalStorage, "get">,
+  role: Pick<RoleEntry, "number">,
+  secretId: string,
+): string {
   const row = readRow<{ readonly key: string }>(storage, KEY_PATH);
   assert(row !== undefined, "the mount was created with a key");
   return createHmac("sha256", fromHex(row.key)).update(role.number).update("\0").update(secretId).digest("hex");
@@ -39,7 +43,7 @@ export function hashSecretId(storage: Pick<LogicalStorage, "get">, role: RoleEnt
 
 export function readSecretId(
   storage: Pick<LogicalStorage, "get">,
-  role: RoleEntry,
+  role: Pick<RoleEntry, "number">,
   hash: string,
 ): SecretIdEntry | undefined {
   return readRow<SecretIdEntry>(storage, secretIdPath(role, hash));
@@ -80,7 +84,7 @@ export function isExpired({ expirationMs }: SecretIdEntry, nowMs: number): boole
 
 const ACCESSOR = /^[0-9a-f-]{36}$/;
 
-function secretIdPath(role: RoleEntry, hash: string): string {
+function secretIdPath(role: Pick<RoleEntry, "number">, hash: string): string {
   return `secret-id/${role.number}/${hash}`;
 }
 
