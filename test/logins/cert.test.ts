@@ -183,6 +183,15 @@ describe("a revocation list", () => {
       await expect(login(web)).rejects.toThrow("revoked");
     }
   });
+
+  it.each(["delta", "partial"])("is not replaced by a %s list of the same issuer", async (kind) => {
+    let served = openssl.crl(root, [web]);
+    await mount.write("crls/root", { url: await serve((_request, response) => response.end(served)) });
+    served = openssl.crl(root, [], `-crlexts ${kind}`);
+    mount.time.advance(5 * MINUTE_MS);
+    await mount.runPeriodicWork();
+    await expect(login(web)).rejects.toThrow("revoked");
+  });
 });
 
 describe("OCSP", () => {

@@ -29,6 +29,10 @@ interface Statuses {
 
 export const CA = "basicConstraints=critical,CA:TRUE";
 
+/** Sections for the flag `-crlexts`. */
+const CRL_EXTENSIONS =
+  "[delta]\n2.5.29.27=critical,ASN1:INTEGER:1\n[partial]\nissuingDistributionPoint=critical,onlyCA:TRUE\n";
+
 export class Openssl {
   readonly #directory = mkdtempSync(join(tmpdir(), "strongroom-openssl-"));
   #count = 0;
@@ -36,7 +40,7 @@ export class Openssl {
   constructor() {
     this.#write(
       "config",
-      "[req]\ndistinguished_name=none\n[none]\n[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n",
+      `[req]\ndistinguished_name=none\n[none]\n[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n${CRL_EXTENSIONS}`,
     );
   }
 

@@ -60,9 +60,9 @@ async function refresh(work: EngineTransactions, name: string): Promise<void> {
   await work.write((storage) => {
     const held = readCrl(storage, name);
     if (held?.url !== url || isDeepStrictEqual(held, fetched)) return;
-    // Either would undo revocations.
-    if (fetched.issuerName !== held.issuerName || fetched.issuedMs < held.issuedMs) {
-      throw refused(`the URL of the CRL ${name} returns an older list, or that of another issuer`);
+    // Each would undo revocations.
+    if (fetched.issuerName !== held.issuerName || fetched.scope !== held.scope || fetched.issuedMs < held.issuedMs) {
+      throw refused(`the URL of the CRL ${name} returns an older list, or that of another issuer or scope`);
     }
     writeRow(storage, CRLS + name, fetched);
   });

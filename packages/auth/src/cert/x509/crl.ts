@@ -1,15 +1,30 @@
 /** A certificate revocation list (RFC 5280 §5.1). */
-import type { DerElement } from "@strongroom/runtime";
+import { type DerElement, toHex } from "@strongroom/runtime";
 import { refused } from "../../common/refused.ts";
-import { children, comparableName, integerOf, parseDer, pemBlocks, required, TAG, timeOf } from "./der-values.ts";
+import {
+  children,
+  comparableName,
+  identifierOf,
+  integerOf,
+  parseDer,
+  pemBlocks,
+  required,
+  TAG,
+  tagged,
+  timeOf,
+} from "./der-values.ts";
 
 export interface Crl {
   readonly issuerName: string;
   readonly issuedMs: number;
+  /** Tells the lists of one issuer apart. Empty for the complete list. */
+  readonly scope: string;
   /** Decimal. */
   readonly serials: readonly string[];
 }
 
+const DELTA_INDICATOR = "2.5.29.27";
+const DISTRIBUTION_POINT = "2.5.29.28";
 /** RFC 5280 allows 20. */
 const MAX_SERIAL_BYTES = 64;
 
@@ -26,10 +41,19 @@ export function parseCrl(bytes: Uint8Array): { readonly crl: Crl; readonly signe
       .filter(({ tag }) => tag === TAG.sequence)
       .flatMap(children)
       .map(serialOf);
-    return { crl: { issuerName: comparableName(issuer), issuedMs: timeOf(thisUpdate), serials }, signed };
+    const scope = scopeOf(tagged(rest, 0));
+    return { crl: { issuerName: comparableName(issuer), issuedMs: timeOf(thisUpdate), scope, serials }, signed };
   } catch {
     throw refused("failed to parse CRL: expected PEM or DER");
   }
+}
+
+/** A delta list has only recent revocations (§5.2.4), and a distribution point may have only some (§5.2.5). */
+function scopeOf(list: DerElement | undefined): string {
+  const extensions = list === undefined ? [] : children(list).map(children);
+  const find = (id: string) => extensions.find(([name]) => identifierOf(name) === id)?.at(-1);
+  const point = find(DISTRIBUTION_POINT);
+  return (find(DELTA_INDICATOR) === undefined ? "" : "delta:") + (point === undefined ? "" : toHex(point.contents));
 }
 
 function serialOf(entry: DerElement): string {
