@@ -20,7 +20,7 @@ function ticketOf(principal: string): Promise<string> {
 
 beforeAll(() => {
   const trust = "krbtgt/EXAMPLE.ORG@PARTNER.ORG";
-  for (const name of [SERVICE, "ada", "ada/batch", trust]) kdc.addPrincipal(name);
+  for (const name of [SERVICE, "ada", "ADA", "ada/batch", trust]) kdc.addPrincipal(name);
   for (const name of ["ada", trust]) kdc.addPrincipal(name, "PARTNER.ORG");
 });
 
@@ -79,6 +79,16 @@ describe("a Kerberos login", () => {
   it("refuses a namesake in a trusted realm, and a principal that the directory lacks", async () => {
     await expect(login(await ticketOf("ada@PARTNER.ORG"))).rejects.toThrow("the realm PARTNER.ORG is not EXAMPLE.ORG");
     await expect(login(await ticketOf("ada/batch"))).rejects.toThrow('no single user "ada/batch"');
+  });
+
+  it("refuses another principal whose name differs from a user's only in case", async () => {
+    await expect(login(await ticketOf("ADA"))).rejects.toThrow("the directory spells the name");
+  });
+
+  it("has one entity for a user of Active Directory, whatever the case in the ticket", async () => {
+    await world.write("auth/kerberos/config/ldap", { upndomain: "example.org", userfilter: "(uid=ada)" });
+    const { entityId } = await login(await ticketOf("ada"));
+    expect((await login(await ticketOf("ADA"))).entityId).toBe(entityId);
   });
 
   it("accepts the versions of the key that the keytab has", async () => {

@@ -11,6 +11,7 @@ const kerberos: Backend = defineBackend({
   type: "kerberos",
   help: 'The "kerberos" method lets users and services log in with a Kerberos ticket.',
   paths: [pathConfig, pathLdapConfig(LDAP_CONFIG), ...mappingPaths(GROUPS), pathLogin],
+  aliasNameOf: (name) => name.toLowerCase(),
   periodic: { everyMs: 60_000, run: sweepReplayCache },
 });
 

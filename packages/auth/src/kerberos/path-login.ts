@@ -1,5 +1,5 @@
 /** `login`: exchanges a Kerberos ticket for a token, by HTTP Negotiate (RFC 4559). */
-import { withDirectory } from "@strongroom/ldap";
+import { textValues, withDirectory } from "@strongroom/ldap";
 import {
   boundedWait,
   definePath,
@@ -16,7 +16,7 @@ import { refused } from "../common/refused.ts";
 import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { findGroups } from "../ldap/group-search.ts";
 import type { LdapConfig } from "../ldap/settings.ts";
-import { bindSearchAccount, findUser } from "../ldap/user-search.ts";
+import { bindSearchAccount, findUser, spellingOf } from "../ldap/user-search.ts";
 import { serviceKeys } from "./keytab.ts";
 import { useOnce } from "./replay-cache.ts";
 import { CONFIG, GROUPS, type KerberosSettings, LDAP_CONFIG } from "./rows.ts";
@@ -75,9 +75,17 @@ async function prepare({ storage, nowMs, signal }: PrepareContext, token: Uint8A
     await bindSearchAccount(directory, settings);
     const entry = await findUser(directory, settings, username);
     if (entry === undefined) throw denied(`the directory has no single user ${JSON.stringify(username)}`);
+    if (settings.upndomain === "") checkSpelling(textValues(entry, settings.userattr), username);
     return findGroups(directory, settings, { dn: entry.dn, username });
   });
   return { config, ldap, verified, groups };
+}
+
+/** Directories ignore case, but to MIT Kerberos `ADA` is another principal than `ada`. Throws `LogicalError`. */
+function checkSpelling(names: readonly string[], username: string): void {
+  const spelling = spellingOf(names, username);
+  if (spelling === undefined || spelling === username || spelling.toLowerCase() === username) return;
+  throw denied(`the directory spells the name ${JSON.stringify(spelling)}; for Active Directory, set upndomain`);
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
@@ -90,7 +98,8 @@ function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): Logi
   const policies = readMappings(storage, GROUPS, groups).flatMap((mapping) => mapping.policies);
   const grant = grantOf(loginSettings(ldap.token, policies, remoteAddress), {
     displayName: user,
-    aliasName: user,
+    // Active Directory issues a ticket for a name in any case. Each spelling must meet the same MFA (CVE-2025-6013).
+    aliasName: user.toLowerCase(),
     groupAliases: config.add_group_aliases ? groupAliasesOf(groups) : [],
     metadata: new Map(Object.entries({ user, domain: verified.client.realm })),
     internal: {},

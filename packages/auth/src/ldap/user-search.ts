@@ -27,6 +27,11 @@ export async function findUser(
   return entries.length === 1 ? entries[0] : undefined;
 }
 
+/** The name as the directory spells it. Active Directory ignores accents as well as case. */
+export function spellingOf(names: readonly string[], username: string): string | undefined {
+  return names.find((name) => name.localeCompare(username, "en", { sensitivity: "base" }) === 0);
+}
+
 function userFilter(settings: LdapSettings, username: string): string {
   const by = (attribute: string, value: string): string =>
     renderFilter(settings, "userfilter", { UserAttr: attribute, Username: value });

@@ -4,7 +4,7 @@ import type { Wait } from "@strongroom/logical";
 import type { Credentials } from "../common/external-password.ts";
 import { findGroups } from "./group-search.ts";
 import type { LdapSettings } from "./settings.ts";
-import { bindNameOf, bindSearchAccount, findUser, hasSearchAccount } from "./user-search.ts";
+import { bindNameOf, bindSearchAccount, findUser, hasSearchAccount, spellingOf } from "./user-search.ts";
 
 /** The subject of a lockout. */
 interface Account {
@@ -58,11 +58,6 @@ async function findBoundUser(
   const entry = await findUser(directory, settings, username);
   if (entry === undefined || entry.dn.toLowerCase() === bindNameOf(settings, username).toLowerCase()) return entry;
   return (await directory.accepts({ dn: entry.dn, password })) ? entry : undefined;
-}
-
-/** The name as the directory spells it. Active Directory ignores accents as well as case. */
-function spellingOf(names: readonly string[], username: string): string | undefined {
-  return names.find((name) => name.localeCompare(username, "en", { sensitivity: "base" }) === 0);
 }
 
 function aliasNameOf(settings: LdapSettings, entry: Entry, username: string): string {
