@@ -2,9 +2,10 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
+import { type Duplex, pipeline } from "node:stream";
 import { fromUtf8 } from "@strongroom/runtime";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type HttpRequest, sendHttp } from "./http.ts";
 
 async function listen(server: Server): Promise<string> {
@@ -18,6 +19,12 @@ const serve = async (handler: RequestListener): Promise<string> => `http://${awa
 async function text(url: string, more: Partial<HttpRequest> = {}): Promise<string> {
   const { status, body } = await sendHttp({ method: "GET", url, signal: AbortSignal.timeout(60_000), ...more });
   return `${status} ${fromUtf8(body)}`;
+}
+
+/** A self-signed certificate with its key. */
+function certificateFor(address: string): string {
+  const command = `req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=server -addext subjectAltName=IP:${address}`;
+  return execFileSync("openssl", command.split(" "), { encoding: "utf8", stdio: "pipe" });
 }
 
 describe("sendHttp", () => {
@@ -55,8 +62,7 @@ describe("sendHttp", () => {
   });
 
   it("verifies the certificate against the URL's host, not the Host header", async () => {
-    const command = "req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=server -addext subjectAltName=IP:127.0.0.1";
-    const pem = execFileSync("openssl", command.split(" "), { encoding: "utf8", stdio: "pipe" });
+    const pem = certificateFor("127.0.0.1");
     const server = createHttpsServer({ cert: pem, key: pem }, ({ headers }, response) => response.end(headers.host));
     const url = `https://${await listen(server)}`;
     const headers = { host: "other.example" };
@@ -64,5 +70,90 @@ describe("sendHttp", () => {
     expect(await text(url, { headers, tls: { insecure: true } })).toBe("200 other.example");
     await expect(text(url)).rejects.toMatchObject({ unsent: true });
     await expect(text(url, { tls: { ca: pem, serverName: "other.example" } })).rejects.toThrow("was not accepted");
+  });
+});
+
+describe("sendHttp with a proxy", () => {
+  const CREDENTIALS = `Basic ${btoa("ada:p@ss")}`;
+  /** 0.0.0.0 does not count as loopback, but reaches the test's server even without the proxy. */
+  const remote = (address: string): string => address.replace("127.0.0.1", "0.0.0.0");
+
+  function forward(client: Duplex, target: string): void {
+    client.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(client, connect(Number(target.split(":")[1]), "127.0.0.1"), client, () => client.destroy());
+  }
+
+  /** Returns the requests that the proxy receives. */
+  async function startProxy(tunnel = forward): Promise<readonly string[]> {
+    const seen: string[] = [];
+    const proxy = createServer((request, response) => {
+      seen.push(`${request.method} ${request.url} ${request.headers["proxy-authorization"]}`);
+      request.pipe(response);
+    }).on("connect", ({ url = "", headers }, client) => {
+      seen.push(`CONNECT ${url} ${headers["proxy-authorization"]}`);
+      tunnel(
+        client.on("error", () => client.destroy()),
+        url,
+      );
+    });
+    const address = `http://ada:p%40ss@${await listen(proxy)}`;
+    vi.stubEnv("HTTPS_PROXY", address).stubEnv("HTTP_PROXY", address).stubEnv("NO_PROXY", "other.test");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    return seen;
+  }
+
+  async function startServer(certified = "0.0.0.0") {
+    const pem = certificateFor(certified);
+    const server = createHttpsServer({ cert: pem, key: pem }, ({ headers }, response) =>
+      response.end(`${headers.host} ${headers["proxy-authorization"]}`),
+    );
+    return { host: remote(await listen(server)), tls: { ca: pem } };
+  }
+
+  it("tunnels https, and sends the proxy's password only to the proxy", async () => {
+    const [seen, { host, tls }] = [await startProxy(), await startServer()];
+    expect(await text(`https://${host}/secret`, { tls })).toBe(`200 ${host} undefined`);
+    expect(seen).toEqual([`CONNECT ${host} ${CREDENTIALS}`]);
+    expect(await text(`https://${host}`, { tls, headers: { host: "sts.test" } })).toBe("200 sts.test undefined");
+  });
+
+  it("verifies the certificate against the server's address, not the proxy's", async () => {
+    await startProxy();
+    const { host, tls } = await startServer("127.0.0.1");
+    await expect(text(`https://${host}`, { tls })).rejects.toThrow("ERR_TLS_CERT_ALTNAME_INVALID");
+  });
+
+  it("sends http to the proxy, except for loopback, NO_PROXY and a caller that declines", async () => {
+    const seen = await startProxy();
+    const url = await serve((_request, response) => response.end("direct"));
+    expect(await text(`${remote(url)}/a?b`, { method: "PUT", body: "proxied" })).toBe("200 proxied");
+    expect(await text(url)).toBe("200 direct");
+    expect(await text(remote(url), { usesProxy: false })).toBe("200 direct");
+    vi.stubEnv("NO_PROXY", "0.0.0.0/8");
+    expect(await text(remote(url))).toBe("200 direct");
+    expect(seen).toEqual([`PUT ${remote(url)}/a?b ${CREDENTIALS}`]);
+  });
+
+  it.each([
+    ["HTTP/1.1 407 No\r\n\r\n", "the node's proxy answered 407: check HTTPS_PROXY, or add the host to NO_PROXY"],
+    ["", "the node's proxy: the server closed the connection"],
+  ])("reports the answer %j as a request that was not sent", async (answer, reason) => {
+    await startProxy((client) => client.end(answer));
+    await expect(text(`https://${(await startServer()).host}`)).rejects.toMatchObject({ reason, unsent: true });
+  });
+
+  it.each(["tunnel", "handshake"])("closes the connection when the wait for the %s is aborted", async (step) => {
+    const [wait, ended] = [new AbortController(), Promise.withResolvers<void>()];
+    await startProxy((client) => {
+      client
+        .on("data", () => wait.abort())
+        .on("end", () => client.destroy())
+        .on("close", ended.resolve);
+      if (step === "tunnel") wait.abort();
+      else client.write("HTTP/1.1 200 OK\r\n\r\n");
+    });
+    const { host } = await startServer();
+    await expect(text(`https://${host}`, { signal: wait.signal })).rejects.toThrow("did not answer in time");
+    await ended.promise;
   });
 });

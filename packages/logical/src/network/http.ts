@@ -2,11 +2,14 @@
  * The HTTP client for calls to other systems. Every call has a deadline and a limit for its response, and stays at the
  * origin that the operator configured. It is an entry point of its own, so that importing the contract loads no TLS.
  */
-import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
-import { request as httpsRequest, type RequestOptions } from "node:https";
+import { type ClientRequest, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { isIP } from "node:net";
+import type { ConnectionOptions } from "node:tls";
 import { LogicalError } from "../errors.ts";
 import { describeNetworkFailure, type NetworkFailure, networkFailureOf } from "./network-failure.ts";
+import { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
+import { connectThrough, requestThrough } from "./proxy-request.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -17,6 +20,8 @@ export interface HttpRequest {
   readonly tls?: HttpClientTls | undefined;
   /** With false, a redirect is returned like any other response. */
   readonly followsRedirects?: boolean | undefined;
+  /** With false, the node's proxy is ignored: for an address that a client chose and the caller has checked. */
+  readonly usesProxy?: boolean | undefined;
   /** Default: 1 MiB. */
   readonly maxResponseBytes?: number | undefined;
   /** Ends the call, including redirects and the response's body. `boundedWait` makes one. */
@@ -90,33 +95,50 @@ function repeatsRequest(status: number, method: string): boolean {
 }
 
 async function exchange(url: URL, request: HttpRequest): Promise<HttpResponse> {
-  const { method, body, signal, tls = {}, maxResponseBytes = DEFAULT_MAX_RESPONSE_BYTES } = request;
-  // Node does not announce the body of a DELETE by itself.
-  const length = body === undefined ? undefined : { "content-length": Buffer.byteLength(body) };
-  const options = { method, headers: { ...request.headers, ...length }, signal, agent: false };
+  const { signal, maxResponseBytes = DEFAULT_MAX_RESPONSE_BYTES } = request;
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const sent =
-        url.protocol === "https:"
-          ? httpsRequest(url, { ...options, ...tlsOptions(url, tls) })
-          : httpRequest(url, options);
-      sent.on("response", resolve).on("error", reject);
-      sent.on("close", () => reject(new Error("closed without a response"))).end(body);
-    });
+    const response = await send(url, request);
     const received = await readBounded(url, response, maxResponseBytes);
     // A body without a length ends with its connection, and so looks complete after an abort.
     signal.throwIfAborted();
     return { status: response.statusCode ?? 0, headers: response.headers, body: received };
   } catch (thrown) {
     if (thrown instanceof HttpCallError) throw thrown;
+    if (thrown instanceof ProxyError) throw new HttpCallError(url, thrown.message, { unsent: true });
     const error = signal.aborted ? new Error("aborted") : thrown;
     const unsent = BEFORE_SENDING.includes(networkFailureOf(error));
     throw new HttpCallError(url, describeNetworkFailure(error), { unsent });
   }
 }
 
-function tlsOptions(url: URL, { ca, cert, key, serverName, insecure }: HttpClientTls): RequestOptions {
-  const name = serverName || url.hostname.replace(/^\[|\]$/g, "");
+async function send(url: URL, request: HttpRequest): Promise<IncomingMessage> {
+  const { method, body, signal } = request;
+  // Node does not announce the body of a DELETE by itself.
+  const length = body === undefined ? undefined : { "content-length": Buffer.byteLength(body) };
+  const options = { method, headers: { ...request.headers, ...length }, signal };
+  const tls = tlsOptions(url, request.tls ?? {});
+  const proxy = request.usesProxy === false ? undefined : proxyFor(url, process.env);
+  if (proxy !== undefined) {
+    const proxied = { ...options, url, tls };
+    const socket = await connectThrough(proxy, proxied);
+    return responseTo(requestThrough(proxy, socket, proxied), body);
+  }
+  const direct = { ...options, agent: false };
+  return responseTo(
+    url.protocol === "https:" ? httpsRequest(url, { ...direct, ...tls }) : httpRequest(url, direct),
+    body,
+  );
+}
+
+function responseTo(sent: ClientRequest, body: HttpRequest["body"]): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    sent.on("response", resolve).on("error", reject);
+    sent.on("close", () => reject(new Error("closed without a response"))).end(body);
+  });
+}
+
+function tlsOptions(url: URL, { ca, cert, key, serverName, insecure }: HttpClientTls): ConnectionOptions {
+  const name = serverName || endpointOf(url).host;
   return {
     // Without this option, Node takes the name from the Host header. SNI carries no addresses (RFC 6066 §3).
     servername: isIP(name) === 0 ? name : "",

@@ -51,6 +51,8 @@ async function get({ protocol, host, hostname, port, pathname, search }: URL, at
         // The host has no certificate yet. The proof is the content.
         tls: { insecure: true, serverName: name },
         followsRedirects: false,
+        // The address was checked for the node's network. A proxy may reach another host by it, or answer from a cache.
+        usesProxy: false,
         maxResponseBytes: MAX_RESPONSE_BYTES,
         signal: attempt.signal,
       }),
