@@ -1,14 +1,14 @@
-/** The aws auth method, against moto. */
+/** The aws auth method and the use of the node's credentials, against moto. */
 import { keysOf, signIdentityRequest } from "@strongroom/cloud/aws";
 import { beforeAll, describe, expect, it } from "vitest";
-import { ACCOUNT, type Keys, Moto } from "../../packages/secrets/src/aws/testing/moto.ts";
+import { ACCOUNT, type Keys, Moto, policyAllowing } from "../../packages/secrets/src/aws/testing/moto.ts";
 import { DevApi, refusal } from "./dev-api.ts";
 
 const SERVER_ID = "secrets.test";
 const OTHER_ACCOUNT = "arn:aws:iam::222222222222";
 
 const moto = new Moto();
-const api = new DevApi();
+const api = new DevApi({ AWS_ACCESS_KEY_ID: "node", AWS_SECRET_ACCESS_KEY: "node" });
 let ada: Keys;
 
 async function logIn(role: string, keys: Keys) {
@@ -139,20 +139,54 @@ describe("a login with IAM", () => {
   });
 });
 
-describe("a mount in a namespace", () => {
-  it("cannot use the credentials of the node", async () => {
-    const withoutKey = { ...moto.fields(ada), access_key: "", secret_key: "" };
-    await api.write("sys/namespaces/team");
-    await api.write("team/sys/auth/aws", { type: "aws" });
-    await api.write("team/auth/aws/config/client", withoutKey);
-    await api.write("team/sys/mounts/aws", { type: "aws" });
-    await api.write("team/aws/config/root", withoutKey);
-    await api.write("team/aws/roles/session", { credential_type: "session_token" });
-    const refused = refusal(400, "only the root namespace");
-    expect(await api.send("GET team/aws/creds/session")).toMatchObject(refused);
-    const role = { bound_iam_principal_arn: `${ACCOUNT}:user/Ada` };
-    expect(await api.send("POST team/auth/aws/role/ada", role)).toMatchObject(refused);
-    await api.write("team/auth/aws/config/client", moto.fields(ada));
-    await api.write("team/auth/aws/role/ada", role);
+describe("the node's credentials", () => {
+  const needsKey = refusal(400, "configure access_key and secret_key");
+  const withoutKey = () => moto.fields({ accessKey: "", secretKey: "" });
+  const countUsers = async () => (await moto.iam((iam) => iam.listUsers())).Users?.length;
+
+  beforeAll(async () => {
+    await api.write("sys/namespaces/shop");
+    for (const namespace of ["", "shop/"]) {
+      await api.write(`${namespace}sys/mounts/keyless`, { type: "aws" });
+      await api.write(`${namespace}keyless/config/root`, withoutKey());
+      await api.write(`${namespace}keyless/roles/user`, {
+        credential_type: "iam_user",
+        policy_document: policyAllowing("s3:*"),
+      });
+      await api.write(`${namespace}keyless/roles/session`, { credential_type: "session_token" });
+      await api.write(`${namespace}sys/auth/keyless`, { type: "aws" });
+      await api.write(`${namespace}auth/keyless/config/client`, withoutKey());
+    }
+  });
+
+  it("create credentials only in the root namespace", async () => {
+    const before = await countUsers();
+    for (const role of ["user", "session"]) {
+      const { lease_id } = await api.write(`keyless/creds/${role}`);
+      await api.write("sys/leases/revoke", { lease_id, sync: true });
+      expect(await api.send(`POST shop/keyless/creds/${role}`)).toMatchObject(needsKey);
+    }
+    expect(await countUsers()).toBe(before);
+  });
+
+  it("resolve unique IDs only in the root namespace", async () => {
+    const role = { bound_iam_principal_arn: `${ACCOUNT}:user/method` };
+    await api.write("auth/keyless/role/app", role);
+    expect(await api.send("POST shop/auth/keyless/role/app", role)).toMatchObject(needsKey);
+  });
+
+  it.each(["keyless", "shop/keyless", "shop/auth/keyless"])("are not rotated by %s", async (mount) => {
+    expect(await api.send(`POST ${mount}/config/rotate-root`)).toMatchObject(needsKey);
+  });
+
+  it("revoke no lease of a tenant that has removed its key", async () => {
+    await api.write("shop/keyless/config/root", moto.fields(await moto.createUser("shop")));
+    const { lease_id } = await api.write("shop/keyless/creds/user");
+    const before = await countUsers();
+    await api.write("shop/keyless/config/root", withoutKey());
+    // The request comes from the root namespace, but the mount's namespace decides.
+    const { error } = await api.send("POST sys/leases/revoke", { lease_id, sync: true });
+    expect(error).toContain("configure access_key and secret_key");
+    expect(await countUsers()).toBe(before);
   });
 });

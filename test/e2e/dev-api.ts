@@ -20,9 +20,10 @@ export class DevApi {
   readonly home: string = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
   #server: DevServer | undefined;
 
-  constructor() {
+  /** `environment` has further variables for the server. */
+  constructor(environment: NodeJS.ProcessEnv = {}) {
     beforeAll(async () => {
-      this.#server = await DevServer.start(this.home);
+      this.#server = await DevServer.start(this.home, undefined, { environment });
     }, 180_000);
     afterAll(async () => {
       await this.#server?.close();

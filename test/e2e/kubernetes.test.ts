@@ -265,3 +265,20 @@ describe("tokens of the secrets engine", () => {
     await kube(`GET ${SHOP}/serviceaccounts/web`);
   });
 });
+
+describe("a tenant's engine", () => {
+  it("needs a token of its own", async () => {
+    await api.write("sys/namespaces/tenant");
+    await api.write("tenant/sys/mounts/kubernetes", { type: "kubernetes" });
+    await api.write("tenant/kubernetes/roles/web", {
+      allowed_kubernetes_namespaces: "shop",
+      service_account_name: "web",
+    });
+    await api.write("tenant/kubernetes/config", connection());
+    expect(await api.send("POST tenant/kubernetes/creds/web")).toMatchObject(
+      refusal(400, "configure service_account_jwt"),
+    );
+    await api.write("tenant/kubernetes/config", { service_account_jwt: SERVICE_PASSWORD });
+    await api.write("tenant/kubernetes/creds/web");
+  });
+});

@@ -55,12 +55,6 @@ describe("a namespace of a cluster", () => {
     await expect((await connect("shoq")).kv("secret").get("db")).rejects.toMatchObject({ code: "namespace_not_found" });
   });
 
-  it("cannot use the token of a node's pod", async () => {
-    await command("secrets enable -namespace=shop kubernetes");
-    await command("write shop/kubernetes/config disable_local_ca_jwt=false");
-    expect(await command("read -field=disable_local_ca_jwt shop/kubernetes/config")).toBe("true");
-  });
-
   it("is locked on every node with the response", async () => {
     const key = await command("namespace lock -field=unlock_key shop");
     expect(await statuses("shop/secret/data/db")).toEqual([503, 503, 503]);

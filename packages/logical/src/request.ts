@@ -15,8 +15,8 @@ export interface MountInfo {
   readonly uuid: string;
   readonly options: ReadonlyMap<string, string>;
   readonly config: MountConfig;
-  /** Missing in the root namespace. The mount of a tenant must not act with the node's own cloud credentials. */
-  readonly namespaceId?: string | undefined;
+  /** True if the mount may fall back to the node's own credentials, such as its AWS role or its pod's token. */
+  readonly mayUseNodeCredentials?: boolean;
 }
 
 /** The effective settings: the mount's own, else the system's. */

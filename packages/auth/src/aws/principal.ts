@@ -1,5 +1,5 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
-import { type AwsConnection, keysOf, usableBy, withIam, withSts } from "@strongroom/cloud/aws";
+import { type AwsConnection, connectionFor, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
 import { LogicalError, type PrepareContext } from "@strongroom/logical";
 import { type AccountEntry, CONNECTION_ROWS, readAccount } from "./client-entry.ts";
 
@@ -27,7 +27,7 @@ export async function lookUpPrincipal(
   { accountId, type, name }: Principal,
   signal: AbortSignal,
 ): Promise<{ readonly uniqueId: string; readonly fullArn: string }> {
-  const [own, account] = [usableBy(mount, CONNECTION_ROWS.read(storage)), readAccount(storage, accountId)];
+  const [own, account] = [connectionFor(mount, CONNECTION_ROWS.read(storage)), readAccount(storage, accountId)];
   const connection = account === undefined ? own : await assumeRole(own, account, signal);
   const [uniqueId, fullArn = ""] = await withIam(connection, signal, async (iam) =>
     type === "user"

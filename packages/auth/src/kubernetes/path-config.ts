@@ -13,7 +13,8 @@ const FIELDS = {
   },
   token_reviewer_jwt: {
     type: "string",
-    description: "A token that may review tokens (default: the pod's, else the client's). It is never shown.",
+    description:
+      "A token that may review tokens (default: the pod's in the root namespace, else the client's). It is never shown.",
     default: "",
   },
   pem_keys: { type: "comma-string-slice", description: "Public keys, one of which must have signed a token." },

@@ -94,7 +94,7 @@ async function review(
   const token = parseAccountToken(jwt);
   await checkLocally(rules, token, context.nowMs);
   const { signal } = boundedWait(context.signal);
-  const configured = await apiServerOf(config.connection);
+  const configured = await apiServerOf(context.mount, config.connection);
   const server = { ...configured, token: configured.token || jwt };
   await reviewToken(server, role.audience === "" ? token : { ...token, audiences: [role.audience] }, signal);
   const { namespace } = token.account;

@@ -17,7 +17,9 @@ export async function reviewToken(
     const reviewer = server.token === jwt ? "the jwt" : "the reviewer's token";
     if (responseStatus === 401) throw denied(`the API server does not accept ${reviewer}`);
     if (responseStatus === 403)
-      throw denied(`${reviewer} may not review tokens: bind its account to system:auth-delegator`);
+      throw denied(
+        `${reviewer} may not review tokens: bind its account to system:auth-delegator, or set token_reviewer_jwt`,
+      );
     throw new KubernetesError(responseStatus, "the token was not reviewed");
   });
   const status = review.at("status");

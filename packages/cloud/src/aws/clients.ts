@@ -82,6 +82,12 @@ export function keysOf(
 
 function clientSettings(connection: AwsConnection, endpoint: string, signal: AbortSignal) {
   const { accessKey, secretKey, sessionToken, region, maxRetries } = connection;
+  if (accessKey === "" && connection.mayUseLocalCredentials !== true) {
+    throw new AwsError(
+      "only mounts of the root namespace can use the node's AWS credentials: configure access_key and secret_key",
+      { refused: true },
+    );
+  }
   const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey, ...(sessionToken && { sessionToken }) };
   return {
     region: region || process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || "us-east-1",

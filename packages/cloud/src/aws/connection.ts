@@ -4,11 +4,12 @@ import { serverUrl } from "../server-url.ts";
 
 /** An empty text stands for the default. */
 export interface AwsConnection {
-  /** Default: the credentials that the AWS SDK finds on the node. */
   readonly accessKey: string;
   readonly secretKey: string;
   /** Of temporary credentials. Never stored. */
   readonly sessionToken?: string;
+  /** Without an access key, calls use the credentials that the AWS SDK finds on this machine. Never stored. */
+  readonly mayUseLocalCredentials?: boolean;
   readonly region: string;
   readonly iamEndpoint: string;
   readonly stsEndpoint: string;
@@ -45,7 +46,10 @@ export const DEFAULT_CONNECTION: AwsConnection = {
 };
 
 export const CONNECTION_FIELDS = {
-  access_key: { type: "string", description: "The ID of an access key (default: the credentials of the node)." },
+  access_key: {
+    type: "string",
+    description: "The ID of an access key (default in the root namespace: the node's credentials).",
+  },
   secret_key: { type: "string", description: "The secret of the access key. It is never shown." },
   region: { type: "string", description: "The region (default: AWS_REGION of the node, or us-east-1)." },
   iam_endpoint: { type: "string", description: "The address of IAM, if it is not the public one." },
@@ -53,6 +57,11 @@ export const CONNECTION_FIELDS = {
   sts_region: { type: "string", description: "The region of STS, if it is not region." },
   max_retries: { type: "int", description: "Repetitions of a throttled or failed call; -1 for the default." },
 } as const;
+
+/** A stored connection, with the fallback to the node's credentials if the mount may use them. */
+export function connectionFor(mount: MountInfo, stored: AwsConnection): AwsConnection {
+  return { ...stored, mayUseLocalCredentials: mount.mayUseNodeCredentials === true };
+}
 
 /** `before` with the fields of the request. Throws `LogicalError`. */
 export function changedConnection(before: AwsConnection, fields: Fields<typeof CONNECTION_FIELDS>): AwsConnection {
@@ -77,13 +86,6 @@ export function changedConnection(before: AwsConnection, fields: Fields<typeof C
   if (connection.maxRetries < -1) throw new LogicalError("invalid_field", "max_retries must be -1 or more");
   for (const endpoint of [connection.iamEndpoint, connection.stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
   return connection;
-}
-
-/** Returns the connection if the mount may use it. Throws `LogicalError` if a tenant would act as the node. */
-export function usableBy(mount: MountInfo, connection: AwsConnection): AwsConnection {
-  if (mount.namespaceId === undefined || connection.accessKey !== "") return connection;
-  const message = "only the root namespace can use the node's AWS credentials: configure access_key and secret_key";
-  throw new LogicalError("invalid_request", message, { fromState: true });
 }
 
 /** The settings without the secret key. */

@@ -17,7 +17,13 @@ export async function signIdentityRequest(
   signal: AbortSignal,
 ): Promise<Readonly<Record<string, string>>> {
   const url = stsUrl(region).href;
-  const connection = { ...DEFAULT_CONNECTION, ...credentials, region: region || "us-east-1", stsEndpoint: url };
+  const connection = {
+    ...DEFAULT_CONNECTION,
+    ...credentials,
+    region: region || "us-east-1",
+    stsEndpoint: url,
+    mayUseLocalCredentials: true,
+  };
   let signed: SdkRequest | undefined;
   await withSts(connection, signal, (sts) => {
     sts.middlewareStack.add(

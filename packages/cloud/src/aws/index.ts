@@ -6,11 +6,11 @@ export {
   CONNECTION_FIELDS,
   changedConnection,
   connectionBody,
+  connectionFor,
   DEFAULT_CONNECTION,
   endpointUrl,
   isRegion,
   stsUrl,
-  usableBy,
 } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
 export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";

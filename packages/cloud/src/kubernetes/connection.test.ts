@@ -9,11 +9,12 @@ writeFileSync(join(folder, "ca.crt"), "own authority\n");
 writeFileSync(join(folder, "token"), "own-token\n");
 afterAll(() => rmSync(folder, { recursive: true }));
 
+const ROOT_MOUNT = { mayUseNodeCredentials: true };
 const CONNECTION = { host: "cluster.test", caCert: "", token: "", ignoresPod: false };
 
 describe("the pod's token", () => {
   it.each(["", "own authority"])("is used with the authority %j", async (caCert) => {
-    expect(await apiServerOf({ ...CONNECTION, caCert }, folder)).toMatchObject({
+    expect(await apiServerOf(ROOT_MOUNT, { ...CONNECTION, caCert }, folder)).toMatchObject({
       caCert: "own authority\n",
       token: "own-token",
     });
@@ -25,10 +26,15 @@ describe("the pod's token", () => {
     { host: "http://cluster.test" },
     { ignoresPod: true },
   ])("is not sent with %j", async (change) => {
-    expect(await apiServerOf({ ...CONNECTION, ...change }, folder)).toMatchObject({ token: "" });
+    expect(await apiServerOf(ROOT_MOUNT, { ...CONNECTION, ...change }, folder)).toMatchObject({ token: "" });
+  });
+
+  it.each(["", "tenant-token"])("is not used by a tenant's mount with the token %j", async (token) => {
+    const server = await apiServerOf({ mayUseNodeCredentials: false }, { ...CONNECTION, token }, folder);
+    expect(server).toMatchObject({ caCert: "own authority\n", token });
   });
 
   it("is absent outside a pod", async () => {
-    expect(await apiServerOf(CONNECTION, join(folder, "none"))).toMatchObject({ caCert: "", token: "" });
+    expect(await apiServerOf(ROOT_MOUNT, CONNECTION, join(folder, "none"))).toMatchObject({ caCert: "", token: "" });
   });
 });

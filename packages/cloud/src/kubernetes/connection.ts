@@ -1,6 +1,7 @@
 /** A configured API server, completed by the service account of the pod that this node runs in. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { MountInfo } from "@strongroom/logical";
 import { type ApiServer, hostUrl } from "./api-server.ts";
 
 /** The kubelet puts `token` and `ca.crt` here. */
@@ -16,6 +17,7 @@ export interface KubernetesConnection extends ApiServer {
  * the pod's authority has certified. The administrator of a mount could otherwise have it sent anywhere.
  */
 export async function apiServerOf(
+  mount: Pick<MountInfo, "mayUseNodeCredentials">,
   connection: KubernetesConnection,
   podFolder: string = POD_FOLDER,
 ): Promise<ApiServer> {
@@ -29,5 +31,6 @@ export async function apiServerOf(
     hostUrl(server.host).protocol === "https:" &&
     compact(podCaCert).includes(compact(server.caCert));
   if (!isOwnCluster) return server;
-  return { host: server.host, caCert: podCaCert, token: server.token || (await read("token")).trim() };
+  const usesPodToken = server.token === "" && mount.mayUseNodeCredentials === true;
+  return { host: server.host, caCert: podCaCert, token: usesPodToken ? (await read("token")).trim() : server.token };
 }

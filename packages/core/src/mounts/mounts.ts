@@ -372,8 +372,9 @@ function mountInfoOf(entry: MountEntry, system: SystemTtls, lockouts: LockoutDef
     type: entry.type,
     accessor: entry.accessor,
     uuid: entry.uuid,
-    namespaceId: entry.namespaceId,
     options: new Map(Object.entries(entry.options)),
+    // The node's credentials may also unseal the cluster, so tenants never get them.
+    mayUseNodeCredentials: entry.namespaceId === undefined,
     config: {
       defaultLeaseTtlSeconds: Math.min(defaultLeaseTtlSeconds, maxLeaseTtlSeconds),
       maxLeaseTtlSeconds,

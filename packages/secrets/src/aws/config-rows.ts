@@ -16,7 +16,6 @@ export interface LeaseRow {
   readonly maxTtlSeconds: number;
 }
 
-/** A mount without a configuration uses the credentials of the node. */
 export const DEFAULT_ROOT: RootRow = { connection: DEFAULT_CONNECTION, usernameTemplate: "" };
 
 export const CONNECTION_ROWS: ConnectionRows = {

@@ -2,10 +2,10 @@
 import {
   type AwsConnection,
   AwsError,
+  connectionFor,
   type Iam,
   ignoreMissing,
   keysOf,
-  usableBy,
   withIam,
 } from "@strongroom/cloud/aws";
 import {
@@ -69,9 +69,8 @@ export async function revokeUser(
   { internal: { username } }: HeldLease,
 ): Promise<void> {
   if (typeof username !== "string") return;
-  await withIam(usableBy(mount, CONNECTION_ROWS.read(storage)), boundedWait(signal).signal, (iam) =>
-    deleteUser(iam, username),
-  );
+  const connection = connectionFor(mount, CONNECTION_ROWS.read(storage));
+  await withIam(connection, boundedWait(signal).signal, (iam) => deleteUser(iam, username));
 }
 
 function grantFor(storage: LogicalStorage, internal: Internal): LeaseGrant {

@@ -1,5 +1,5 @@
 /** `creds/:name` and `sts/:name`: credentials for a role. The two paths do the same, as in Vault. */
-import { usableBy } from "@strongroom/cloud/aws";
+import { connectionFor } from "@strongroom/cloud/aws";
 import {
   definePath,
   type FieldSchemas,
@@ -47,8 +47,8 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
   const roleName = addressNameOf(fields);
   const role = readRole(storage, roleName);
   if (role === undefined) throw refused(`Role "${roleName}" not found`);
-  const { connection: configured, usernameTemplate } = readRoot(storage) ?? DEFAULT_ROOT;
-  const connection = usableBy(context.mount, configured);
+  const { connection: stored, usernameTemplate } = readRoot(storage) ?? DEFAULT_ROOT;
+  const connection = connectionFor(mount, stored);
   const newName = (type: "IAM" | "STS"): string =>
     makeName(type, usernameTemplate, { displayName: request.caller?.displayName ?? "", roleName, nowMs, entropy });
   const start = (session: Session): LogicalResponse => {

@@ -1,7 +1,8 @@
 /** The stored connection to the API server: `config`. An empty host stands for the cluster that the node runs in. */
 import type { KubernetesConnection } from "@strongroom/cloud/kubernetes";
-import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { LogicalError, type LogicalStorage, type MountInfo } from "@strongroom/logical";
 import { encodeRow, readRow } from "../common/json-row.ts";
+import { refused } from "../common/refused.ts";
 
 /** The variables in which a pod finds the host and the port of its API server. */
 export const POD_VARIABLES = ["KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT_HTTPS"] as const;
@@ -16,9 +17,14 @@ export function writeConfig(storage: LogicalStorage, row: KubernetesConnection):
   storage.put("config", encodeRow(row));
 }
 
-/** The connection with a host. Throws `LogicalError` if there is none. */
-export function requireConnection(storage: Reading): KubernetesConnection {
+/** The connection with a host. Throws `LogicalError` if there is none, or if the mount lacks a token that it needs. */
+export function requireConnection(mount: MountInfo, storage: Reading): KubernetesConnection {
   const row = readConfig(storage);
+  if (!row?.token && mount.mayUseNodeCredentials !== true) {
+    throw refused(
+      "only mounts of the root namespace can use the token of the node's pod: configure service_account_jwt",
+    );
+  }
   const host = row?.host || podHost();
   if (row !== undefined && host !== undefined) return { ...row, host };
   throw new LogicalError(

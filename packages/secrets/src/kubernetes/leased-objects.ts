@@ -62,10 +62,13 @@ export function manifestOf(kind: Kind, { namespace, name, owner }: LeasedObjects
   }
 }
 
-export async function revokeObjects({ storage, signal }: PrepareContext, { internal }: HeldLease): Promise<void> {
+export async function revokeObjects(
+  { storage, mount, signal }: PrepareContext,
+  { internal }: HeldLease,
+): Promise<void> {
   const objects = internal as LeasedObjects;
   if (objects.kinds.length === 0) return;
-  await deleteObjects(await apiServerOf(requireConnection(storage)), objects, boundedWait(signal).signal);
+  await deleteObjects(await apiServerOf(mount, requireConnection(mount, storage)), objects, boundedWait(signal).signal);
 }
 
 /** An object that does not exist is no error. One of another owner is kept, if the engine may read it. */

@@ -11,13 +11,16 @@ export const pathConfig: PathDefinition = definePath({
       description: "The address of the API server (default: that of the node's pod).",
     },
     kubernetes_ca_cert: { type: "string", description: "The authority of the API server in PEM (default: the pod's)." },
-    service_account_jwt: { type: "string", description: "The engine's token (default: the pod's). It is never shown." },
+    service_account_jwt: {
+      type: "string",
+      description: "The engine's token (default in the root namespace: the pod's). It is never shown.",
+    },
     disable_local_ca_jwt: { type: "bool", description: "Never use the authority and the token of the node's pod." },
   },
   operations: {
     update: {
       summary: "Configure the connection to the API server.",
-      handler: ({ storage, mount }, _request, fields) => {
+      handler: ({ storage }, _request, fields) => {
         const before = readConfig(storage);
         const host = fields.get("kubernetes_host") ?? before?.host ?? "";
         if (host !== "") hostUrl(host);
@@ -25,9 +28,7 @@ export const pathConfig: PathDefinition = definePath({
           host,
           caCert: fields.get("kubernetes_ca_cert") ?? before?.caCert ?? "",
           token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
-          // A tenant must not get the permissions of the node's pod.
-          ignoresPod:
-            mount.namespaceId !== undefined || (fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false),
+          ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
         });
         return { kind: "empty" };
       },
@@ -52,7 +53,7 @@ export const pathConfig: PathDefinition = definePath({
     },
   },
   synopsis: "Configures the connection to Kubernetes.",
-  description: "Omitted settings are kept. In a pod, all are optional.",
+  description: "Omitted settings are kept. In a pod, all are optional for a mount of the root namespace.",
 });
 
 export const pathCheck: PathDefinition = definePath({

@@ -59,14 +59,14 @@ export const pathCreds: PathDefinition = definePath({
 });
 
 function create(
-  { storage, nowMs, entropy }: RequestContext,
+  { storage, mount, nowMs, entropy }: RequestContext,
   request: LogicalRequest,
   fields: Fields<typeof FIELDS>,
 ): LogicalResponse {
   const roleName = nameOf(fields).toLowerCase();
   const role = readRole(storage, roleName);
   if (role === undefined) throw refused(`role '${roleName}' does not exist`);
-  const connection = requireConnection(storage);
+  const connection = requireConnection(mount, storage);
   const clusterWide = fields.get("cluster_role_binding");
   if (clusterWide && role.roleKind === "Role") throw refused("a ClusterRoleBinding cannot refer to a Role");
   // A binding in all namespaces would get around the role's list.
@@ -93,7 +93,7 @@ function create(
     },
     run: async ({ lease, signal }) => {
       const order = { role, objects, audiences, lease: present(lease, "the effect has a lease") };
-      return issue(await apiServerOf(connection), order, boundedWait(signal).signal);
+      return issue(await apiServerOf(mount, connection), order, boundedWait(signal).signal);
     },
   };
 }
