@@ -1,6 +1,6 @@
 /** Three nodes of Strongroom, with an audit device that writes to a file on each. */
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import { LocalCluster, ServerApi } from "@strongroom/cli";
 import { type Call, prepare, type Servers, type Subject } from "./subject.ts";
 
 export async function startStrongroom(options: {
@@ -31,8 +31,9 @@ export function serversOf(cluster: LocalCluster): Servers {
 
 /** Sends requests with the root token to one node. They throw unless they succeed. */
 export function callOf(cluster: LocalCluster, index: number): Call {
+  const api = new ServerApi({ ...cluster.connection(index), keepAlive: true });
   return async (method, path, body) => {
-    const { status, json, text } = await cluster.request(index, {
+    const { status, json, text } = await api.send({
       method,
       path,
       ...(body && { body: JSON.stringify(body) }),

@@ -24,7 +24,8 @@ export async function massRevocation(
   { count, clients }: { readonly count: number; readonly clients: number },
 ): Promise<RevocationFigures> {
   await cluster.up();
-  const node = (turn: number): Call => callOf(cluster, turn % cluster.nodes.length);
+  const calls = cluster.nodes.map(({ index }) => callOf(cluster, index));
+  const node = (turn: number): Call => calls[turn % calls.length] as Call;
   const forEach = async (work: (i: number) => Promise<unknown>): Promise<number[]> => {
     const times: number[] = [];
     let next = 0;
