@@ -1,28 +1,21 @@
 /** Plain objects whose members are the declared fields of a path, under the same names: roles, requests, `config/`. */
 import {
+  defaultSettings,
   definePath,
-  type FieldSchema,
   type FieldSchemas,
   type Fields,
-  type FieldTypes,
   type JsonValue,
   type LogicalStorage,
   type PathDefinition,
   type RequestContext,
+  type SettingsOf,
 } from "@strongroom/logical";
 import { decodeRow, encodeRow } from "../common/json-row.ts";
-
-export type Settings<S extends FieldSchemas> = { readonly [Name in keyof S]: FieldTypes[S[Name]["type"]] };
 
 export type Reader = Pick<LogicalStorage, "get" | "decoded">;
 
 /** The part of a request's context that effects and periodic work can supply too. */
 export type WriteContext = Pick<RequestContext, "storage" | "nowMs">;
-
-/** Each field's default; without one, the empty value of its type. */
-export function defaultsOf<S extends FieldSchemas>(schemas: S): Settings<S> {
-  return Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, defaultOf(schema)])) as Settings<S>;
-}
 
 /** `before` with the values that the request gives. A `null` restores the default (RFC 7396). */
 export function withGiven<T extends object, S extends FieldSchemas>(
@@ -43,33 +36,33 @@ export interface SettingsPath<S extends FieldSchemas> {
   readonly noun: string;
   readonly description: string;
   /** Runs before a change is stored, in its transaction. Throws `LogicalError` to refuse it. */
-  onChange(after: Settings<S>, context: RequestContext): void;
+  onChange(after: SettingsOf<S>, context: RequestContext): void;
   /** The settings as responses show them, if that differs from the stored ones. */
-  shown?(settings: Settings<S>): Settings<S>;
+  shown?(settings: SettingsOf<S>): SettingsOf<S>;
 }
 
 /** The settings of a mount that are stored in one row, whose path is also that of their endpoint. */
 export class SettingsRow<S extends FieldSchemas> {
   readonly #path: string;
   readonly #schemas: S;
-  readonly #defaults: Settings<S>;
+  readonly #defaults: SettingsOf<S>;
 
   /** `listDefaults` has the defaults of lists, which a schema cannot declare. */
-  constructor(path: string, schemas: S, listDefaults: Partial<Settings<S>> = {}) {
+  constructor(path: string, schemas: S, listDefaults: Partial<SettingsOf<S>> = {}) {
     this.#path = path;
     this.#schemas = schemas;
-    this.#defaults = { ...defaultsOf(schemas), ...listDefaults };
+    this.#defaults = { ...defaultSettings(schemas), ...listDefaults };
   }
 
-  read(storage: Reader): Settings<S> {
+  read(storage: Reader): SettingsOf<S> {
     return (
-      storage.decoded(this.#path, (row) => ({ ...this.#defaults, ...decodeRow<Settings<S>>(row) })) ?? this.#defaults
+      storage.decoded(this.#path, (row) => ({ ...this.#defaults, ...decodeRow<SettingsOf<S>>(row) })) ?? this.#defaults
     );
   }
 
   /** The endpoint. A write changes only the fields that it gives. */
   definePath(path: SettingsPath<S>): PathDefinition {
-    const reply = (settings: Settings<S>) =>
+    const reply = (settings: SettingsOf<S>) =>
       ({ kind: "data", data: (path.shown?.(settings) ?? settings) as Record<string, JsonValue> }) as const;
     return definePath({
       pattern: this.#path,
@@ -91,11 +84,4 @@ export class SettingsRow<S extends FieldSchemas> {
       description: path.description,
     });
   }
-}
-
-function defaultOf({ type, default: value }: FieldSchema): unknown {
-  if (value !== undefined) return value;
-  if (type.endsWith("-slice")) return [];
-  if (type === "string") return "";
-  return type === "bool" ? false : 0;
 }

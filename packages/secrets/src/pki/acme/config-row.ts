@@ -1,7 +1,7 @@
 /** The stored settings of ACME, and the key of its nonces. */
-import type { RequestContext } from "@strongroom/logical";
+import type { RequestContext, SettingsOf } from "@strongroom/logical";
 import { decodeRow, encodeRow } from "../../common/json-row.ts";
-import { type Reader, type Settings, SettingsRow } from "../settings.ts";
+import { type Reader, SettingsRow } from "../settings.ts";
 import { randomText } from "./ids.ts";
 
 const FIELDS = {
@@ -33,7 +33,7 @@ const FIELDS = {
   tls_alpn_challenge_port: { type: "int", description: "The port of tls-alpn-01.", default: 443 },
 } as const;
 
-export type AcmeSettings = Settings<typeof FIELDS>;
+export type AcmeSettings = SettingsOf<typeof FIELDS>;
 
 export interface AcmeConfig {
   readonly settings: AcmeSettings;

@@ -1,8 +1,8 @@
 /** Converts the result of a program into the template of a certificate. */
+import { defaultSettings } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Template } from "../issuance/certify.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
-import { defaultsOf } from "../settings.ts";
 import {
   altNames,
   caConstraints,
@@ -110,7 +110,7 @@ export function templateOf(
       listExtension(EXTENSION.extendedKeyUsage, purposesOf(purposes, dotted(given.UnknownExtKeyUsage))),
       basicConstraints(given),
       nameConstraints({
-        ...defaultsOf(CONSTRAINT_FIELDS),
+        ...defaultSettings(CONSTRAINT_FIELDS),
         permitted_dns_domains: given.PermittedDNSDomains,
         excluded_dns_domains: given.ExcludedDNSDomains,
       }),

@@ -1,5 +1,6 @@
 /** The settings of CRLs and OCSP. Durations are text, because clients expect to read what they wrote. */
-import { type Settings, SettingsRow } from "../settings.ts";
+import type { SettingsOf } from "@strongroom/logical";
+import { SettingsRow } from "../settings.ts";
 import { durationMs } from "../times.ts";
 
 const FIELDS = {
@@ -18,7 +19,7 @@ const FIELDS = {
   allow_expired_cert_revocation: { type: "bool", description: "Allow revoking certificates that have expired." },
 } as const;
 
-export type CrlConfig = Settings<typeof FIELDS>;
+export type CrlConfig = SettingsOf<typeof FIELDS>;
 
 export const CRL_CONFIG: SettingsRow<typeof FIELDS> = new SettingsRow("config/crl", FIELDS);
 

@@ -1,6 +1,7 @@
 /** `config/urls`: where certificates tell their verifiers to find the issuer, its CRLs and its OCSP responder. */
+import type { SettingsOf } from "@strongroom/logical";
 import { refused } from "../../common/refused.ts";
-import { type Reader, type Settings, SettingsRow } from "../settings.ts";
+import { type Reader, SettingsRow } from "../settings.ts";
 import {
   authorityAccess,
   distributionPoints,
@@ -22,7 +23,7 @@ export const TEMPLATING_FIELD = {
   description: "Replace {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}} in the URLs.",
 } as const;
 
-type Urls = Settings<typeof URL_FIELDS>;
+type Urls = SettingsOf<typeof URL_FIELDS>;
 
 /** An issuer. If it has any URL of its own, none of the mount's is used. */
 interface UrlOwner {

@@ -1,8 +1,8 @@
 /** `sign-verbatim`: a certificate with the subject and the extensions of a CSR. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { defaultSettings, definePath, type PathDefinition } from "@strongroom/logical";
 import { ROLE_FIELDS } from "../roles/role-fields.ts";
 import { requireRole, VERBATIM_ROLE } from "../roles/role-row.ts";
-import { defaultsOf, withGiven } from "../settings.ts";
+import { withGiven } from "../settings.ts";
 import { EXTENSION } from "../x509/extensions.ts";
 import { USAGE_FIELDS } from "../x509/key-usage.ts";
 import { derOfField, parseCsr } from "../x509/parse.ts";
@@ -20,7 +20,7 @@ const CHOICES = {
   ...SIGNATURE_FIELDS,
   basic_constraints_valid_for_non_ca: ROLE_FIELDS.basic_constraints_valid_for_non_ca,
 };
-const DEFAULT_CHOICES = { ...defaultsOf(CHOICES), key_usage: VERBATIM_ROLE.key_usage };
+const DEFAULT_CHOICES = { ...defaultSettings(CHOICES), key_usage: VERBATIM_ROLE.key_usage };
 
 export const signVerbatimPaths: readonly PathDefinition[] = ["sign-verbatim", "sign-verbatim/:role"]
   .flatMap(withIssuerPattern)

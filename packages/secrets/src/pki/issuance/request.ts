@@ -1,5 +1,5 @@
 /** The names and the lifetime that a client requests. */
-import { defaultsOf, type Settings } from "../settings.ts";
+import { defaultSettings, type SettingsOf } from "@strongroom/logical";
 import { type AltNames, asciiName, isHostname, parseOtherName } from "../x509/alt-names.ts";
 import { invalid } from "../x509/invalid.ts";
 
@@ -19,9 +19,9 @@ export const REQUEST_FIELDS = {
 
 export const CSR_FIELD = { type: "string", description: "The certificate signing request in PEM." } as const;
 
-export type CertificateRequest = Settings<typeof REQUEST_FIELDS>;
+export type CertificateRequest = SettingsOf<typeof REQUEST_FIELDS>;
 
-export const EMPTY_REQUEST: CertificateRequest = defaultsOf(REQUEST_FIELDS);
+export const EMPTY_REQUEST: CertificateRequest = defaultSettings(REQUEST_FIELDS);
 
 const MAX_NAMES = 1000;
 const MAX_NAME_LENGTH = 2048;

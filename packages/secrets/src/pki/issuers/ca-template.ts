@@ -1,8 +1,8 @@
 /** The subject and extensions of a CA certificate, from the fields of a request. */
-import type { Fields } from "@strongroom/logical";
+import { defaultSettings, type Fields, type SettingsOf } from "@strongroom/logical";
 import { FORMAT_FIELDS } from "../issuance/output.ts";
 import { REQUEST_FIELDS, requestedNames, withCommonName } from "../issuance/request.ts";
-import { defaultsOf, type Settings, withGiven } from "../settings.ts";
+import { withGiven } from "../settings.ts";
 import { altNames, caConstraints, EXTENSION, type ExtensionList, keyUsage, listExtension } from "../x509/extensions.ts";
 import { KEY_USAGE, purposesOf, USAGE_FIELDS, usageMask } from "../x509/key-usage.ts";
 import { CONSTRAINT_FIELDS, nameConstraints } from "../x509/name-constraints.ts";
@@ -33,10 +33,10 @@ export const CA_FIELDS: CaFields = {
   ...FORMAT_FIELDS,
 };
 
-type CaRequest = Settings<CaFields>;
+type CaRequest = SettingsOf<CaFields>;
 
 export function caRequestOf(fields: Fields<CaFields>): CaRequest {
-  return withGiven(defaultsOf(CA_FIELDS), fields);
+  return withGiven(defaultSettings(CA_FIELDS), fields);
 }
 
 /** Throws `LogicalError`. */

@@ -1,10 +1,10 @@
 /** An issuer: a CA certificate with its settings. The row repeats what signing needs, so that issuing parses nothing. */
-import type { LogicalStorage } from "@strongroom/logical";
+import { defaultSettings, type LogicalStorage, type SettingsOf } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { decodeRow, encodeRow } from "../../common/json-row.ts";
 import { refused } from "../../common/refused.ts";
 import { URL_FIELDS } from "../config/urls.ts";
-import { defaultsOf, type Reader, type Settings } from "../settings.ts";
+import type { Reader } from "../settings.ts";
 import { type CaSigner, type CertificateParts, certificatePem, partsOf } from "../x509/certificate.ts";
 import { algorithmFor, algorithmNamed, type SignatureOptions } from "../x509/signature.ts";
 import { ISSUERS } from "./directory.ts";
@@ -15,7 +15,7 @@ export type Usage = (typeof USAGES)[number];
 
 export const ISSUER_REF = { type: "string", description: "The issuer's id or name.", default: "default" } as const;
 
-export interface IssuerSettings extends Settings<typeof URL_FIELDS> {
+export interface IssuerSettings extends SettingsOf<typeof URL_FIELDS> {
   readonly leaf_not_after_behavior: string;
   /** Ids, beginning with the issuer's own; empty if the chain is computed. */
   readonly manual_chain: readonly string[];
@@ -25,7 +25,7 @@ export interface IssuerSettings extends Settings<typeof URL_FIELDS> {
 }
 
 export const DEFAULT_SETTINGS: IssuerSettings = {
-  ...defaultsOf(URL_FIELDS),
+  ...defaultSettings(URL_FIELDS),
   leaf_not_after_behavior: "err",
   manual_chain: [],
   usage: USAGES,

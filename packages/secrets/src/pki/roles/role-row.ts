@@ -1,16 +1,16 @@
 /** A role: the rules for the certificates that are issued under its name. Its members are named as in the API. */
-import type { LogicalStorage } from "@strongroom/logical";
+import { defaultSettings, type LogicalStorage, type SettingsOf } from "@strongroom/logical";
 import { decodeRow, encodeRow } from "../../common/json-row.ts";
 import { refused } from "../../common/refused.ts";
-import { defaultsOf, type Reader, type Settings } from "../settings.ts";
+import type { Reader } from "../settings.ts";
 import { ROLE_FIELDS } from "./role-fields.ts";
 
-export type Role = Settings<typeof ROLE_FIELDS>;
+export type Role = SettingsOf<typeof ROLE_FIELDS>;
 
 export const ROLES = "roles/";
 
 export const DEFAULT_ROLE: Role = {
-  ...defaultsOf(ROLE_FIELDS),
+  ...defaultSettings(ROLE_FIELDS),
   key_usage: ["DigitalSignature", "KeyAgreement", "KeyEncipherment"],
   cn_validations: ["email", "hostname"],
 };

@@ -1,6 +1,6 @@
 /** The options of a tidy operation, and those of automatic ones. */
-import { parseDurationMs } from "@strongroom/logical";
-import { type Settings, SettingsRow } from "../settings.ts";
+import { parseDurationMs, type SettingsOf } from "@strongroom/logical";
+import { SettingsRow } from "../settings.ts";
 import { invalid } from "../x509/invalid.ts";
 
 export const TIDY_FIELDS = {
@@ -34,7 +34,7 @@ const SCHEDULE_FIELDS = {
   publish_stored_certificate_count_metrics: { type: "bool", description: "Has no effect." },
 } as const;
 
-export type TidyOptions = Settings<typeof TIDY_FIELDS>;
+export type TidyOptions = SettingsOf<typeof TIDY_FIELDS>;
 
 export const AUTO_TIDY: SettingsRow<typeof TIDY_FIELDS & typeof SCHEDULE_FIELDS> = new SettingsRow("config/auto-tidy", {
   ...TIDY_FIELDS,

@@ -1,12 +1,13 @@
 /** `tidy`, `tidy-status`, `tidy-cancel` and `config/auto-tidy`. */
 import {
+  defaultSettings,
   definePath,
   formatTimestamp,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
-import { defaultsOf, withGiven } from "../settings.ts";
+import { withGiven } from "../settings.ts";
 import { invalid } from "../x509/invalid.ts";
 import { cancelTidy, continueTidy, readOperation, startTidy } from "./operation.ts";
 import { AUTO_TIDY, effectiveOptions, hasTargets, TIDY_FIELDS } from "./options.ts";
@@ -25,7 +26,7 @@ export const tidyPaths: readonly PathDefinition[] = [
       update: {
         summary: "Start a tidy operation.",
         handler(context, _request, fields) {
-          const options = effectiveOptions(withGiven(defaultsOf(TIDY_FIELDS), fields));
+          const options = effectiveOptions(withGiven(defaultSettings(TIDY_FIELDS), fields));
           if (readOperation(context.storage)?.state === "Running")
             return { kind: "empty", warnings: ["Tidy operation already in progress."] };
           startTidy(context, options);
