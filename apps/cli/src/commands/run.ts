@@ -27,7 +27,7 @@ The command receives signals, and its exit code becomes that of strongroom. The 
 With -on-change the command is restarted or signalled when a value changes. With -cache it also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
-  strongroom run -on-change=restart -cache=app.cache secret/app -- node server.js
+  strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -prefix=DB_ -upper secret/db -- ./migrate
   strongroom run PGPASSWORD=secret/db#password -- psql -h db
   strongroom run -files secret/tls -- sh -c 'nginx-start "$cert_FILE"'`,
