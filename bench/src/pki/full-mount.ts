@@ -33,7 +33,7 @@ export async function fullMount(
   const { status } = await cluster.request(0, {
     method: "GET",
     path: "pki/certs",
-    query: { list: "true", after: "60", limit: "100" },
+    query: { list: "true", after: "60:00", limit: "100" },
   });
   process.stdout.write(
     `a page of 100 serial numbers: status ${status} in ${(performance.now() - beganMs).toFixed(0)} ms\n`,

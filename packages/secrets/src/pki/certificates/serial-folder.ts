@@ -19,8 +19,11 @@ export async function listSerials(
   folder: SerialFolder,
   { after, limit }: Page,
 ): Promise<string[]> {
-  const serials: string[] = [];
-  for (const shard of await storage.list(`${folder}/`, { after: after.slice(0, SHARD_DIGITS) })) {
+  // In a large mount most pages end in the subfolder in which they begin, and listing the subfolders costs a seek for each.
+  const first = `${after.slice(0, SHARD_DIGITS)}/`;
+  const serials = /^[0-9a-f]+\/$/.test(first) ? await storage.list(`${folder}/${first}`, { after, limit }) : [];
+  if (serials.length >= limit) return serials;
+  for (const shard of await storage.list(`${folder}/`, { after: first })) {
     if (serials.length >= limit) break;
     for (const serial of await storage.list(`${folder}/${shard}`, { after, limit: limit - serials.length }))
       serials.push(serial);
