@@ -1,7 +1,7 @@
 /**
  * A namespace, and its binding to a transaction. The stores of mounts, policies, identities, token roles and leases
  * work in the namespace of the transaction that they are given, so an endpoint cannot reach another tenant by
- * forgetting an argument (ADR 19).
+ * forgetting an argument (ADR 16).
  */
 import type { Transaction } from "@strongroom/storage";
 

@@ -1,4 +1,4 @@
-/** Subscriptions to the changes of secrets: each change once and in order, or an explicit resync. See ADR 21. */
+/** Subscriptions to the changes of secrets: each change once and in order, or an explicit resync. See ADR 18. */
 import type { Barrier } from "@strongroom/barrier";
 import { LogicalError } from "@strongroom/logical";
 import type { Counter, Metrics } from "@strongroom/runtime";
