@@ -25,7 +25,8 @@ import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runt
 import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";
-import { WorkerHost, type WorkerHostParts } from "./node/worker-host.ts";
+import { WorkerHost } from "./node/worker-host.ts";
+import type { WorkerHostParts } from "./node/worker-parts.ts";
 import { WorkerTurnover } from "./seal/worker-turnover.ts";
 import type { NodeSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";

@@ -1,0 +1,190 @@
+/** The duties that one worker performs for its whole node. */
+import { join } from "node:path";
+import type { AuditLog } from "@strongroom/audit";
+import { type Barrier, SharedCommandAuthenticator } from "@strongroom/barrier";
+import {
+  AddressKeeper,
+  Autopilot,
+  CheckpointKeeper,
+  type ClusterClient,
+  DEFAULT_AUTOPILOT,
+  DEFAULT_CHECKPOINTS,
+  DEFAULT_LOG_TRIMMING,
+  DEFAULT_VERSION_KEEPING,
+  demotedNodeKey,
+  JOIN_METHOD,
+  JoinService,
+  LogTrimmer,
+  type MembershipManager,
+  type NodeIdentity,
+  type NodeRecord,
+  NodeWalDisk,
+  StateProver,
+  serveAttestations,
+  VersionKeeper,
+  type WorkerStore,
+} from "@strongroom/cluster";
+import { type Core, currentAutopilotSettings, freshMemberUnsealSettings } from "@strongroom/core";
+import { asError, type PeriodicDuty } from "@strongroom/runtime";
+import type { KeyServices } from "@strongroom/seal";
+import { AutoUnseal } from "../seal/auto-unseal.ts";
+import { JoinOpening } from "../seal/join-opening.ts";
+import { KeyServiceDuty } from "../seal/key-service-duty.ts";
+import { MemberUnsealing } from "../seal/member-unsealing.ts";
+import type { NodeSealGate } from "../seal/node-seal-gate.ts";
+import { SealHost } from "../seal/seal-host.ts";
+import { HttpsCertifier, serveCertificates } from "../wiring/https-certifier.ts";
+import { joinAuthority } from "../wiring/join-authority.ts";
+import { NodeDirectory } from "../wiring/node-directory.ts";
+import type { WorkerHostParts } from "./worker-parts.ts";
+
+interface DutyParts extends WorkerHostParts {
+  readonly core: Core;
+  readonly store: WorkerStore;
+  readonly cluster: ClusterClient;
+  readonly barrier: Barrier;
+  readonly manager: MembershipManager;
+  readonly identity: NodeIdentity;
+  readonly self: NodeRecord;
+  readonly seal: NodeSealGate;
+  readonly keyServices: KeyServices;
+  readonly auditLog: AuditLog;
+}
+
+/**
+ * The work of the first worker for the whole node: its seal and admitting nodes, and on the leader promoting them and
+ * running background work.
+ */
+export async function startDuties(parts: DutyParts): Promise<() => Promise<void>> {
+  const { store, cluster, barrier, manager, identity, self, keyServices, clock, timers, entropy, logger } = parts;
+  const nodes = await NodeDirectory.open(store, logger);
+  const autoUnseal = new AutoUnseal({ ...parts, open: (rootKey) => host.open(rootKey) });
+  const host: SealHost = new SealHost({
+    store,
+    cluster,
+    barrier,
+    identity,
+    nodes,
+    prover: new StateProver({
+      store,
+      client: cluster,
+      openLog: () => new NodeWalDisk(join(parts.settings.dataDirectory, "wal")),
+      logger,
+    }),
+    self,
+    keyServices,
+    problem: () => autoUnseal.problem,
+    onCertified: parts.onCertified,
+    sealNode: () => parts.seal.takeKeysAway(),
+    recordStep: (step) => parts.auditLog.ceremony(step),
+    turnover: parts.turnover,
+    clock,
+    timers,
+    entropy,
+    logger,
+  });
+  await host.announce();
+  const authenticator = new SharedCommandAuthenticator(parts.keys);
+  serveAttestations({
+    store,
+    client: cluster,
+    signer: { sign: (message) => (barrier.sealed ? undefined : authenticator.sign(message, "snapshot")) },
+  });
+  const { clusterAddress, apiAddress, grpcAddress } = self;
+  const common = { store, client: cluster, isOpen: () => !barrier.sealed, clock, timers, logger };
+  const signer = { sign: (message: Uint8Array) => authenticator.sign(message, "checkpoint") };
+  const certifier = { ...common, cluster, barrier, nodes, entropy };
+  serveCertificates(certifier);
+  const { certificateHosts, dataDirectory: directory } = parts.settings;
+  const duties: readonly PeriodicDuty[] = [
+    ...(certificateHosts === undefined
+      ? []
+      : [
+          new HttpsCertifier({
+            ...certifier,
+            directory,
+            hosts: certificateHosts,
+            onCertificate: () => parts.onHttpsCertificate?.(),
+          }),
+        ]),
+    new CheckpointKeeper(DEFAULT_CHECKPOINTS, { ...common, signer }),
+    new VersionKeeper(DEFAULT_VERSION_KEEPING, common),
+    new AddressKeeper({ ...common, addresses: { clusterAddress, apiAddress, grpcAddress } }),
+    new LogTrimmer(DEFAULT_LOG_TRIMMING, common),
+    new Autopilot(DEFAULT_AUTOPILOT, {
+      ...common,
+      manager,
+      config: () => currentAutopilotSettings(store, barrier),
+      isDemoted: (nodeId) => isDemoted(store, nodeId),
+    }),
+    new KeyServiceDuty({
+      ...common,
+      barrier,
+      keyServices,
+      renewSeal: () => host.renewSeal(),
+      metrics: parts.metrics,
+    }),
+  ];
+  const admission = new JoinService(joinAuthority({ store, barrier, manager, nodes, clock, entropy }), {
+    entropy,
+    logger,
+  });
+  cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller));
+  const opening = new JoinOpening({
+    store,
+    cluster,
+    barrier,
+    identity,
+    nodes,
+    open: (rootKey) => host.open(rootKey),
+    clock,
+    timers,
+    entropy,
+    logger,
+  });
+  const memberUnsealing = new MemberUnsealing({
+    nodeId: store.nodeId,
+    settings: () => freshMemberUnsealSettings(store, barrier, clock),
+    cluster,
+    barrier,
+    authenticator,
+    identity,
+    nodes,
+    open: (rootKey) => host.open(rootKey),
+    record: (member) => parts.auditLog.memberUnseal(member),
+    clock,
+    timers,
+    entropy,
+    logger,
+  });
+  const { joinToken } = parts.settings;
+  // If the node was sealed after its start, an operator did it.
+  const isSealedByStart = barrier.sealed && parts.turnover.number === 0;
+  if (barrier.sealed && !parts.turnover.byOperator) {
+    void autoUnseal.run();
+    void memberUnsealing.run();
+  }
+  if (joinToken !== undefined && isSealedByStart) {
+    opening.ask(joinToken).catch((error: unknown) => logger.warn("this node stays sealed", { error: asError(error) }));
+  }
+  for (const duty of duties) duty.start();
+  cluster.serveStatus();
+  parts.core.background.start();
+  return async () => {
+    opening.stop();
+    autoUnseal.close();
+    memberUnsealing.close();
+    await Promise.all(duties.map((duty) => duty.close()));
+    host.close();
+    await parts.core.background.close();
+  };
+}
+
+function isDemoted(store: WorkerStore, nodeId: number): boolean {
+  const snapshot = store.localSnapshot();
+  try {
+    return snapshot.get(demotedNodeKey(nodeId)) !== undefined;
+  } finally {
+    snapshot.release();
+  }
+}

@@ -1,0 +1,37 @@
+/** The parts that a thread or the development server gives to a worker. */
+import type { BodyMemory } from "@strongroom/api";
+import type { SharedKeys } from "@strongroom/barrier";
+import type { WorkerChannel } from "@strongroom/cluster";
+import type { Core, NodeLogs } from "@strongroom/core";
+import type { Clock, Entropy, Logger, MetricsRegistry, MetricsSnapshot, Timers } from "@strongroom/runtime";
+import type { WorkerTurnover } from "../seal/worker-turnover.ts";
+import type { NodeSettings } from "../settings/settings.ts";
+
+export interface WorkerHostParts {
+  readonly settings: NodeSettings;
+  readonly index: number;
+  readonly keys: SharedKeys;
+  readonly channel: WorkerChannel;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly entropy: Entropy;
+  readonly logger: Logger;
+  readonly logs: NodeLogs;
+  readonly metrics: MetricsRegistry;
+  /** Metrics of all threads of the node. */
+  readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;
+  readonly onCertified: () => void;
+  /** The listeners' certificate in the data directory is a new one. */
+  readonly onHttpsCertificate?: () => void;
+  readonly turnover: WorkerTurnover;
+  readonly bodies: BodyMemory;
+  readonly restartWorkers: () => Promise<void>;
+  readonly onFatal: (error: Error) => void;
+  /** True if several workers share each port. */
+  readonly reusePort: boolean;
+  readonly loopbackHostsOnly: boolean;
+  /** Runs when the core can serve requests, before the listeners open. */
+  readonly beforeListening?: (core: Core) => Promise<void>;
+  /** Only for a development server. */
+  readonly firstRootToken?: Uint8Array;
+}
