@@ -281,6 +281,8 @@ describe("changes", { timeout: 180_000 }, () => {
     await Promise.all([0, 1].map((index) => cluster.startNode(index)));
     for (const index of [0, 1]) await cluster.openNode(index);
     await change(4);
+    // A version that is deleted before its delivery comes without data.
+    await expect.poll(() => seen, SOON).toEqual([1, 2, 3, 4]);
     await kv.delete("app/live");
     expect((await kv.get("app/live"))?.data).toBeUndefined();
     await expect.poll(() => seen, SOON).toEqual([1, 2, 3, 4, "delete"]);

@@ -206,7 +206,7 @@ describe("configurations of Vault and OpenBao", () => {
       userpass: { thresholdCount: 25, durationSeconds: 600, disabled: false },
     });
     const zeros = `${MINIMAL}user_lockout "all" { lockout_threshold = 0 lockout_duration = "0s" }`;
-    expect(parseServerConfig(zeros).userLockout).toEqual({ approle: {}, userpass: {} });
+    expect(parseServerConfig(zeros).userLockout).toEqual({ approle: {}, ldap: {}, radius: {}, userpass: {} });
     expect(errorOf(`${MINIMAL}user_lockout "oidc" {}`)).toContain('user_lockout "oidc" is not known');
   });
 
