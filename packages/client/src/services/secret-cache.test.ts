@@ -85,6 +85,22 @@ describe("SecretCache", () => {
     await expect(get()).rejects.toBe(UNAVAILABLE);
   });
 
+  it.each([
+    ["put", { data: { n: 2 }, stale: true }],
+    ["delete", UNAVAILABLE],
+  ])("never falls back to an older version than it returned, if a %s overtakes the read", async (type, expected) => {
+    const { server, send, get, fail, pass } = await start();
+    Object.assign(server, { n: 2, delayMs: 100 });
+    server.disconnect();
+    const reading = get();
+    Object.assign(server, { error: UNAVAILABLE, delayMs: 0 });
+    await send(type);
+    await pass(100);
+    expect(await reading).toEqual({ data: { n: 2 } });
+    fail(UNAVAILABLE);
+    expect(await get().catch((error: unknown) => error)).toEqual(expected);
+  });
+
   it("waits only once for a cluster that hangs", async () => {
     const { server, get, fail, pass } = await start();
     server.delayMs = 10_000;

@@ -18,6 +18,8 @@ interface Entry {
   value?: { readonly secret: Secret | undefined; readonly readMs: number } | undefined;
   /** False if a change was reported after that read began. */
   current: boolean;
+  /** The place of `value` in the order of reads and discards. An earlier read does not replace it. */
+  sequence: number;
   /** The read in progress. A change detaches it, because its result may be older than the change. */
   reading?: Promise<Secret | undefined> | undefined;
 }
@@ -35,6 +37,7 @@ export class SecretCache {
   readonly #entries = new Map<string, Entry>();
   /** The paths to read in the background. One read runs at a time, so a burst of changes causes few reads. */
   readonly #outdated = new Set<string>();
+  #sequence = 0;
   #refreshing = false;
   #nextWatchMs = 0;
   #connected = false;
@@ -66,13 +69,13 @@ export class SecretCache {
     if (entry === undefined) return;
     entry.current = false;
     entry.reading = undefined;
-    if (fallback === "discard") entry.value = undefined;
+    if (fallback === "discard") store(entry, undefined, ++this.#sequence);
     this.#outdated.add(path);
     if (!this.#refreshing) void this.#refresh();
   }
 
   #use(path: string): Entry {
-    const entry = this.#entries.get(path) ?? { current: false };
+    const entry = this.#entries.get(path) ?? { current: false, sequence: 0 };
     this.#entries.delete(path);
     this.#entries.set(path, entry);
     for (const oldest of this.#entries.keys()) {
@@ -105,6 +108,7 @@ export class SecretCache {
   #read(path: string, entry: Entry, deadlineMs?: number): Promise<Secret | undefined> {
     if (entry.reading !== undefined) return entry.reading;
     const readMs = this.#context.clock.monotonicMs();
+    const sequence = ++this.#sequence;
     const reading = this.#source.read(path, { deadlineMs, signal: this.#context.closed });
     const settle = (result: Partial<Entry>): void => {
       if (entry.reading === reading) Object.assign(entry, result, { reading: undefined });
@@ -113,10 +117,15 @@ export class SecretCache {
     reading.then(
       (secret) => {
         this.#outage = false;
-        settle({ value: { secret, readMs }, current: true });
+        // A detached read is stored too: its caller has seen the result, so the fallback must not be older.
+        store(entry, { secret, readMs }, sequence);
+        settle({ current: true });
       },
-      // A secret that the server refuses must not return in a later outage.
-      (error: unknown) => settle(isRetryable(error) ? {} : { value: undefined }),
+      (error: unknown) => {
+        // A secret that the server refuses must not return in a later outage.
+        if (!isRetryable(error)) store(entry, undefined, sequence);
+        settle({});
+      },
     );
     return reading;
   }
@@ -156,4 +165,8 @@ export class SecretCache {
       report(asError(error));
     }
   }
+}
+
+function store(entry: Entry, value: Entry["value"], sequence: number): void {
+  if (sequence > entry.sequence) Object.assign(entry, { value, sequence });
 }
