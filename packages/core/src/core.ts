@@ -22,7 +22,7 @@ import { ClosingError, DataDamagedError } from "./request/errors.ts";
 import { type CoreRequest, type CoreResult, namespacePrefix } from "./request/request.ts";
 import { requestDurations } from "./request/request-metrics.ts";
 import { systemResult } from "./request/result.ts";
-import { describeRunning, type RunningRequest } from "./request/running-requests.ts";
+import { type RunningRequest, RunningRequests } from "./request/running-requests.ts";
 import type { CoreDependencies } from "./system/dependencies.ts";
 import { metricsResponse } from "./system/node/metrics.ts";
 import type { CoreServices } from "./system/services.ts";
@@ -55,8 +55,7 @@ export class Core {
   readonly #durations: Histogram;
   readonly #unsubscribe: () => void;
   readonly #stopReleasing: Cancel;
-  /** With the monotonic time of their start. */
-  readonly #running = new Map<CoreRequest, number>();
+  readonly #running = new RunningRequests();
   #closed = false;
   #closing: Promise<void> | undefined;
   #underWay = 0;
@@ -97,7 +96,7 @@ export class Core {
     const { clock, barrier } = this.#dependencies;
     const startMs = clock.monotonicMs();
     this.#enter();
-    this.#running.set(request, startMs);
+    const slot = this.#running.add(request, startMs);
     try {
       const route = this.#pipeline.route(request);
       const { system } = route;
@@ -109,7 +108,7 @@ export class Core {
     } catch (error) {
       throw this.#isDamage(error) && !changesState(request.operation) ? new DataDamagedError(error) : error;
     } finally {
-      this.#running.delete(request);
+      this.#running.remove(slot);
       this.#durations.observe(clock.monotonicMs() - startMs);
       this.#leave();
     }
@@ -200,7 +199,7 @@ export class Core {
 
   /** The requests that this worker is serving. */
   runningRequests(): readonly RunningRequest[] {
-    return describeRunning(this.#running, this.#dependencies.clock);
+    return this.#running.describe(this.#dependencies.clock);
   }
 
   #locally<T>(read: (tx: Transaction) => T): T | undefined {
