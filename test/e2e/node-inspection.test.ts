@@ -52,6 +52,10 @@ it("answers a health probe with a trailing slash", async () => {
   expect(await read("sys/health/")).toMatchObject({ sealed: false });
 });
 
+it("reports that it replicates no other cluster", async () => {
+  expect((await read("sys/replication/status")).data).toEqual({ mode: "disabled" });
+});
+
 it("describes its machine", async () => {
   const { data } = await read("sys/host-info");
   expect(data.host.hostname).toBe(hostname());

@@ -40,6 +40,7 @@ import { leaderPath } from "./node/leader.ts";
 import { lockedUsersPath, unlockUserPath } from "./node/locked-users.ts";
 import { loggersPaths } from "./node/loggers.ts";
 import { metricsPath } from "./node/metrics.ts";
+import { replicationStatusPath } from "./node/replication-status.ts";
 import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
 import { openApiPath } from "./openapi.ts";
@@ -157,6 +158,7 @@ const SYSTEM_PATHS = [
   rotatePaths,
   sealPath,
   sealStatusPath,
+  replicationStatusPath,
   stepDownPath,
   unsealPath,
   memberUnsealPath,
