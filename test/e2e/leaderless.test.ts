@@ -58,7 +58,8 @@ describe("a node", () => {
     writeFileSync(file, JSON.stringify({ ...config, cluster_addr: address }));
     await cluster.restart(moved);
     await cluster.openNode(moved);
-    await expect.poll(async () => (await cluster.members())[moved]?.address, PATIENCE).toBe(address);
+    const member = async () => (await cluster.members()).find(({ id }) => id === node?.id);
+    await expect.poll(member, PATIENCE).toMatchObject({ address });
     const state = async () => (await read(moved, "sys/storage/raft/autopilot/state")).json?.data;
     await expect.poll(state, PATIENCE).toMatchObject({ healthy: true, failure_tolerance: 1 });
   }, 240_000);
