@@ -63,6 +63,7 @@ export function drawRaftSwarm(choices: Choices): RaftSwarm {
     // Without it a leader that applies its own removal can leave a group in which no node can win an election (etcd
     // #12359). Which leader will apply a change is unknown when it is proposed.
     commitByVote: choices.chance(50) || faults.membership > 0,
+    confirmByRequest: !choices.chance(30),
     disableProposalForwarding: choices.chance(50),
     maxSizePerMessage,
     maxCommittedSizePerReady: tiny ? 1 + choices.below(100) : 1 << 20,

@@ -51,6 +51,12 @@ export interface RaftConfig {
    * log (etcd #12359). Not in etcd, hence off by default. Members with and without it work together.
    */
   readonly commitByVote?: boolean;
+  /**
+   * A follower's read request carries its term, and so confirms the leader as a response to a heartbeat would. If the two
+   * are a quorum, as among three voters, the read takes two messages instead of six. Not in etcd, hence off by default.
+   * Members with and without it work together.
+   */
+  readonly confirmByRequest?: boolean;
   /** Bytes of entries in one `MsgApp`, by `entryBytes`. One entry is always sent. Default: no limit. */
   readonly maxSizePerMessage?: number;
   /** Bytes of entries that were handed out to be applied and are not applied yet. Default: `maxSizePerMessage`. */
@@ -98,6 +104,7 @@ export function completeConfig(config: RaftConfig): CompleteRaftConfig {
     checkQuorum: config.checkQuorum ?? false,
     stepDownOnRemoval: config.stepDownOnRemoval ?? false,
     commitByVote: config.commitByVote ?? false,
+    confirmByRequest: config.confirmByRequest ?? false,
     maxSizePerMessage,
     maxCommittedSizePerReady: config.maxCommittedSizePerReady ?? maxSizePerMessage,
     maxUncommittedEntriesSize: config.maxUncommittedEntriesSize ?? Number.POSITIVE_INFINITY,

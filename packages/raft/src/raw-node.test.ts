@@ -98,6 +98,33 @@ describe("reads", () => {
     expect(readies.flatMap(({ readStates }) => readStates)).toEqual([{ index: 2, context: 1 }]);
   });
 
+  it("of a follower need no heartbeats if it is in the leader's term and the two are a quorum", () => {
+    const answers = (voters: number[], from: number, termOf: (leaders: number) => number) => {
+      const { node, storage } = leaderOf(voters);
+      for (const follower of [2, 3]) acknowledge(node, follower, 2);
+      node.applyConfChange(change("ConfChangeAddLearnerNode", 9));
+      settle(node, storage);
+      const term = toTerm(termOf(node.basicStatus().term));
+      node.step({ type: "MsgReadIndex", from: toNodeId(from), to: toNodeId(1), term, context: 7 });
+      return [...new Set(settle(node, storage).sent.map(({ type }) => type))];
+    };
+    expect(answers([1, 2, 3], 2, (term) => term)).toEqual(["MsgReadIndexResp"]);
+    expect(answers([1, 2, 3], 2, () => 0)).toEqual(["MsgHeartbeat"]);
+    expect(answers([1, 2, 3], 2, (term) => term + 1)).toEqual([]);
+    expect(answers([1, 2, 3], 9, (term) => term)).toEqual(["MsgHeartbeat"]);
+    expect(answers([1, 2, 3], 1, (term) => term)).toEqual(["MsgHeartbeat"]);
+    expect(answers([1, 2, 3, 4], 2, (term) => term)).toEqual(["MsgHeartbeat"]);
+  });
+
+  it.each([true, false])("carry the follower's term only with confirmByRequest: %s", (confirmByRequest) => {
+    const storage = startedWith([1, 2, 3]);
+    const node = nodeOn(storage, { confirmByRequest });
+    node.step(append(2, 1, 1, [2], 2));
+    settle(node, storage);
+    node.readIndex(7);
+    expect(settle(node, storage).sent).toMatchObject([{ type: "MsgReadIndex", term: confirmByRequest ? 2 : 0 }]);
+  });
+
   it("by lease are answered at once", () => {
     const { node, storage } = leaderOf([1, 2, 3], { checkQuorum: true, readOnlyOption: "lease-based" });
     acknowledge(node, 2, 2);

@@ -145,7 +145,8 @@ export class RawNode {
    */
   readIndex(context: number): void {
     const raft = this.#raft;
-    step(raft, { type: "MsgReadIndex", from: raft.id, to: raft.id, term: NO_TERM, context });
+    const term = raft.config.confirmByRequest ? raft.term : NO_TERM;
+    step(raft, { type: "MsgReadIndex", from: raft.id, to: raft.id, term, context });
   }
 
   /** Transfers leadership to `to` within an election timeout, or not at all. Until then proposals are refused. */

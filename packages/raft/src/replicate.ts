@@ -6,6 +6,7 @@ import { describeProgress } from "./describe-config.ts";
 import { type Entry, type Index, type NodeId, payloadBytes, type Snapshot } from "./entry.ts";
 import { fail, SnapshotTemporarilyUnavailableError } from "./errors.ts";
 import type { MsgReadIndex } from "./message.ts";
+import { jointVoteResult } from "./quorum/joint.ts";
 import { hex, type Raft } from "./raft.ts";
 import type { PendingRead } from "./read-only.ts";
 import type { Progress } from "./tracker/progress.ts";
@@ -124,9 +125,10 @@ export function hasCommittedInTerm(raft: Raft): boolean {
  * Accepts a read. It is answered at once if no other member has to confirm it; otherwise it waits for a quorum of
  * heartbeat responses.
  */
-export function acceptRead(raft: Raft, { from, context }: MsgReadIndex): void {
+export function acceptRead(raft: Raft, request: MsgReadIndex): void {
+  const { from, context } = request;
   const read: PendingRead = { from, context, index: raft.log.committed };
-  if (raft.config.readOnlyOption === "lease-based" || onlyVoter(raft)) {
+  if (raft.config.readOnlyOption === "lease-based" || isConfirmed(raft, request)) {
     answerRead(raft, read);
     return;
   }
@@ -144,6 +146,11 @@ function answerRead(raft: Raft, { from, context, index }: PendingRead): void {
   else raft.send({ type: "MsgReadIndexResp", from: raft.id, to: from, term: raft.term, index, context });
 }
 
-function onlyVoter(raft: Raft): boolean {
-  return raft.tracker.isSingleton && raft.tracker.isVoter(raft.id);
+/**
+ * A request with the leader's term proves that its sender had voted in no later term when the read began. Neither has the
+ * leader. If they are a quorum, no later leader existed then.
+ */
+function isConfirmed(raft: Raft, { from, term }: MsgReadIndex): boolean {
+  const confirms = (id: NodeId): boolean => id === raft.id || (id === from && term === raft.term);
+  return jointVoteResult(raft.tracker.config.voters, confirms) === "VoteWon";
 }

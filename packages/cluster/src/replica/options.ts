@@ -110,6 +110,7 @@ export function raftConfig(options: ReplicaOptions, parts: ReplicaParts, storage
     checkQuorum: true,
     stepDownOnRemoval: true,
     commitByVote: true,
+    confirmByRequest: true,
     maxSizePerMessage: MIB,
     maxCommittedSizePerReady: 4 * MIB,
     maxUncommittedEntriesSize: 64 * MIB,

@@ -83,11 +83,6 @@ export class Tracker {
     return { voters: voters.incoming, votersOutgoing: voters.outgoing, learners, learnersNext, autoLeave };
   }
 
-  /** True if there is one voter and no joint configuration. */
-  get isSingleton(): boolean {
-    return this.#config.voters.incoming.length === 1 && this.#config.voters.outgoing.length === 0;
-  }
-
   isVoter(id: NodeId): boolean {
     return this.#voterIds.includes(id);
   }
