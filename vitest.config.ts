@@ -9,6 +9,7 @@ export default defineConfig({
   test: {
     isolate: false,
     include: ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "test/**/*.test.ts"],
+    setupFiles: ["./test/seed-properties.ts"],
     env: WITHOUT_METADATA_SERVERS,
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,
