@@ -44,7 +44,8 @@ export class DeviceConsumer {
   readonly #parts: DeviceConsumerParts;
   readonly #reader: StreamReader;
   readonly #abort = new AbortController();
-  readonly #stopped = Promise.withResolvers<never>();
+  /** Ends the wait for the running delivery. */
+  #abandon: (reason: Error) => void = () => {};
   /** What the device was given. */
   #positions: Map<string, Position>;
   /** What the device certainly has, and when it was given the rest. */
@@ -80,9 +81,8 @@ export class DeviceConsumer {
   /** Ends the running delivery and stores the device's position. Idempotent. */
   async stop(): Promise<void> {
     const reason = new Error("the audit device was stopped");
-    this.#stopped.promise.catch(() => undefined);
     this.#abort.abort(reason);
-    this.#stopped.reject(reason);
+    this.#abandon(reason);
     this.#wakeNow();
     await this.#running;
     await this.#saving;
@@ -153,13 +153,21 @@ export class DeviceConsumer {
       return false;
     }
     const { lines, seq } = this.#linesFor(batch);
-    // Ends with the consumer, even if the device hangs in an uninterruptible file operation.
-    if (lines.length > 0)
-      await Promise.race([this.#parts.device.write(lines, this.#abort.signal), this.#stopped.promise]);
+    if (lines.length > 0) await this.#deliver(lines);
     if (this.#error !== "") this.#recovered();
     this.#delivered += lines.length;
     this.#given(batch.stream, { ...batch.position, seq });
     return true;
+  }
+
+  /** Ends with the consumer, even if the device hangs in an uninterruptible file operation. */
+  #deliver(lines: Uint8Array[]): Promise<void> {
+    const { signal } = this.#abort;
+    signal.throwIfAborted();
+    return new Promise((resolve, reject) => {
+      this.#abandon = reject;
+      this.#parts.device.write(lines, signal).then(resolve, reject);
+    });
   }
 
   #linesFor(batch: Batch): { lines: Uint8Array[]; seq: number } {
