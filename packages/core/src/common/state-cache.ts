@@ -5,6 +5,8 @@
  */
 import { mapKey } from "@strongroom/storage";
 
+const KEPT_SHARE = 0.98;
+
 export class StateCache<V> {
   readonly #capacity: number;
   /** Keyed by `mapKey`. */
@@ -26,8 +28,7 @@ export class StateCache<V> {
 
   fill(key: string, appliedIndex: number, value: V): void {
     if (appliedIndex < this.#changedAt) return;
-    const oldest = this.#entries.keys().next();
-    if (this.#entries.size >= this.#capacity && oldest.done !== true) this.#remove(oldest.value);
+    if (this.#entries.size >= this.#capacity) this.#evict();
     if (!this.#entries.has(key)) this.#count(endingOf(key), 1);
     this.#entries.set(key, { value, filledAt: appliedIndex });
   }
@@ -42,6 +43,15 @@ export class StateCache<V> {
     this.#changedAt = Math.max(this.#changedAt, index);
     this.#entries.clear();
     this.#endings.clear();
+  }
+
+  /** Evicts many entries at once: to find its first entry, a `Map` passes all that were recently deleted. */
+  #evict(): void {
+    const kept = Math.floor(this.#capacity * KEPT_SHARE);
+    for (const key of this.#entries.keys()) {
+      if (this.#entries.size <= kept) return;
+      this.#remove(key);
+    }
   }
 
   #remove(key: string): void {
