@@ -249,7 +249,7 @@ describe("a replica's metrics", () => {
     expect(text()).toMatch(/^strongroom_raft_is_leader 1$/m);
     expect(text()).toMatch(/^strongroom_raft_leader_changes [1-9]/m);
     expect(text()).toMatch(/^strongroom_raft_term [1-9]/m);
-    expect(text()).toMatch(/^vault_raft_peers 3$/m);
+    await cluster.until(() => /^vault_raft_peers 3$/m.test(text()));
     expect(text()).toMatch(/^strongroom_wal_sync_count [1-9]/m);
     expect(text()).toMatch(/^strongroom_wal_group_entries_count [1-9]/m);
     expect(text()).toMatch(/^vault_raft_storage_stats_commit_index [1-9]/m);

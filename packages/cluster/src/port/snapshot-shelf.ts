@@ -134,6 +134,10 @@ export class SnapshotShelf {
 
   /** Calls `ready` with a snapshot at or above `index` and a reference to it, now or later. Returns a cancellation. */
   whenAt(index: number, ready: (snapshot: SnapshotReader) => void): () => void {
+    if (index <= this.#usable.appliedIndex && this.#waiters.length === 0) {
+      ready(this.take());
+      return () => {};
+    }
     const waiter = { index, ready };
     this.#waiters.push(waiter);
     this.#serve();

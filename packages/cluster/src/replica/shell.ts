@@ -48,6 +48,7 @@ interface Standby {
 }
 
 const STALL_TICKS = 4;
+const METRICS_TICKS = 4;
 const HAND_OVER_POLL_MS = 10;
 
 export class ReplicaShell {
@@ -72,6 +73,7 @@ export class ReplicaShell {
   #nextWorker = 1;
   #scheduled = false;
   #stopTicks: Cancel = () => {};
+  #ticks = 0;
   #lastTickMs: number;
   /** Running operations that use the table; closing waits for them. */
   #underWay = 0;
@@ -209,7 +211,7 @@ export class ReplicaShell {
     const nowMs = this.#parts.clock.monotonicMs();
     const gapMs = Math.round(nowMs - this.#lastTickMs);
     this.#lastTickMs = nowMs;
-    this.#metrics.look(this.#replica.status());
+    if (this.#ticks++ % METRICS_TICKS === 0) this.#metrics.look(this.#replica.status());
     if (gapMs > STALL_TICKS * this.#options.tickMs) {
       this.#metrics.stalled(gapMs);
       this.#stallWarning.blocked(gapMs, nowMs);

@@ -155,8 +155,15 @@ export class LogClock {
   }
 
   #reachedByMost(voters: readonly number[], now: Instant): number | undefined {
-    const latestFirst = this.#clocksOf(voters, now).sort((a, b) => b - a);
-    return latestFirst[Math.floor(voters.length / 2)];
+    // Runs in every turn. For so few clocks, counting costs less than sorting.
+    const clocks = this.#clocksOf(voters, now);
+    let latestMs: number | undefined;
+    for (const clockMs of clocks) {
+      let reached = 0;
+      for (const otherMs of clocks) if (otherMs >= clockMs) reached++;
+      if (reached > voters.length / 2) latestMs = Math.max(latestMs ?? clockMs, clockMs);
+    }
+    return latestMs;
   }
 
   #clocksOf(voters: readonly number[], now: Instant): number[] {

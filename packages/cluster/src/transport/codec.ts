@@ -323,7 +323,7 @@ interface Envelope extends Route {
   readonly term: Term;
 }
 
-function decodeAppend(reader: ByteReader, envelope: Envelope): MsgApp {
+function decodeAppend(reader: ByteReader, { from, to, term: leaderTerm }: Envelope): MsgApp {
   const logTerm = reader.u48() as Term;
   const index = reader.u48();
   const commit = reader.u48() as Index;
@@ -335,7 +335,7 @@ function decodeAppend(reader: ByteReader, envelope: Envelope): MsgApp {
     if (type === undefined) throw new PeerCodecError("an entry of an unknown type");
     return { term, index: at as Index, type, data: reader.bytes() };
   });
-  return { type: "MsgApp", ...envelope, logTerm, index: index as Index, commit, entries };
+  return { type: "MsgApp", from, to, term: leaderTerm, logTerm, index: index as Index, commit, entries };
 }
 
 function decodeSnapshot(reader: ByteReader, envelope: Envelope): MsgSnap {

@@ -3,7 +3,7 @@
  * 64 KiB at most, so that a heartbeat never waits behind a large entry: that is sent in parts, with other frames
  * between them.
  */
-import { ByteReader, ByteWriter, fromUtf8, StrongroomError, utf8 } from "@strongroom/runtime";
+import { ByteReader, ByteWriter, fromUtf8, StrongroomError, slabBytes, utf8 } from "@strongroom/runtime";
 
 /** Bytes from a peer that are not a frame, or a frame in the wrong place. */
 export class FrameError extends StrongroomError {
@@ -54,7 +54,7 @@ export class FrameBuilder {
 
   constructor(kind: FrameKind, wallMs: number, capacityBytes: number) {
     // A placeholder for the length, which is written last.
-    this.writer = new ByteWriter(FRAME_HEADER_BYTES + capacityBytes).u32(0).u8(FRAME_VERSION);
+    this.writer = new ByteWriter(slabBytes(FRAME_HEADER_BYTES + capacityBytes)).u32(0).u8(FRAME_VERSION);
     this.writer.u8(KIND_CODE[kind]).u48(wallMs);
   }
 
@@ -66,7 +66,7 @@ export class FrameBuilder {
   /** The frame's bytes, which the caller owns; nothing may be written afterwards. */
   seal(): Uint8Array {
     const bytes = this.writer.view();
-    new DataView(bytes.buffer, bytes.byteOffset, 4).setUint32(0, bytes.length - 4);
+    new ByteWriter(bytes).u32(bytes.length - 4);
     return bytes;
   }
 }
@@ -126,7 +126,7 @@ export class FrameReader {
 /** The whole frame's length; undefined before its first four bytes have arrived. */
 function frameLength(start: Uint8Array): number | undefined {
   if (start.length < 4) return undefined;
-  const length = 4 + new DataView(start.buffer, start.byteOffset, 4).getUint32(0);
+  const length = 4 + new ByteReader(start).u32();
   if (length < FRAME_HEADER_BYTES || length > MAX_FRAME_BYTES) throw new FrameError(`a frame of ${length} bytes`);
   return length;
 }
