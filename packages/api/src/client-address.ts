@@ -3,5 +3,6 @@
  * dual-stack listeners report (RFC 4291 §2.5.5.2).
  */
 export function clientAddress(address: string | undefined): string {
-  return (address ?? "").replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
+  if (address?.startsWith("::") !== true) return address ?? "";
+  return address.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
 }

@@ -3,7 +3,7 @@
  * buffered.
  */
 import type { Row, Transaction } from "@strongroom/storage";
-import { keyAfter, mapKey, prefixRange } from "@strongroom/storage";
+import { keyAfter, prefixRange } from "@strongroom/storage";
 import { type DecodedRows, MAX_DECODED_BYTES } from "./decoded-rows.ts";
 import { Directory, nameBelow } from "./directory.ts";
 import { ListTooLargeError } from "./errors.ts";
@@ -72,17 +72,17 @@ export class BarrierView {
    * the same for a path, and its result must not be changed.
    */
   decoded<T>(path: string, decode: (value: Uint8Array) => T): T | undefined {
-    const { tx, decodedRows } = this.#parts;
+    const { tx, decodedRows, names, scope, sealer } = this.#parts;
     // This transaction's own writes are not cached.
     if (decodedRows === undefined || tx.dirty) {
       const value = this.get(path);
       return value === undefined ? undefined : decode(value);
     }
-    const storageKey = this.storageKey(path);
-    const id = mapKey(storageKey);
+    sealer.assertOpen();
+    const { key: storageKey, id } = names.leaf(scope, path);
     const known = decodedRows.get(id, tx.appliedIndex);
     if (known !== undefined) {
-      tx.know(storageKey, known.row);
+      tx.know(storageKey, known.row, id);
       return known.value as T | undefined;
     }
     const opened = this.get(path);

@@ -7,7 +7,7 @@
  * keys: first its adjacent leaves, then its sub-directories, each a range that one seek skips.
  */
 import { assert, concatBytes } from "@strongroom/runtime";
-import { KEY_KIND, makeKey } from "@strongroom/storage";
+import { KEY_KIND, makeKey, mapKey } from "@strongroom/storage";
 import { leafSegments, MAX_PATH_BYTES } from "./path.ts";
 
 export const NAMESPACE_ID_BYTES = 4;
@@ -43,10 +43,16 @@ interface Directory {
 }
 
 /** The cached names of one scope, by path. */
+interface Leaf {
+  readonly key: Uint8Array;
+  /** `mapKey` of the key. */
+  readonly id: string;
+}
+
 interface ScopeNames {
   readonly root: Directory;
   readonly directories: Map<string, Directory>;
-  readonly leaves: Map<string, Uint8Array>;
+  readonly leaves: Map<string, Leaf>;
 }
 
 /** Hashes names and caches the hashes until `clear`. Not shared between threads. `path.ts` defines the paths. */
@@ -71,14 +77,20 @@ export class NameHasher {
 
   /** The storage key of a leaf, which must not be changed. Throws `InvalidPathError`. */
   leafKey(scope: Scope, path: string): Uint8Array {
+    return this.leaf(scope, path).key;
+  }
+
+  /** Throws `InvalidPathError`. */
+  leaf(scope: Scope, path: string): Leaf {
     const names = this.#names(scope);
     const cached = names.leaves.get(path);
     if (cached !== undefined) return cached;
     leafSegments(path);
     const key = this.#childKey(names, path, TAG.leaf);
     this.#countOne();
-    names.leaves.set(path, key);
-    return key;
+    const leaf = { key, id: mapKey(key) };
+    names.leaves.set(path, leaf);
+    return leaf;
   }
 
   /** The prefix of all keys in the directory. For the root of the mount, that of its scope. */

@@ -90,7 +90,12 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return after;
 }
 
+const shortKey = Buffer.alloc(256);
+
 /** A key as a string with one character for each byte, for `Map`s. Strings compare as the keys do. */
 export function mapKey(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString("latin1");
+  if (key.length > shortKey.length) return Buffer.from(key).toString("latin1");
+  // V8 keeps a small array in its heap, and `key.buffer` would move it into an allocation of its own.
+  shortKey.set(key);
+  return shortKey.toString("latin1", 0, key.length);
 }

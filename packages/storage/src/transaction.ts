@@ -50,8 +50,11 @@ export class Transaction {
 
   /** Reads and guards the row. A row that this transaction itself wrote has `ABSENT_REVISION` and needs no guard. */
   get(key: Uint8Array): Row | undefined {
+    return this.#get(mapKey(key), key);
+  }
+
+  #get(id: string, key: Uint8Array): Row | undefined {
     this.#assertRunning();
-    const id = mapKey(key);
     const written = this.#writes.get(id);
     if (written !== undefined) return rowOf(written);
     const row = this.#read(id, key);
@@ -66,10 +69,9 @@ export class Transaction {
   }
 
   /** As `get` for a row that the caller already knows: `row` is what the snapshot has at `key`. */
-  know(key: Uint8Array, row: Row | undefined): void {
-    const id = mapKey(key);
+  know(key: Uint8Array, row: Row | undefined, id: string = mapKey(key)): void {
     if (!this.#rows.has(id)) this.#rows.set(id, row);
-    this.get(key);
+    this.#get(id, key);
   }
 
   /** As `get`, without a guard. */
@@ -81,9 +83,8 @@ export class Transaction {
   }
 
   /** Guards the row as `get` would. The caller knows that it has this revision in the snapshot. */
-  guard(key: Uint8Array, revision: Revision): void {
+  guard(key: Uint8Array, revision: Revision, id: string = mapKey(key)): void {
     this.#assertRunning();
-    const id = mapKey(key);
     if (this.#readOnly || this.#guards.has(id) || this.#writes.has(id)) return;
     this.#guards.set(id, { kind: "point", key: this.#ownKey(id, key), revision });
   }

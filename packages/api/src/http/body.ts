@@ -45,14 +45,14 @@ export function readBody(request: IncomingMessage, reading: BodyReading): Promis
   return new Promise((resolve, reject) => {
     const reader = new BodyReader(request, reading, { resolve, reject });
     request.on("data", (chunk: Buffer) => reader.add(chunk));
-    request.once("end", () => reader.end());
-    request.once("close", () => {
+    request.on("end", () => reader.end());
+    request.on("close", () => {
       // This event follows every request, so the error is created only if the request is incomplete.
       if (!request.complete) {
         reader.fail(new ClientGoneError("the connection closed before the request was complete"));
       }
     });
-    request.once("error", (cause) => reader.fail(new ClientGoneError("the request could not be read", { cause })));
+    request.on("error", (cause) => reader.fail(new ClientGoneError("the request could not be read", { cause })));
   });
 }
 

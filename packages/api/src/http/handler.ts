@@ -233,7 +233,10 @@ export class HttpHandler {
     if (operation === undefined) throw new ListenerRefusalError(405, []);
     if (operation === "list" && !path.endsWith("/")) path += "/";
     const coreRequest: MutableCoreRequest = {
-      ...incoming,
+      id: incoming.id,
+      remoteAddress: incoming.remoteAddress,
+      remotePort: incoming.remotePort,
+      header: incoming.header,
       clientCertificates: () => this.#clientCertificates(request),
       answerHeaders: (added) => {
         incoming.answerHeaders = added;
@@ -383,6 +386,8 @@ interface Incoming extends IncomingRequest {
   path: string;
   namespace: string;
   remoteAddress: string;
+  readonly remotePort: number;
+  readonly header: (name: string) => readonly string[];
   token?: Uint8Array;
   /** True once the core has received the request; from then on the core records it. */
   forwarded: boolean;

@@ -148,6 +148,7 @@ export class MethodShim {
     const bytes = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
     this.#held = NOTHING;
     for (const { method, bytes: name } of SHIMMED) {
+      if (bytes[0] !== name[0]) continue;
       const length = Math.min(name.length, bytes.length);
       if (name.compare(bytes, 0, length, 0, length) !== 0) continue;
       if (length < name.length) {

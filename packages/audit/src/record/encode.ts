@@ -22,8 +22,8 @@ export interface EncodeOptions {
 export interface EncodedAuth {
   readonly before: string;
   readonly after: string;
-  readonly clientToken: string;
-  readonly accessor: string;
+  /** The token and its accessor as members of `request`. */
+  readonly token: string;
   /** Belongs to `request`. */
   readonly clientId: string;
 }
@@ -47,7 +47,12 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
     .text("token_type", auth.tokenType)
     .number("token_ttl", auth.tokenTtlSeconds)
     .text("token_issue_time", auth.tokenIssueTimeMs === undefined ? "" : formatTimestamp(auth.tokenIssueTimeMs));
-  return { before: before.inner, after: after.inner, clientToken: token, accessor, clientId: clientIdOf(auth) };
+  return {
+    before: before.flat(),
+    after: after.flat(),
+    token: tokenMembers(token, accessor),
+    clientId: clientIdOf(auth),
+  };
 }
 
 /**
@@ -69,27 +74,33 @@ export function authJson(auth: EncodedAuth | undefined, decision: AuditDecision 
   return members.object();
 }
 
-/** The value of `request`. */
+/** The value of `request`, as one flat string: both records of the request contain it. */
 export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined, options: EncodeOptions): string {
   const { salt } = options;
-  const { mount } = request;
-  const token = auth?.clientToken ?? (request.clientToken === undefined ? "" : salt.hash(request.clientToken));
-  const members = new Members()
-    .plain("id", request.id)
-    .plain("client_id", auth?.clientId ?? "")
-    .plain("operation", request.operation);
-  if (mount !== undefined) members.splice(mountJson(mount).request);
-  return members
-    .plain("client_token", token)
-    .text("client_token_accessor", auth?.accessor ?? hashedAccessor(request.clientTokenAccessor, options))
-    .json("namespace", namespaceJson(request))
-    .text("path", request.path)
-    .json("data", requestData(request, salt))
-    .text("remote_address", request.remoteAddress)
-    .number("remote_port", request.remotePort)
-    .number("wrap_ttl", request.wrapTtlSeconds)
-    .json("headers", headersJson(request.headers))
-    .object();
+  const { mount, clientToken, clientTokenAccessor } = request;
+  const parts = ['{"id":"', request.id, '"'];
+  if (auth !== undefined) parts.push(',"client_id":"', auth.clientId, '"');
+  if (request.operation !== "") parts.push(',"operation":"', request.operation, '"');
+  if (mount !== undefined) parts.push(",", mountJson(mount).request);
+  const token =
+    auth?.token ??
+    tokenMembers(clientToken === undefined ? "" : salt.hash(clientToken), hashedAccessor(clientTokenAccessor, options));
+  if (token !== "") parts.push(",", token);
+  parts.push(',"namespace":', namespaceJson(request));
+  if (request.path !== "") parts.push(',"path":', quote(request.path));
+  const data = requestData(request, salt);
+  if (data !== "" && data !== "{}") parts.push(',"data":', data);
+  if (request.remoteAddress !== "") parts.push(',"remote_address":', quote(request.remoteAddress));
+  if (request.remotePort !== 0) parts.push(',"remote_port":', String(request.remotePort));
+  if ((request.wrapTtlSeconds ?? 0) !== 0) parts.push(',"wrap_ttl":', String(request.wrapTtlSeconds));
+  const headers = headersJson(request.headers);
+  if (headers !== "") parts.push(',"headers":', headers);
+  parts.push("}");
+  return parts.join("");
+}
+
+function tokenMembers(token: string, accessor: string): string {
+  return new Members().text("client_token", token).text("client_token_accessor", accessor).flat();
 }
 
 /** The value of `response`, or empty. `granted`: its `auth`, from `authJson`. */
@@ -214,7 +225,8 @@ function mountJson(mount: AuditMount): MountText {
         .text("mount_type", mount.type)
         .text("mount_accessor", mount.accessor)
         .text(version, mount.runningVersion)
-        .text("mount_class", mount.class).inner;
+        .text("mount_class", mount.class)
+        .flat();
     text = { request: encode("mount_running_version"), response: encode("mount_running_plugin_version") };
     mountTexts.set(mount, text);
   }
@@ -247,9 +259,9 @@ class Members {
     return value === true ? this.splice(`"${name}":true`) : this;
   }
 
-  /** For text that certainly needs no escaping: an id or an HMAC. */
-  plain(name: string, text: string): this {
-    return text === "" ? this : this.splice(`"${name}":"${text}"`);
+  /** For text that many records contain. V8 keeps a concatenation as a tree, and would walk it for each record. */
+  flat(): string {
+    return Buffer.from(this.inner).toString();
   }
 
   splice(members: string): this {

@@ -191,7 +191,9 @@ function endOfString(json: Buffer, start: number): number {
 /** True if the key from `start` to `end` is "password", with any escapes. */
 function isPassword(json: Buffer, start: number, end: number): boolean {
   const first = json[start + 1];
-  return (first === 0x70 || first === BACKSLASH) && decoded(json, start, end).toString() === "password";
+  const second = json[start + 2];
+  const mayBe = first === BACKSLASH || (first === 0x70 && (second === 0x61 || second === BACKSLASH));
+  return mayBe && decoded(json, start, end).toString() === "password";
 }
 
 function endOfNumber(json: Buffer, start: number): number {
@@ -202,8 +204,8 @@ function endOfNumber(json: Buffer, start: number): number {
 
 /** The text of the string from `start` to `end`, quotes included: its own bytes, or decoded if it has escapes. */
 function decoded(json: Buffer, start: number, end: number): Buffer | string {
-  const slash = json.subarray(start, end).indexOf(BACKSLASH);
-  return slash < 0 ? json.subarray(start + 1, end - 1) : (JSON.parse(json.toString("utf8", start, end)) as string);
+  const text = json.subarray(start + 1, end - 1);
+  return text.includes(BACKSLASH) ? (JSON.parse(json.toString("utf8", start, end)) as string) : text;
 }
 
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)$/;

@@ -46,14 +46,14 @@ export interface AuditRequest {
   /** 0 if unknown. */
   readonly remotePort: number;
   /** The presented token, valid or not. */
-  readonly clientToken?: Uint8Array;
-  readonly clientTokenAccessor?: string;
-  readonly mount?: AuditMount;
+  readonly clientToken?: Uint8Array | undefined;
+  readonly clientTokenAccessor?: string | undefined;
+  readonly mount?: AuditMount | undefined;
   /** Validated JSON; absent if the request had no readable body. */
-  readonly body?: Uint8Array;
-  readonly query?: ReadonlyMap<string, readonly string[]>;
-  readonly wrapTtlSeconds?: number;
-  readonly headers?: ReadonlyMap<string, readonly string[]>;
+  readonly body?: Uint8Array | undefined;
+  readonly query?: ReadonlyMap<string, readonly string[]> | undefined;
+  readonly wrapTtlSeconds?: number | undefined;
+  readonly headers?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
 export interface AuditDecision {

@@ -135,13 +135,13 @@ export class AuditTrail {
       namespaceId: place?.namespace.id,
       remoteAddress,
       remotePort: remotePort ?? 0,
-      ...(token === undefined ? undefined : { clientToken: token }),
-      ...(entry === undefined ? undefined : { clientTokenAccessor: entry.accessor }),
-      ...(mount === undefined ? undefined : { mount: auditMount(mount, this.#version) }),
-      ...(body === undefined ? undefined : { body: body.bytes() }),
-      ...(query === undefined ? undefined : { query }),
-      ...(wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds }),
-      ...(headers.length === 0 || header === undefined ? undefined : { headers: this.#headers(headers, header) }),
+      clientToken: token,
+      clientTokenAccessor: entry?.accessor,
+      mount: mount && auditMount(mount, this.#version),
+      body: body?.bytes(),
+      query,
+      wrapTtlSeconds,
+      headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }
 

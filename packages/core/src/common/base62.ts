@@ -20,11 +20,24 @@ export function randomBase62(entropy: Entropy, length: number): Uint8Array {
   return text;
 }
 
+const HEX_DIGITS = "0123456789abcdef";
+/** Where the digits of each byte begin. */
+const UUID_PLACES = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+const DASHES = Buffer.alloc(36, "-");
+const uuid = Buffer.from(DASHES);
+
 /** A UUIDv4 (RFC 9562 §5.4) in its text form. */
 export function randomUuid(entropy: Entropy): string {
   const bytes = entropy.bytes(16);
   bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
   bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
-  const hex = Buffer.from(bytes.buffer, bytes.byteOffset, 16).toString("hex");
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  for (let i = 0; i < UUID_PLACES.length; i++) {
+    const [byte, at] = [bytes[i] as number, UUID_PLACES[i] as number];
+    uuid[at] = HEX_DIGITS.charCodeAt(byte >> 4);
+    uuid[at + 1] = HEX_DIGITS.charCodeAt(byte & 0x0f);
+  }
+  const text = uuid.toString("latin1");
+  // Some UUIDs are credentials.
+  uuid.set(DASHES);
+  return text;
 }

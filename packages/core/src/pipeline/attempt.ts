@@ -231,8 +231,7 @@ export class Attempt {
     );
     const renderIdentity = (text: string): string | undefined =>
       renderFor(identities.of(tx, this.#bearer?.entry.entityId ?? ""), text);
-    const functions = { generatePassword, renderIdentity, others };
-    const context = { storage, nowMs, mount: target.mount, entropy, timers, ...functions };
+    const context = { storage, nowMs, mount: target.mount, entropy, timers, generatePassword, renderIdentity, others };
     return prepared === undefined ? context : { ...context, prepared: prepared.value };
   }
 

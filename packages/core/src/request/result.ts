@@ -18,14 +18,12 @@ export function engineResult(response: LogicalResponse, mountType: string): Core
   const warned = warnings === undefined || warnings.length === 0 ? undefined : warnings;
   const rest = warned === undefined ? { mountType } : { mountType, warnings: warned };
   switch (response.kind) {
-    case "data":
-      return {
-        kind: "data",
-        status: response.status ?? 200,
-        data: response.data,
-        ...rest,
-        ...(response.wrappedAccessor === undefined ? undefined : { wrappedAccessor: response.wrappedAccessor }),
-      };
+    case "data": {
+      const { status = 200, data, wrappedAccessor } = response;
+      const result = { kind: "data", status, data, mountType } as const;
+      if (wrappedAccessor !== undefined) return { ...result, ...rest, wrappedAccessor };
+      return warned === undefined ? result : { ...result, ...rest };
+    }
     case "list":
       return { kind: "data", status: 200, data: { keys: response.keys }, ...rest };
     case "empty":

@@ -43,7 +43,7 @@ export class TokenStore {
     const cached = this.#cache.get(id, tx.appliedIndex);
     // The cache does not have this transaction's own writes.
     if (cached !== undefined && !tx.dirty) {
-      if (mode === "write") tx.guard(rowKey, cached.revision);
+      if (mode === "write") tx.guard(rowKey, cached.revision, id);
       return cached.entry;
     }
     const row = mode === "read" ? tx.peek(rowKey) : tx.get(rowKey);
