@@ -53,7 +53,8 @@ async function untilShown(host: string): Promise<void> {
   expect(hosts).toEqual([host]);
 }
 
-it("all listeners serve a renewed certificate after SIGHUP, and the node stays unsealed", async () => {
+/** Starts the server with a certificate that it does not watch. Returns the root token. */
+async function start(): Promise<string> {
   renew("first.example");
   const tls = { tls_cert_file: file("tls.crt"), tls_key_file: file("tls.key"), tls_auto_reload: false };
   const config = {
@@ -65,7 +66,11 @@ it("all listeners serve a renewed certificate after SIGHUP, and the node stays u
   const { rootToken } = await server.initialize();
   await untilShown("first.example");
   for (let i = 0; i < 200 && !server.output.includes("server started"); i++) await sleep(50);
+  return rootToken;
+}
 
+it("all listeners serve a renewed certificate after SIGHUP, and the node stays unsealed", async () => {
+  const rootToken = await start();
   writeFileSync(file("tls.crt"), "");
   process.kill(server.pid, "SIGHUP");
   for (let i = 0; i < 200 && !server.output.includes("keeps its old certificate"); i++) await sleep(50);
@@ -80,4 +85,28 @@ it("all listeners serve a renewed certificate after SIGHUP, and the node stays u
   // Sealing starts other workers.
   await server.call("PUT", "sys/seal", {}, rootToken);
   await untilShown("second.example");
+});
+
+it("sys/config/reload reloads only the subsystem that it names, and reports a failure", async () => {
+  const rootToken = await start();
+  const reload = async (subsystem: string, token = rootToken): Promise<number> =>
+    (await server.call("POST", `sys/config/reload/${subsystem}`, {}, token)).status;
+  const levels = async (): Promise<unknown> =>
+    (await server.call("GET", "sys/loggers", undefined, rootToken)).json["data"];
+  expect([await reload("tls", "invalid"), await reload("license")]).toEqual([403, 404]);
+
+  const configured = await levels();
+  await server.call("POST", "sys/loggers", { level: "debug" }, rootToken);
+  renew("second.example");
+  expect(await reload("audit")).toBe(204);
+  expect(await levels()).not.toEqual(configured);
+  expect(await reload("log-level")).toBe(204);
+  expect(await levels()).toEqual(configured);
+  expect(await shownHosts()).toEqual(["first.example"]);
+  expect(await reload("tls")).toBe(204);
+  await untilShown("second.example");
+
+  for (const name of ["tls.crt", "tls.json"]) writeFileSync(file(name), "{");
+  expect([await reload("tls"), await reload("log-level")]).toEqual([400, 400]);
+  expect(await shownHosts()).toEqual(["second.example"]);
 });

@@ -136,7 +136,8 @@ interface DevParts {
 }
 
 /** The environment of the development server. */
-type DevWorld = Pick<WorkerHostParts, "clock" | "timers" | "entropy" | "logger" | "logs"> & {
+type DevWorld = Pick<WorkerHostParts, "clock" | "timers" | "entropy" | "logger"> & {
+  readonly logs: SharedLog;
   readonly metrics: MetricsRegistry;
 };
 
@@ -155,13 +156,19 @@ async function serveWith({
   prepareAuditDirectory(settings, world);
   const turnover = WorkerTurnover.create();
   let made: DevCredentials | undefined;
-  const worker = await WorkerHost.open({
+  const worker: WorkerHost = await WorkerHost.open({
     ...world,
     settings,
     index: 0,
     keys,
     channel: workerEnd,
     allMetrics: async () => [world.metrics.snapshot(), await processMetrics([])],
+    // A development server has no certificate files to read.
+    reload: async (subsystem) => {
+      if (subsystem === "audit") worker.reopenAuditDevices();
+      if (subsystem === "log-level") world.logs.configure(settings.logLevel);
+      return true;
+    },
     onCertified: () => void replica.certified().catch((error: unknown) => fail(asError(error))),
     // No other thread can take over: after sealing, a development server is unsealed with its key share.
     turnover,

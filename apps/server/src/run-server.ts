@@ -1,6 +1,7 @@
 /** `strongroom server`: reads the configuration, starts the node, and runs until it is asked to stop. */
 import { writeFileSync } from "node:fs";
 import { formatHostPort, NodeIdentity } from "@strongroom/cluster/node";
+import type { Subsystem } from "@strongroom/core";
 import { asError, LOG_LEVEL_NAMES, type Logger, type LogLevel, logLevelOf, sleep, VERSION } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
@@ -30,6 +31,9 @@ export interface ServerArguments {
   readonly devTlsCertDir?: string | undefined;
   readonly devClusterJson?: string | undefined;
 }
+
+/** Each returns false if it has failed, and logs the reason. */
+type Reloaders = Readonly<Record<Subsystem, () => boolean>>;
 
 /** A member must hear of a node that has just joined before it certifies it. */
 const CERTIFICATE_WAIT_MS = 10_000;
@@ -67,12 +71,9 @@ export async function runServer(args: ServerArguments): Promise<number> {
   const retryJoin = new RetryJoin(resolved, { ...world, logger });
   const settings = retryJoin.isPossible ? { ...resolved, joinToken: await retryJoin.ask() } : resolved;
   await requireFreeAddresses([...settings.listeners, ...settings.grpcListeners]);
+  const reloaders = Promise.withResolvers<Reloaders>();
   // A renewal may send the signal while the node starts; without a handler it would end the process.
-  let isReloadDue = false;
-  let reload = (): void => {
-    isReloadDue = true;
-  };
-  process.on("SIGHUP", () => reload());
+  process.on("SIGHUP", () => void reloaders.promise.then((ready) => reloadAll(ready, logger)));
   const ended = Promise.withResolvers<number>();
   const joinsNow =
     settings.joinToken !== undefined && NodeIdentity.open(settings.dataDirectory).membership === undefined;
@@ -86,6 +87,7 @@ export async function runServer(args: ServerArguments): Promise<number> {
       certificates?.reload();
       certified.resolve();
     },
+    reload: async (subsystem) => (await reloaders.promise)[subsystem](),
     onFatal: (error) => {
       logger.error("this node is stopping", { error });
       ended.resolve(1);
@@ -111,14 +113,14 @@ export async function runServer(args: ServerArguments): Promise<number> {
   if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}\n`);
   process.stdout.write(banner({ ...settings, caFingerprint: generatedCaFingerprint(config, world) }));
   stopOnSignals(ended, logger);
-  reload = () => {
-    logger.info("reloading certificates, log level and audit devices");
-    supervisor.reopenAuditDevices();
-    certificates.reload();
-    if (logLevel === undefined) reloadLogLevel(args, logs, logger);
-    else logs.configure(logLevel);
-  };
-  if (isReloadDue) reload();
+  reloaders.resolve({
+    audit: () => {
+      supervisor.reopenAuditDevices();
+      return true;
+    },
+    tls: () => certificates.reload(),
+    "log-level": () => reloadLogLevel(args, logs, logger),
+  });
   notifyReady(process.env, logger);
   const stopTrimming = trimIdleHeap(nodeTimers);
   const code = await ended.promise;
@@ -145,13 +147,20 @@ async function joinLater(
   }
 }
 
+function reloadAll(reloaders: Reloaders, logger: Logger): void {
+  logger.info("reloading certificates, log level and audit devices");
+  for (const reload of Object.values(reloaders)) reload();
+}
+
 /** The rest of the configuration takes effect at the next start. */
-function reloadLogLevel(args: ServerArguments, logs: SharedLog, logger: Logger): void {
+function reloadLogLevel(args: ServerArguments, logs: SharedLog, logger: Logger): boolean {
   try {
-    const { logLevel } = readConfig(args.configFiles, args.overrides);
-    logs.configure(logLevel);
+    const { logLevel, configFiles, overrides } = args;
+    logs.configure(logLevel === undefined ? readConfig(configFiles, overrides).logLevel : levelOf(logLevel));
+    return true;
   } catch (error) {
     logger.error("keeping the log level: the configuration cannot be read", { error: asError(error) });
+    return false;
   }
 }
 

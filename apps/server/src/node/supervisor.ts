@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { SharedKeys } from "@strongroom/barrier";
+import type { Subsystem } from "@strongroom/core";
 import {
   asError,
   type Clock,
@@ -43,6 +44,8 @@ export interface SupervisorParts {
   readonly onFatal: (error: Error) => void;
   /** The listeners' certificate in the data directory is a new one. */
   readonly onHttpsCertificate: () => void;
+  /** Serves `sys/config/reload`. False if the reload failed. */
+  readonly reload: (subsystem: Subsystem) => Promise<boolean>;
 }
 
 class ThreadFailedError extends StrongroomError {
@@ -235,6 +238,13 @@ export class Supervisor {
         void this.#collectMetrics().then((snapshots) =>
           worker.thread.postMessage({ type: "all-metrics", id: message.id, snapshots } satisfies ToWorkerThread),
         );
+        return;
+      case "reload":
+        void this.#parts
+          .reload(message.subsystem)
+          .then((succeeded) =>
+            worker.thread.postMessage({ type: "reloaded", id: message.id, succeeded } satisfies ToWorkerThread),
+          );
         return;
       case "closed":
         void worker.thread.terminate();

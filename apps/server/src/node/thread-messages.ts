@@ -1,5 +1,6 @@
 /** Messages between the main thread and the others, apart from the replica's channels. */
 import type { MessagePort } from "node:worker_threads";
+import type { Subsystem } from "@strongroom/core";
 import type { MetricsSnapshot } from "@strongroom/runtime";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -48,6 +49,7 @@ export type ToWorkerThread =
   | { readonly type: "certificates"; readonly certificates: ListenerCertificates }
   | { readonly type: "metrics"; readonly id: number }
   | { readonly type: "all-metrics"; readonly id: number; readonly snapshots: readonly MetricsSnapshot[] }
+  | { readonly type: "reloaded"; readonly id: number; readonly succeeded: boolean }
   | { readonly type: "close"; readonly graceMs: number };
 
 export type FromWorkerThread =
@@ -57,6 +59,7 @@ export type FromWorkerThread =
   | { readonly type: "certified" }
   /** The listeners' certificate in the data directory is a new one. */
   | { readonly type: "https-certificate" }
+  | { readonly type: "reload"; readonly id: number; readonly subsystem: Subsystem }
   | { readonly type: "restart-workers" }
   | { readonly type: "fatal"; readonly message: string }
   | { readonly type: "closed" };

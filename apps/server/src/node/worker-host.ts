@@ -100,6 +100,7 @@ export class WorkerHost {
         hostInfo: () => hostInfo(settings.dataDirectory, clock),
         configuration: () => sanitizedSettings(settings),
         runningRequests: () => census.collect(),
+        reload: parts.reload,
       },
       backends: BACKENDS,
       clock,

@@ -2,7 +2,7 @@
 import type { BodyMemory } from "@strongroom/api";
 import type { SharedKeys } from "@strongroom/barrier";
 import type { WorkerChannel } from "@strongroom/cluster";
-import type { Core, NodeLogs } from "@strongroom/core";
+import type { Core, NodeLogs, Subsystem } from "@strongroom/core";
 import type { Clock, Entropy, Logger, MetricsRegistry, MetricsSnapshot, Timers } from "@strongroom/runtime";
 import type { WorkerTurnover } from "../seal/worker-turnover.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -20,6 +20,8 @@ export interface WorkerHostParts {
   readonly metrics: MetricsRegistry;
   /** Metrics of all threads of the node. */
   readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;
+  /** Reloads for all threads of the node. False if that failed. */
+  readonly reload: (subsystem: Subsystem) => Promise<boolean>;
   readonly onCertified: () => void;
   /** The listeners' certificate in the data directory is a new one. */
   readonly onHttpsCertificate?: () => void;

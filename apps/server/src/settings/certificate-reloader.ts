@@ -55,9 +55,11 @@ export class CertificateReloader {
     );
   }
 
-  /** Reads all files again now. */
-  reload(): void {
-    this.#reload([...this.#listeners, ...this.#grpcListeners], true);
+  /** Reads all files again now. False if a listener cannot use its files. */
+  reload(): boolean {
+    const listeners = [...this.#listeners, ...this.#grpcListeners];
+    this.#reload(listeners, true);
+    return listeners.every(({ problem }) => problem === undefined);
   }
 
   close(): void {

@@ -3,6 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { BodyMemory } from "@strongroom/api";
 import { SharedKeys } from "@strongroom/barrier";
 import { portChannel } from "@strongroom/cluster";
+import type { Subsystem } from "@strongroom/core";
 import { asError, MetricsRegistry, type MetricsSnapshot, present } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
@@ -26,6 +27,7 @@ const metrics = new MetricsRegistry();
 const tell = (message: FromWorkerThread): void => main.postMessage(message);
 const onFatal = (error: Error): void => tell({ type: "fatal", message: error.message });
 const waiting = new Map<number, (snapshots: readonly MetricsSnapshot[]) => void>();
+const reloading = new Map<number, (succeeded: boolean) => void>();
 /** This worker was asked to end, and accepts no new connections. */
 const replaced = Promise.withResolvers<void>();
 let nextId = 1;
@@ -35,6 +37,14 @@ function allMetrics(): Promise<readonly MetricsSnapshot[]> {
   return new Promise((resolve) => {
     waiting.set(id, resolve);
     tell({ type: "all-metrics", id });
+  });
+}
+
+function reload(subsystem: Subsystem): Promise<boolean> {
+  const id = nextId++;
+  return new Promise((resolve) => {
+    reloading.set(id, resolve);
+    tell({ type: "reload", id, subsystem });
   });
 }
 
@@ -57,6 +67,7 @@ try {
     logs,
     metrics,
     allMetrics,
+    reload,
     onCertified: () => tell({ type: "certified" }),
     onHttpsCertificate: () => tell({ type: "https-certificate" }),
     turnover: WorkerTurnover.attach(turnoverBuffer),
@@ -77,6 +88,10 @@ try {
       case "all-metrics":
         waiting.get(message.id)?.(message.snapshots);
         waiting.delete(message.id);
+        return;
+      case "reloaded":
+        reloading.get(message.id)?.(message.succeeded);
+        reloading.delete(message.id);
         return;
       case "reopen":
         host.reopenAuditDevices();

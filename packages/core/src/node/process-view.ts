@@ -2,6 +2,11 @@
 import type { JsonMembers } from "../request/request.ts";
 import type { RunningRequest } from "../request/running-requests.ts";
 
+/** The parts of a node that SIGHUP reloads. */
+export const SUBSYSTEMS = ["audit", "tls", "log-level"] as const;
+
+export type Subsystem = (typeof SUBSYSTEMS)[number];
+
 export interface ProcessView {
   /** Processors, memory and disk, with the names of Vault's `sys/host-info`. */
   hostInfo(): Promise<JsonMembers>;
@@ -9,4 +14,6 @@ export interface ProcessView {
   configuration(): JsonMembers;
   /** The requests that all workers of the node are serving. */
   runningRequests(): Promise<readonly RunningRequest[]>;
+  /** False if new settings cannot be used. The node then keeps the old ones and logs the reason. */
+  reload(subsystem: Subsystem): Promise<boolean>;
 }

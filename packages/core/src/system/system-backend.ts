@@ -9,6 +9,7 @@ import { auditStatusPath } from "./audit/audit-status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
 import { corsPath } from "./config/cors.ts";
+import { reloadPath } from "./config/reload.ts";
 import { sanitizedStatePath } from "./config/sanitized-state.ts";
 import { uiHeaderPath, uiHeadersPath } from "./config/ui-headers.ts";
 import { custodianProofPath } from "./custodians/custodian-proof.ts";
@@ -115,6 +116,7 @@ const SYSTEM_PATHS = [
   ceremonyWatchPath,
   startRootTokenPath,
   corsPath,
+  reloadPath,
   sanitizedStatePath,
   uiHeaderPath,
   uiHeadersPath,

@@ -199,6 +199,7 @@ export class TestNode {
         },
       ),
       process: {
+        reload: async () => true,
         hostInfo: async () => ({}),
         configuration: () => ({}),
         runningRequests: async () => this.core.runningRequests(),
