@@ -81,6 +81,14 @@ describe("a login with IAM", () => {
     },
   );
 
+  it("counts against the rate limit of a role that it does not name", async () => {
+    const keys = await moto.createUser("busy");
+    await bind("busy", `${ACCOUNT}:user/busy`);
+    await api.write("sys/quotas/rate-limit/busy", { path: "auth/aws", role: "busy", rate: 1, interval: "1h" });
+    expect(await logIn("", keys)).toMatchObject({ status: 200 });
+    expect(await logIn("", keys)).toMatchObject(refusal(429, "rate limit quota exceeded"));
+  });
+
   it("is refused for a new user with the name of a bound one", async () => {
     await moto.createUser("bob");
     await bind("bob", `${ACCOUNT}:user/bob`);

@@ -80,6 +80,18 @@ describe("a certificate login", () => {
     }
   });
 
+  it("counts once against the rate limit of its role, named or not", async () => {
+    const quota = { path: "auth/it", role: "shop", rate: 4, interval: "1h" };
+    await mount.world.call("update", "sys/quotas/rate-limit/shop", { body: quota });
+    const named = (name: string) => mount.login("login", { ...showing(web), body: { name } });
+    // The first logins conflict over the new entity, so their transactions run again.
+    await Promise.all([login(web), login(web), login(web), named("shop")]);
+    await expect(login(web)).rejects.toThrow("rate limit quota exceeded");
+    await expect(named("shop")).rejects.toThrow("rate limit quota exceeded");
+    await mount.write("certs/a", { certificate: root.cert });
+    expect((await login(web)).metadata).toMatchObject({ cert_name: "a" });
+  });
+
   it("refuses a certificate with any changed byte", async () => {
     const { raw } = web.x509;
     const changes = fc.asyncProperty(fc.nat(raw.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {

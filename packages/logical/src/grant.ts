@@ -11,7 +11,7 @@ export type Internal = { readonly [key: string]: InternalValue };
 export type InternalValue = null | boolean | number | string | readonly InternalValue[] | Internal;
 
 export interface TokenGrant {
-  /** The role that admitted the login, for lease-count quotas. */
+  /** The role that admitted the login, for quotas. */
   readonly role?: string;
   readonly displayName: string;
   readonly policies: readonly string[];

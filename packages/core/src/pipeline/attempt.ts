@@ -35,6 +35,7 @@ import { claimUntilMs } from "./engine-effect.ts";
 import { type Grantee, grantLease, loginResult } from "./grants.ts";
 import { answeredHeaders, givenHeaders } from "./mount-headers.ts";
 import { otherPaths } from "./other-paths.ts";
+import { checkRoleRate } from "./rate-limit.ts";
 import { changesState, type Outcome, type RequestState, RunAgain } from "./request-state.ts";
 
 interface AttemptOptions {
@@ -173,6 +174,7 @@ export class Attempt {
   #engineAnswer(response: LogicalResponse, target: EngineTarget): CoreResult {
     const { tokens } = this.#services;
     if (response.kind === "auth") {
+      checkRoleRate(this.#services, this.#state, response.grant.role);
       const mfaHeaders = this.#state.request.header?.("x-vault-mfa") ?? [];
       const login = loginResult(
         this.#tx,

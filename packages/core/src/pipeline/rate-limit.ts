@@ -1,4 +1,4 @@
-/** Applies the rate limits to a request before anything else is done for it. */
+/** Applies the rate limits to a request before anything else is done for it, and to a login once its role is known. */
 import { LogicalError, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { Transaction } from "@strongroom/storage";
 import { enterNamespace, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -9,21 +9,47 @@ import type { RateLimit } from "../quotas/rate-limiter.ts";
 import { namespacePrefix } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
 import type { RequestBody } from "./request-body.ts";
+import type { RequestState } from "./request-state.ts";
 import type { RoutedRequest } from "./route.ts";
 
 type Services = Pick<CoreServices, "quotas" | "namespaces" | "limiter" | "mounts" | "dependencies">;
 
 /** Throws `QuotaError`. */
-export function checkRate(services: Services, routed: RoutedRequest): void {
-  const { quotas, limiter, dependencies } = services;
+export function checkRate(services: Services, state: RequestState): void {
+  const rules = rulesFor(services, state);
+  const limit = rules && limitOf(services, state, rules);
+  if (limit !== undefined) charge(services, state, limit, { isAudited: false });
+}
+
+/**
+ * Applies the limit of the role that admitted a login, which the body need not name. A login counts once, however often
+ * its transaction runs. Throws `QuotaError`.
+ */
+export function checkRoleRate(services: Services, state: RequestState, role: string | undefined): void {
+  if (state.charged?.refusal !== undefined) throw state.charged.refusal;
+  const limit = rulesFor(services, state)?.find({ namespace: state.namespace, path: state.request.path }, role);
+  if (limit === undefined || limit.role === "" || limit.name === state.charged?.limitName) return;
+  // The audit trail already has the request, so it needs the response.
+  charge(services, state, limit, { isAudited: true });
+}
+
+/** Undefined if no limit can apply. */
+function rulesFor({ quotas }: Services, { request }: RoutedRequest): QuotaRules<RateLimit> | undefined {
   const { settings, rules } = quotas.latest();
-  const { request } = routed;
-  const { remoteAddress } = request;
+  if (rules.isEmpty) return undefined;
   const path = namespacePrefix(request) + request.path;
-  if (rules.isEmpty || settings.exemptPaths.some((exempt) => covers(exempt, path))) return;
-  const limit = limitOf(services, routed, rules);
-  if (limit === undefined) return;
-  const decision = limiter.decide(limit, remoteAddress, dependencies.clock.monotonicMs());
+  return settings.exemptPaths.some((exempt) => covers(exempt, path)) ? undefined : rules;
+}
+
+function charge(
+  { quotas, limiter, dependencies }: Services,
+  state: RequestState,
+  limit: Named<RateLimit>,
+  { isAudited }: { readonly isAudited: boolean },
+): void {
+  const { settings } = quotas.latest();
+  const { request } = state;
+  const decision = limiter.decide(limit, request.remoteAddress, dependencies.clock.monotonicMs());
   const reset = String(decision.resetSeconds);
   const headers: [string, string][] = settings.responseHeaders
     ? [
@@ -34,8 +60,15 @@ export function checkRate(services: Services, routed: RoutedRequest): void {
     : [];
   if (!decision.allowed) headers.push(["Retry-After", reset]);
   if (headers.length > 0) request.answerHeaders?.(new Map(headers));
-  if (!decision.allowed)
-    throw new QuotaError({ type: "rate limit", name: limit.name, path, isAudited: settings.auditRefusals });
+  state.charged = { limitName: limit.name };
+  if (decision.allowed) return;
+  state.charged.refusal = new QuotaError({
+    type: "rate limit",
+    name: limit.name,
+    path: namespacePrefix(request) + request.path,
+    isAudited: isAudited || settings.auditRefusals,
+  });
+  throw state.charged.refusal;
 }
 
 /** The limit of a request, as far as this worker's own state shows its namespace and role. */

@@ -22,6 +22,8 @@ export interface RequestState extends RoutedRequest {
   stale: boolean;
   /** Set once an MFA service has decided on the login. */
   approvals?: Approvals;
+  /** The last rate limit that has counted the request. */
+  charged?: { readonly limitName: string; refusal?: Error };
   /** The response before wrapping. */
   unwrapped: CoreResult | undefined;
   /** True if something was changed: in the replicated state, or by an effect that has started. */
