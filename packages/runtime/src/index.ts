@@ -31,6 +31,7 @@ export type { MetricsSummary } from "./metrics-summary.ts";
 export { metricsSummary } from "./metrics-summary.ts";
 export { Networks } from "./networks.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
+export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { SecretBytes } from "./redacted.ts";
 export { slabBytes, slabCopy } from "./slab.ts";

@@ -6,9 +6,9 @@ import { type ClientRequest, request as httpRequest, type IncomingHttpHeaders, t
 import { request as httpsRequest } from "node:https";
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
+import { endpointOf, ProxyError, proxyFor } from "@strongroom/runtime";
 import { LogicalError } from "../errors.ts";
 import { describeNetworkFailure, type NetworkFailure, networkFailureOf } from "./network-failure.ts";
-import { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
 import { connectThrough, requestThrough } from "./proxy-request.ts";
 
 export interface HttpRequest {

@@ -6,8 +6,8 @@ import { unescape as percentDecode } from "node:querystring";
 import { addAbortSignal } from "node:stream";
 import { type ConnectionOptions, connect as tlsConnect } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { endpointOf, ProxyError } from "@strongroom/runtime";
 import { describeNetworkFailure } from "./network-failure.ts";
-import { endpointOf, ProxyError } from "./proxy-choice.ts";
 
 interface ProxiedRequest {
   readonly url: URL;

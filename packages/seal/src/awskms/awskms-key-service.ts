@@ -1,12 +1,12 @@
 /** Encrypts with a symmetric key of AWS KMS. Credentials come from the configuration, or as the AWS SDK finds them. */
-import { Agent as HttpAgent } from "node:http";
-import { Agent as HttpsAgent } from "node:https";
+
 import { DecryptCommand, EncryptCommand, KMSClient, KMSServiceException } from "@aws-sdk/client-kms";
 import { asError, copyBytes, present } from "@strongroom/runtime";
 import { problemOf } from "../common/json-client.ts";
 import { KeyServiceError, type KeyServiceProblem } from "../errors.ts";
 import type { EncryptedBytes, KeyService } from "../key-service.ts";
 import type { KeyServiceSettings } from "../key-service-settings.ts";
+import { requestHandler } from "./request-handler.ts";
 
 const ATTEMPTS = 2;
 const DENIED = /AccessDenied|UnrecognizedClient|Signature|Token|Credentials/;
@@ -20,10 +20,9 @@ export class AwsKmsKeyService implements KeyService {
     const accessKeyId = settings.text("access_key");
     const sessionToken = settings.text("session_token");
     this.#keyId = settings.required("kms_key_id");
-    const agents = { keepAlive: true, maxSockets: 4, proxyEnv: process.env };
     this.#client = new KMSClient({
       maxAttempts: ATTEMPTS,
-      requestHandler: { httpAgent: new HttpAgent(agents), httpsAgent: new HttpsAgent(agents) },
+      requestHandler: requestHandler(),
       ...(region === undefined ? {} : { region }),
       ...(endpoint === undefined ? {} : { endpoint }),
       ...(accessKeyId === undefined
