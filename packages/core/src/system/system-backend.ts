@@ -49,6 +49,7 @@ import { capabilitiesAccessorPath, capabilitiesPath, capabilitiesSelfPath } from
 import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl.ts";
 import { policiesAclPath, policyPath } from "./policies/policies-acl.ts";
 import { policiesAclNamePath, policyNamePath } from "./policies/policies-acl-name.ts";
+import { policiesDetailedPaths } from "./policies/policies-detailed.ts";
 import { policiesExplainPath } from "./policies/policies-explain.ts";
 import { policiesPasswordPath } from "./policies/policies-password.ts";
 import { policiesPasswordGeneratePath } from "./policies/policies-password-generate.ts";
@@ -195,6 +196,7 @@ const NAMESPACE_PATHS = [
   namespacesPath,
   policiesAclNamePath,
   policiesAclPath,
+  policiesDetailedPaths,
   policiesPasswordGeneratePath,
   policiesPasswordNamePath,
   policiesPasswordPath,

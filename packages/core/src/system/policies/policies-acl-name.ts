@@ -1,9 +1,10 @@
 /** `sys/policies/acl/:name`, and `sys/policy/:name` for older clients, which call a policy's text `rules`. */
-import { type FieldSchemas, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import { type FieldSchemas, LogicalError, type LogicalResponse, listResponse, withWarnings } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
+import { policiesBelow } from "./policies-acl.ts";
 import { policyTextOf } from "./policy-body.ts";
 import { putPolicy, UNENFORCED_FIELDS } from "./policy-write.ts";
 
@@ -30,6 +31,19 @@ export function policiesAclNamePath(services: CoreServices): SystemPath {
         summary: "Write a policy.",
         handler: (context, fields) =>
           putPolicy(services, context.transaction, fields, policyTextOf(fields.get("policy"))),
+      },
+      patch: {
+        summary: "Change an existing policy.",
+        handler: ({ transaction }, fields) => {
+          const before = services.policies.get(transaction, requirePolicyName(fields.get("name") ?? ""));
+          if (before === undefined) throw new LogicalError("invalid_request", "policy not found", { fromState: true });
+          const isGiven = fields.has("policy") || fields.isNull("policy");
+          return putPolicy(services, transaction, fields, isGiven ? policyTextOf(fields.get("policy")) : before.text);
+        },
+      },
+      list: {
+        summary: "The names of the policies below this one.",
+        handler: async (context, fields) => listResponse(await policiesBelow(services, context, fields.get("name"))),
       },
       delete: {
         summary: "Delete a policy.",
@@ -63,6 +77,13 @@ export function policyNamePath(services: CoreServices): SystemPath {
           const text = policyTextOf(old ? fields.get("rules") : fields.get("policy"));
           const written = await putPolicy(services, context.transaction, fields, text);
           return withWarnings(written, old ? ["'rules' is deprecated, please use 'policy' instead"] : []);
+        },
+      },
+      list: {
+        summary: "The names of the policies below this one.",
+        handler: async (context, fields) => {
+          const keys = await policiesBelow(services, context, fields.get("name"));
+          return { kind: "data", data: { keys, policies: keys } };
         },
       },
       delete: {

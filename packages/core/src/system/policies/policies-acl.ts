@@ -1,5 +1,6 @@
 /** `sys/policies/acl`, and `sys/policy` for older clients: the names of all policies. */
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
+import { requirePolicyName } from "@strongroom/policy";
 import type { CoreServices } from "../services.ts";
 import type { SystemContext } from "../system-context.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
@@ -40,4 +41,14 @@ export function policyPath({ policies }: CoreServices): SystemPath {
     synopsis: "The names of all policies.",
     description: "Like sys/policies/acl, for older clients.",
   });
+}
+
+/** The full names of the policies at any depth below `folder`. Throws `LogicalError`. */
+export async function policiesBelow(
+  { policies }: CoreServices,
+  { transaction }: SystemContext,
+  folder = "",
+): Promise<readonly string[]> {
+  const prefix = folder === "" ? "" : `${requirePolicyName(folder)}/`;
+  return (await policies.list(transaction)).filter((name) => name.startsWith(prefix));
 }

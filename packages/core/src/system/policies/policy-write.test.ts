@@ -16,6 +16,30 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     ({ node } = await openPair(role, []));
   });
 
+  it("is listed below each folder of its name, with its text in the detailed list", async () => {
+    const keys = ["team/a", "team/b/c"];
+    for (const name of [...keys, "team", "teams"]) await put(name, APP);
+    const list = async (path: string): Promise<unknown> => bodyOf(await node.call("list", `sys/${path}/`));
+    expect(await list("policies/acl/Team")).toEqual({ keys });
+    expect(await list("policy/team")).toEqual({ keys, policies: keys });
+    expect(await list("policies/detailed/acl/team/b")).toEqual({
+      keys: ["team/b/c"],
+      key_info: { "team/b/c": { name: "team/b/c", policy: APP } },
+    });
+    expect(await list("policies/detailed/acl")).toMatchObject({ keys: ["default", "team", ...keys, "teams", "root"] });
+  });
+
+  it("can be patched, which neither creates nor empties it", async () => {
+    const patch = (body: Readonly<Record<string, unknown>>): Promise<string> =>
+      wireCode(node.call("patch", "sys/policies/acl/app", { body, contentType: "application/merge-patch+json" }));
+    expect(await patch({ policy: APP })).toContain("policy not found");
+    await put("app", "# no rules");
+    expect([await patch({ policy: APP }), await patch({})]).toEqual(["ok", "ok"]);
+    for (const policy of [null, ""]) expect(await patch({ policy })).toContain("not supplied or empty");
+    expect(await patch({ ttl: "1h" })).toContain("not supported");
+    expect(bodyOf(await node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP });
+  });
+
   it("can have any name that a path can contain, which stays text", async () => {
     const names = [
       "team a",
