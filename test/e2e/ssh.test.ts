@@ -144,6 +144,36 @@ describe("strongroom ssh", () => {
   });
 });
 
+describe("a second issuer", () => {
+  it("is accepted by sshd beside the first, and signs until it is deleted", async () => {
+    const logIn = (role: string) =>
+      strongroom(
+        ...trustingHosts,
+        "-mode=ca",
+        `-role=${role}`,
+        `${USER}@127.0.0.1`,
+        "-p",
+        `${port}`,
+        "-o",
+        "BatchMode=yes",
+        "true",
+      );
+    const { issuer_id: id, public_key: key = "" } = await post("ssh/issuers/import", { key_type: "ed25519" });
+    await post(`ssh/issuer/${id}`, { issuer_name: "next" });
+    await post("ssh/roles/next", {
+      key_type: "ca",
+      allow_user_certificates: true,
+      allowed_users: USER,
+      issuer_ref: "next",
+    });
+    expect(logIn("next").code).toBe(255);
+    writeFileSync(join(home, "ca.pub"), key, { flag: "a" });
+    expect([logIn("next").code, logIn("admin").code]).toEqual([0, 0]);
+    await server.ask("DELETE", "ssh/issuer/next");
+    expect(logIn("next").err).toContain("unable to find issuer");
+  });
+});
+
 describe("config/ca", () => {
   it.each([["ed25519"], ["ecdsa", "-b", "521"], ["rsa", "-b", "2048"], ["rsa", "-m", "PEM"]])(
     "imports the keys of ssh-keygen: %s %s %s",

@@ -2,12 +2,16 @@
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { deleteOtp, type LeasedOtp } from "./otp-row.ts";
 import { pathConfigCa } from "./path-config-ca.ts";
+import { pathConfigIssuers } from "./path-config-issuers.ts";
 import { pathCreds } from "./path-creds.ts";
 import { pathIssue } from "./path-issue.ts";
+import { pathIssuer } from "./path-issuer.ts";
+import { issuerImportPaths, pathIssuerList } from "./path-issuers.ts";
 import { pathLookup } from "./path-lookup.ts";
-import { pathPublicKey } from "./path-public-key.ts";
+import { publicKeyPaths } from "./path-public-key.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
 import { pathSign } from "./path-sign.ts";
+import { pathTidy } from "./path-tidy.ts";
 import { pathVerify } from "./path-verify.ts";
 import { pathZeroAddress } from "./path-zero-address.ts";
 
@@ -21,7 +25,11 @@ const backend: Backend = defineBackend({
   paths: [
     pathConfigCa,
     pathZeroAddress,
-    pathPublicKey,
+    pathConfigIssuers,
+    pathIssuerList,
+    ...issuerImportPaths,
+    pathIssuer,
+    ...publicKeyPaths,
     pathRoleList,
     pathRoles,
     pathSign,
@@ -29,6 +37,7 @@ const backend: Backend = defineBackend({
     pathCreds,
     pathLookup,
     pathVerify,
+    pathTidy,
   ],
   forget(storage, { internal }) {
     const { otp } = internal as LeasedOtp;

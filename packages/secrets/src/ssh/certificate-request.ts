@@ -4,8 +4,8 @@ import { createHash } from "node:crypto";
 import type { Fields, JsonNode, LogicalRequest, RequestContext } from "@strongroom/logical";
 import { refused } from "../common/refused.ts";
 import { checkKey } from "./allowed-keys.ts";
-import { requireCa } from "./ca-row.ts";
 import { type Certificate, type RsaAlgorithm, signCertificate } from "./certificate.ts";
+import { requireIssuer, signingKeyOf } from "./issuer-rows.ts";
 import { listOf } from "./lists.ts";
 import { principalsOf, rendered } from "./principals.ts";
 import type { SshPublicKey } from "./public-key.ts";
@@ -42,7 +42,7 @@ export const REQUEST_FIELDS: {
 type Given = Fields<typeof REQUEST_FIELDS>;
 
 interface Signed {
-  readonly data: { readonly serial_number: string; readonly signed_key: string };
+  readonly data: { readonly issuer_id: string; readonly serial_number: string; readonly signed_key: string };
   readonly warnings: readonly string[];
 }
 
@@ -72,9 +72,11 @@ export function certify(
     extensions,
   };
   const algorithm = role.algorithm_signer === "default" ? "rsa-sha2-256" : (role.algorithm_signer as RsaAlgorithm);
-  const text = signCertificate(certificate, requireCa(context.storage), { entropy: context.entropy, algorithm });
+  const { storage, entropy } = context;
+  const issuer = requireIssuer(storage, role.issuer_ref);
+  const text = signCertificate(certificate, signingKeyOf(storage, issuer), { entropy, algorithm });
   const number = Buffer.from(serial).readBigUInt64BE().toString(16);
-  return { data: { serial_number: number, signed_key: text }, warnings };
+  return { data: { issuer_id: issuer.issuer_id, serial_number: number, signed_key: text }, warnings };
 }
 
 function kindOf(role: CaRole, given: string): Certificate["kind"] {

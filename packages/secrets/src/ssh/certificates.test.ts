@@ -241,7 +241,11 @@ describe("config/ca", () => {
       };
       await mount.ask("DELETE config/ca");
       expect(await mount.ask("POST config/ca", pair)).toMatchObject({ status: 204 });
-      expect(await mount.data("GET config/ca")).toEqual({ public_key: pair.public_key });
+      expect(await mount.data("GET config/ca")).toEqual({
+        issuer_id: expect.any(String),
+        issuer_name: "",
+        public_key: pair.public_key,
+      });
     }
   });
 

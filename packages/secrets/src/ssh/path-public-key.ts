@@ -1,22 +1,24 @@
-/** `public_key`: the CA's public key as text, without a token, for `TrustedUserCAKeys` of sshd. */
+/** `public_key`: an issuer's public key as text, without a token, for `TrustedUserCAKeys` of sshd. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { requireCa } from "./ca-row.ts";
-import { publicKeyOf, publicKeyText } from "./public-key.ts";
+import { requireIssuer } from "./issuer-rows.ts";
 
-export const pathPublicKey: PathDefinition = definePath({
-  pattern: "public_key",
-  access: "login",
-  fields: {},
-  operations: {
-    read: {
-      summary: "Download the CA's public key.",
-      handler({ storage }) {
-        const bytes = utf8(publicKeyText(publicKeyOf(requireCa(storage))));
-        return { kind: "raw", contentType: "text/plain", body: bytes };
+export const publicKeyPaths: readonly PathDefinition[] = ["public_key", "issuer/:issuer_ref/public_key"].map(
+  (pattern) =>
+    definePath({
+      pattern,
+      access: "login",
+      fields: { issuer_ref: { type: "string", description: "The issuer's id or name (default: the default issuer)." } },
+      operations: {
+        read: {
+          summary: "Download an issuer's public key.",
+          handler({ storage }, _request, fields) {
+            const issuer = requireIssuer(storage, fields.get("issuer_ref"));
+            return { kind: "raw", contentType: "text/plain", body: utf8(issuer.public_key) };
+          },
+        },
       },
-    },
-  },
-  synopsis: "Downloads the CA's public key.",
-  description: "Plain text, without an envelope. No token is needed.",
-});
+      synopsis: "Downloads an issuer's public key.",
+      description: "Plain text, without an envelope. No token is needed.",
+    }),
+);

@@ -10,6 +10,7 @@ import {
 import { Networks } from "@strongroom/runtime";
 import { keyLengthsOf } from "./allowed-keys.ts";
 import { optionsOf, ROLE } from "./certificate-request.ts";
+import { DEFAULT_REF } from "./issuer-rows.ts";
 import { listOf } from "./lists.ts";
 import { type CaRole, type OtpRole, type Role, readRole, writeRole } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
@@ -41,6 +42,7 @@ const FIELDS = {
   allow_host_certificates: flag("ca: Allow certificates for hosts."),
   allow_empty_principals: flag("ca: Allow certificates without names, which may be valid for every user."),
   allow_user_key_ids: flag("ca: Allow requests to set key_id."),
+  issuer_ref: { type: "string", description: "ca: The id or name of the issuer that signs.", default: DEFAULT_REF },
   key_id_format: text("ca: The key_id, with {{token_display_name}}, {{role_name}} and {{public_key_hash}}."),
   ttl: { type: "duration", description: "ca: The lifetime of certificates; 0 for the mount's.", default: 0 },
   max_ttl: { type: "duration", description: "ca: The longest lifetime; 0 for the mount's.", default: 0 },
@@ -113,16 +115,24 @@ export const pathRoleList: PathDefinition = definePath({
       async handler({ storage }) {
         const roles = await listRoles(storage);
         if (roles.length === 0) return { kind: "not-found" };
-        const info = new Map(roles.map(([name, { key_type }]) => [name, { key_type }]));
+        const info = new Map(
+          roles.map(([name, role]) => [
+            name,
+            { ...(role.key_type === "ca" && { issuer_ref: role.issuer_ref }), key_type: role.key_type },
+          ]),
+        );
         return { kind: "data", data: { key_info: info, keys: roles.map(([name]) => name) } };
       },
     },
   },
   synopsis: "Lists roles.",
-  description: "With the type of each.",
+  description: "With the type and issuer of each.",
 });
 
-export async function listRoles(storage: LogicalStorage): Promise<readonly (readonly [name: string, role: Role])[]> {
+export type NamedRoles = readonly (readonly [name: string, role: Role])[];
+
+/** A request that may write calls this in `prepare`, because its transaction must not list. */
+export async function listRoles(storage: Pick<LogicalStorage, "decoded" | "list">): Promise<NamedRoles> {
   return (await storage.list("roles/")).flatMap((name) => {
     const role = readRole(storage, name);
     return role === undefined ? [] : [[name, role] as const];
@@ -163,6 +173,7 @@ function caRole(given: Given): CaRole {
     default_extensions_template: given.get("default_extensions_template"),
     default_user: given.get("default_user"),
     default_user_template: given.get("default_user_template"),
+    issuer_ref: given.get("issuer_ref"),
     key_id_format: given.get("key_id_format"),
     max_ttl: given.get("max_ttl"),
     not_before_duration: given.get("not_before_duration"),

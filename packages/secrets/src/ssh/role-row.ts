@@ -25,6 +25,8 @@ export interface CaRole {
   readonly default_extensions_template: boolean;
   readonly default_user: string;
   readonly default_user_template: boolean;
+  /** Resolved for each request: an id, a name or `default`. */
+  readonly issuer_ref: string;
   readonly key_id_format: string;
   /** Seconds, like all durations; 0 for the mount's. */
   readonly max_ttl: number;

@@ -1,0 +1,111 @@
+/** The CAs of a mount: one row that lists them, so that names and keys stay unique, and a row for each private key. */
+import { createPrivateKey, type KeyObject } from "node:crypto";
+import type { LogicalStorage } from "@strongroom/logical";
+import { assert, concatBytes, present } from "@strongroom/runtime";
+import { decodeRow, encodeRow } from "../common/json-row.ts";
+import { checkName } from "../common/name-field.ts";
+import { refused } from "../common/refused.ts";
+
+/** With the members that clients see. The name may be empty. */
+export type Issuer = { readonly issuer_id: string; readonly issuer_name: string; readonly public_key: string };
+
+interface IssuerList {
+  readonly issuers: readonly Issuer[];
+  /** Empty if the mount has no default issuer. */
+  readonly defaultId: string;
+}
+
+export const DEFAULT_REF = "default";
+
+const LIST_PATH = "issuers";
+const KEY_FOLDER = "issuer-key/";
+const KEY_FORMAT = 1;
+const MAX_ISSUERS = 100;
+
+export function readIssuers(storage: LogicalStorage): IssuerList {
+  return storage.decoded(LIST_PATH, decodeRow<IssuerList>) ?? { issuers: [], defaultId: "" };
+}
+
+/** `ref` is an id, a name or `default`. */
+export function findIssuer(storage: LogicalStorage, ref: string): Issuer | undefined {
+  if (ref === "") return undefined;
+  const { issuers, defaultId } = readIssuers(storage);
+  const id = ref === DEFAULT_REF ? defaultId : ref;
+  return issuers.find((issuer) => issuer.issuer_id === id || issuer.issuer_name === ref);
+}
+
+/** Throws `LogicalError` if there is none. */
+export function requireIssuer(storage: LogicalStorage, ref: string = DEFAULT_REF): Issuer {
+  const issuer = findIssuer(storage, ref);
+  if (issuer !== undefined) return issuer;
+  if (ref !== DEFAULT_REF) throw refused(`unable to find issuer for reference: ${ref}`);
+  // Clients search for OpenBao's text or for Vault's.
+  const remedy =
+    readIssuers(storage).issuers.length === 0
+      ? "keys haven't been configured yet; write to config/ca"
+      : "choose one in config/issuers";
+  throw refused(`no default issuer currently configured: ${remedy}`);
+}
+
+export function signingKeyOf(storage: LogicalStorage, issuer: Issuer): KeyObject {
+  return present(storage.decoded(KEY_FOLDER + issuer.issuer_id, decodeKey), "each issuer has a key");
+}
+
+/** The first issuer of a mount becomes its default. Throws `LogicalError`. */
+export function addIssuer(storage: LogicalStorage, issuer: Issuer, key: KeyObject): void {
+  checkIssuerName(storage, issuer);
+  const { issuers, defaultId } = readIssuers(storage);
+  if (issuers.length >= MAX_ISSUERS) throw refused(`a mount has at most ${MAX_ISSUERS} issuers: delete one first`);
+  const id = issuer.issuer_id;
+  storage.put(KEY_FOLDER + id, concatBytes([Uint8Array.of(KEY_FORMAT), key.export({ format: "der", type: "pkcs8" })]));
+  changeList(storage, { issuers: [...issuers, issuer], defaultId: issuers.length === 0 ? id : defaultId });
+}
+
+/** Throws `LogicalError`. */
+export function renameIssuer(storage: LogicalStorage, issuer: Issuer, name: string): Issuer {
+  const renamed = { ...issuer, issuer_name: name };
+  checkIssuerName(storage, renamed);
+  changeList(storage, { issuers: [...othersThan(storage, issuer), renamed] });
+  return renamed;
+}
+
+export function setDefaultIssuer(storage: LogicalStorage, issuer: Issuer): void {
+  changeList(storage, { defaultId: issuer.issuer_id });
+}
+
+export function deleteIssuer(storage: LogicalStorage, issuer: Issuer): void {
+  const { defaultId } = readIssuers(storage);
+  storage.delete(KEY_FOLDER + issuer.issuer_id);
+  changeList(storage, {
+    issuers: othersThan(storage, issuer),
+    defaultId: defaultId === issuer.issuer_id ? "" : defaultId,
+  });
+}
+
+/** Returns their number. */
+export function deleteAllIssuers(storage: LogicalStorage): number {
+  const { issuers } = readIssuers(storage);
+  for (const issuer of issuers) storage.delete(KEY_FOLDER + issuer.issuer_id);
+  storage.delete(LIST_PATH);
+  return issuers.length;
+}
+
+function checkIssuerName(storage: LogicalStorage, { issuer_id: id, issuer_name: name }: Issuer): void {
+  if (name === "") return;
+  if (name.toLowerCase() === DEFAULT_REF) throw refused("reserved keyword 'default' can not be used as issuer name");
+  const holder = findIssuer(storage, checkName(name));
+  if (holder !== undefined && holder.issuer_id !== id) throw refused("issuer name already in use");
+}
+
+function othersThan(storage: LogicalStorage, issuer: Issuer): readonly Issuer[] {
+  return readIssuers(storage).issuers.filter((other) => other.issuer_id !== issuer.issuer_id);
+}
+
+function changeList(storage: LogicalStorage, change: Partial<IssuerList>): void {
+  storage.put(LIST_PATH, encodeRow({ ...readIssuers(storage), ...change }));
+}
+
+function decodeKey(row: Uint8Array): KeyObject {
+  assert(row[0] === KEY_FORMAT, "the key of an ssh issuer has an unknown format");
+  return createPrivateKey({ key: Buffer.from(row.subarray(1)), format: "der", type: "pkcs8" });
+}

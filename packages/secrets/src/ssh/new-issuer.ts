@@ -1,0 +1,62 @@
+/** Generates or imports the key of a CA: shared by `config/ca` and `issuers/import`. */
+import { createPublicKey, type KeyObject } from "node:crypto";
+import { type Fields, LogicalError, type RequestContext } from "@strongroom/logical";
+import { toUuid } from "@strongroom/runtime";
+import { addIssuer, type Issuer, readIssuers } from "./issuer-rows.ts";
+import { generateKey, keySpecOf } from "./new-key.ts";
+import { parsePrivateKey } from "./private-key.ts";
+import { isSameKey, parsePublicKey, publicKeyOf, publicKeyText } from "./public-key.ts";
+
+export const KEY_FIELDS = {
+  private_key: { type: "string", description: "The private key to import, without a passphrase." },
+  public_key: { type: "string", description: "The public key that belongs to it." },
+  generate_signing_key: {
+    type: "bool",
+    description: "Generate a key pair (default: unless one is given).",
+  },
+  key_type: {
+    type: "string",
+    description: "For a new key: rsa, ec or ed25519, or OpenSSH's name.",
+    default: "ssh-rsa",
+  },
+  key_bits: { type: "int", description: "For a new rsa or ec key: its bits; 0 for the default.", default: 0 },
+} as const;
+
+/** Throws `LogicalError`. */
+export async function prepareKey(fields: Fields<typeof KEY_FIELDS>): Promise<KeyObject> {
+  return givenKey(fields) ?? generateKey(keySpecOf(fields.get("key_type"), fields.get("key_bits")));
+}
+
+/** Adds an issuer with the result of `prepareKey`, unless an issuer has that key. Throws `LogicalError`. */
+export function importIssuer(
+  { storage, entropy, prepared }: RequestContext,
+  name: string,
+): { readonly issuer: Issuer; readonly isNew: boolean } {
+  const key = prepared as KeyObject;
+  const publicKey = publicKeyText(publicKeyOf(key));
+  const existing = readIssuers(storage).issuers.find((issuer) => issuer.public_key === publicKey);
+  if (existing !== undefined) return { issuer: existing, isNew: false };
+  const issuer = { issuer_id: toUuid(entropy.bytes(16)), issuer_name: name, public_key: publicKey };
+  addIssuer(storage, issuer, key);
+  return { issuer, isNew: true };
+}
+
+/** Undefined if the server generates the key. Throws `LogicalError`. */
+function givenKey(fields: Fields<typeof KEY_FIELDS>): KeyObject | undefined {
+  const [secret, shown] = [fields.get("private_key") ?? "", fields.get("public_key") ?? ""];
+  const generate = fields.get("generate_signing_key") ?? (secret === "" && shown === "");
+  if (generate) {
+    if (secret === "" && shown === "") return undefined;
+    throw new LogicalError(
+      "invalid_request",
+      "public_key and private_key must not be set when generate_signing_key is true",
+    );
+  }
+  if (secret === "") throw new LogicalError("invalid_request", "missing private_key");
+  if (shown === "") throw new LogicalError("invalid_request", "missing public_key");
+  const key = parsePrivateKey(secret);
+  if (!isSameKey(parsePublicKey(shown), publicKeyOf(createPublicKey(key)))) {
+    throw new LogicalError("invalid_request", "public_key does not belong to private_key");
+  }
+  return key;
+}
