@@ -15,7 +15,8 @@ import {
 import { fromUtf8, toUuid } from "@strongroom/runtime";
 import { listPath } from "../common/list-path.ts";
 import { nameOf } from "../common/names.ts";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { roleOperations } from "../common/role-operations.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { lookUpPrincipal, type Principal, parsePrincipal } from "./principal.ts";
 import { type RoleEntry, readRole, writeRole } from "./role-entry.ts";
 
@@ -70,29 +71,16 @@ export const pathRole: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: {
-      summary: "Show a role.",
-      handler: ({ storage }, _request, fields) => {
-        const role = readRole(storage, roleName(fields));
-        if (role === undefined) return { kind: "not-found" };
-        const data = {
-          auth_type: "iam",
-          bound_iam_principal_arn: role.arns,
-          bound_iam_principal_id: role.uniqueIds,
-          resolve_aws_unique_ids: role.resolvesIds,
-          role_id: role.roleId,
-          ...settingsBody(role.token),
-        };
-        return { kind: "data", data };
-      },
-    },
-    delete: {
-      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
-      handler: ({ storage }, _request, fields) => {
-        storage.delete(`role/${roleName(fields)}`);
-        return { kind: "empty" };
-      },
-    },
+    ...roleOperations<typeof FIELDS, RoleEntry>(
+      (fields) => `role/${roleName(fields)}`,
+      (role) => ({
+        auth_type: "iam",
+        bound_iam_principal_arn: role.arns,
+        bound_iam_principal_id: role.uniqueIds,
+        resolve_aws_unique_ids: role.resolvesIds,
+        role_id: role.roleId,
+      }),
+    ),
   },
   existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
   synopsis: "Roles.",

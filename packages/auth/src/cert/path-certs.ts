@@ -3,32 +3,30 @@ import { definePath, type PathDefinition, updatedSettings } from "@strongroom/lo
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { nameOf } from "../common/names.ts";
 import { refused } from "../common/refused.ts";
+import { roleOperations } from "../common/role-operations.ts";
 import { writeRow } from "../common/rows.ts";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { REQUIRED_EXTENSION } from "./constraints.ts";
 import { type CertRole, certificatesOf, ROLE_FIELDS, ROLES, readRole } from "./role-entry.ts";
 import { Certificate } from "./x509/certificate.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The role's name; case-insensitive." },
+  ...ROLE_FIELDS,
+  ...TOKEN_FIELDS,
+  lease: { type: "duration", description: "Older name of token_ttl." },
+} as const;
 
 export const pathCerts: PathDefinition = definePath({
   pattern: "certs/:name",
   caseless: true,
   emptyIsAbsent: "duration",
-  fields: {
-    name: { type: "string", description: "The role's name; case-insensitive." },
-    ...ROLE_FIELDS,
-    ...TOKEN_FIELDS,
-    lease: { type: "duration", description: "Older name of token_ttl." },
-  },
+  fields: FIELDS,
   operations: {
-    read: {
-      summary: "Show a role.",
-      handler: ({ storage }, _request, fields) => {
-        const role = readRole(storage, nameOf(fields.get("name"), "role name"));
-        if (role === undefined) return { kind: "not-found" };
-        const { token, ...settings } = role;
-        return { kind: "data", data: { ...settings, ...settingsBody(token) } };
-      },
-    },
+    ...roleOperations<typeof FIELDS, CertRole>(
+      (fields) => ROLES + nameOf(fields.get("name"), "role name"),
+      ({ token: _token, ...settings }) => settings,
+    ),
     update: {
       summary: "Create or change a role; omitted settings are kept.",
       handler: ({ storage }, _request, fields) => {
@@ -42,13 +40,6 @@ export const pathCerts: PathDefinition = definePath({
         role.display_name ||= name;
         checkRole(role);
         writeRow(storage, ROLES + name, role);
-        return { kind: "empty" };
-      },
-    },
-    delete: {
-      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
-      handler: ({ storage }, _request, fields) => {
-        storage.delete(ROLES + nameOf(fields.get("name"), "role name"));
         return { kind: "empty" };
       },
     },

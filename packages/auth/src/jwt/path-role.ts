@@ -11,8 +11,9 @@ import {
 } from "@strongroom/logical";
 import { nameOf } from "../common/names.ts";
 import { refused } from "../common/refused.ts";
+import { roleOperations } from "../common/role-operations.ts";
 import { writeRow } from "../common/rows.ts";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
 import { VALIDITY_FIELDS } from "./registered-claims.ts";
@@ -35,24 +36,12 @@ export const pathRole: PathDefinition = definePath({
   caseless: true,
   fields: FIELDS,
   operations: {
-    read: {
-      summary: "Show a role.",
-      handler: ({ storage }, _request, fields) => {
-        const role = readRole(storage, roleName(fields));
-        if (role === undefined) return { kind: "not-found" };
-        const { token, ...settings } = role;
-        return { kind: "data", data: { ...settings, ...settingsBody(token) } };
-      },
-    },
+    ...roleOperations<typeof FIELDS, JwtRole>(
+      (fields) => ROLES + roleName(fields),
+      ({ token: _token, ...settings }) => settings,
+    ),
     create: { summary: "Create a role.", handler: write },
     update: { summary: "Change a role; omitted settings are kept.", handler: write },
-    delete: {
-      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
-      handler: ({ storage }, _request, fields) => {
-        storage.delete(ROLES + roleName(fields));
-        return { kind: "empty" };
-      },
-    },
   },
   existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
   synopsis: "Roles.",

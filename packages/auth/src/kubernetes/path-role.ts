@@ -10,7 +10,8 @@ import {
 } from "@strongroom/logical";
 import { listPath } from "../common/list-path.ts";
 import { nameOf } from "../common/names.ts";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { roleOperations } from "../common/role-operations.ts";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { type RoleEntry, readRole, writeRole } from "./role-entry.ts";
 
 const FIELDS = {
@@ -49,29 +50,16 @@ export const pathRole: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: {
-      summary: "Show a role.",
-      handler: ({ storage }, _request, fields) => {
-        const role = readRole(storage, roleName(fields));
-        if (role === undefined) return { kind: "not-found" };
-        const data = {
-          alias_name_source: role.aliasSource,
-          ...(role.audience !== "" && { audience: role.audience }),
-          bound_service_account_names: role.names,
-          bound_service_account_namespace_selector: role.selector.text,
-          bound_service_account_namespaces: role.namespaces,
-          ...settingsBody(role.token),
-        };
-        return { kind: "data", data };
-      },
-    },
-    delete: {
-      summary: "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.",
-      handler: ({ storage }, _request, fields) => {
-        storage.delete(`role/${roleName(fields)}`);
-        return { kind: "empty" };
-      },
-    },
+    ...roleOperations<typeof FIELDS, RoleEntry>(
+      (fields) => `role/${roleName(fields)}`,
+      (role) => ({
+        alias_name_source: role.aliasSource,
+        ...(role.audience !== "" && { audience: role.audience }),
+        bound_service_account_names: role.names,
+        bound_service_account_namespace_selector: role.selector.text,
+        bound_service_account_namespaces: role.namespaces,
+      }),
+    ),
   },
   existence: ({ storage }, _request, fields) => readRole(storage, roleName(fields)) !== undefined,
   synopsis: "Roles.",
