@@ -59,6 +59,12 @@ describe("a JWT login", () => {
     await expect(mount.renew({ token })).rejects.toThrow("does not exist during renewal");
   });
 
+  it("is renewed with its own policies after those of the role have changed", async () => {
+    const { token } = await login();
+    await mount.write("role/ci", { policies: "reader" });
+    expect((await mount.renew({ token })).policies).toEqual(["app", "default"]);
+  });
+
   it("needs a bound audience, as a string or in a list (CVE-2024-5798)", async () => {
     await login(signed({ aud: ["other", "vault"] }));
     for (const aud of ["vault2", ["other"], [["vault"]], [], undefined]) {
