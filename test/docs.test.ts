@@ -13,7 +13,8 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePort, STRONGROOM } from "./guarantees/server-process.ts";
+import { freePort } from "../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "./guarantees/server-process.ts";
 
 const root = resolve(fileURLToPath(import.meta.url), "../..");
 const DOCUMENTED_ADDRESS = "127.0.0.1:8200";

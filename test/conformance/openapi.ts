@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findBao } from "../../bench/src/bao-binary.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
 import { DevServer } from "../e2e/dev-process.ts";
-import { freePort } from "../guarantees/server-process.ts";
 import { type CoveredOperation, coveredOperations } from "./vault/coverage.ts";
 
 async function mountBuiltIns(bao: DevServer, own: DevServer): Promise<void> {

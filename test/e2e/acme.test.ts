@@ -14,7 +14,7 @@ import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "../../packages/api/src/htt
 import { sendHttp } from "../../packages/logical/src/network/http.ts";
 import { jwkOf, jws, newKey } from "../../packages/secrets/src/pki/acme/testing/acme-client.ts";
 import { dnsServer } from "../../packages/secrets/src/pki/acme/testing/dns-server.ts";
-import { freePort } from "../guarantees/server-process.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
 import { threeNodes } from "./three-nodes.ts";
 
 /** The clients listen on a loopback address of their own, where no other test takes their port. */

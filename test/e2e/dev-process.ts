@@ -1,7 +1,8 @@
 /** A development server of Strongroom or OpenBao on loopback, with the root token `root`. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { freePort, STRONGROOM } from "../guarantees/server-process.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "../guarantees/server-process.ts";
 import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
 
 type Body = Readonly<Record<string, unknown>>;

@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { freePort, STRONGROOM } from "../guarantees/server-process.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "../guarantees/server-process.ts";
 
 let directory: string;
 beforeAll(() => {

@@ -3,9 +3,9 @@
  * holding one port of the block that no node uses keeps the block reserved.
  */
 import { randomInt } from "node:crypto";
-import { once } from "node:events";
-import { createServer, type Server } from "node:net";
+import type { Server } from "node:net";
 import { afterAll, afterEach } from "vitest";
+import { areFree, tryListen } from "../../packages/secrets/src/testing/free-port.ts";
 
 /**
  * Above the ports of benchmarks and chaos runs, and below 32768, where Linux starts to assign ports to outgoing
@@ -58,9 +58,9 @@ export class PortBlock {
   }): Promise<PortBlock> {
     for (let i = 0; i < BLOCKS; i++) {
       const basePort = FIRST_PORT + PORTS_A_BLOCK * ((first + i) % BLOCKS);
-      const holder = await listen(basePort + PORTS_A_BLOCK - 1);
+      const holder = await tryListen(basePort + PORTS_A_BLOCK - 1);
       if (holder === undefined) continue;
-      if (await areFree(basePort, nodes)) return new PortBlock(basePort, holder.unref());
+      if (await fitsNodes(basePort, nodes)) return new PortBlock(basePort, holder.unref());
       holder.close();
     }
     throw new Error(`no ${PORTS_A_BLOCK} ports in a row are free from ${FIRST_PORT} on`);
@@ -71,23 +71,9 @@ export class PortBlock {
   }
 }
 
-async function areFree(basePort: number, nodes: number): Promise<boolean> {
+async function fitsNodes(basePort: number, nodes: number): Promise<boolean> {
   for (let node = 0; node < nodes; node++) {
-    for (let i = 0; i < PORTS_A_NODE; i++) {
-      const server = await listen(basePort + PORTS_BETWEEN_NODES * node + i);
-      if (server === undefined) return false;
-      server.close();
-      await once(server, "close");
-    }
+    if (!(await areFree({ from: basePort + PORTS_BETWEEN_NODES * node, count: PORTS_A_NODE }))) return false;
   }
   return true;
-}
-
-/** Undefined if the port is taken. */
-function listen(port: number): Promise<Server | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", () => resolve(undefined));
-    server.listen({ host: "127.0.0.1", port, exclusive: true }, () => resolve(server));
-  });
 }

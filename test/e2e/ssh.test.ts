@@ -6,7 +6,8 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { freePort, STRONGROOM } from "../guarantees/server-process.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "../guarantees/server-process.ts";
 import { DevServer } from "./dev-process.ts";
 
 const START_MS = 300_000;

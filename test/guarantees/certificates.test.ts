@@ -6,7 +6,8 @@ import { connect } from "node:tls";
 import { makeServerCertificates } from "@strongroom/cluster";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { freePort, ServerProcess } from "./server-process.ts";
+import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
+import { ServerProcess } from "./server-process.ts";
 
 let server: ServerProcess;
 let ports: readonly number[];

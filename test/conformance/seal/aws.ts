@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CreateKeyCommand, KMSClient, ListKeysCommand } from "@aws-sdk/client-kms";
-import { freePort } from "../../guarantees/server-process.ts";
+import { freePort } from "../../../packages/secrets/src/testing/free-port.ts";
 import { type RunningKeyService, startProgram } from "./running-service.ts";
 
 const SCRIPT = resolve(import.meta.dirname, "../../services/moto.sh");

@@ -3,7 +3,8 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findBao } from "../../../bench/src/bao-binary.ts";
-import { freePort, STRONGROOM } from "../../guarantees/server-process.ts";
+import { freePort } from "../../../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { type RunningKeyService, startProgram } from "./running-service.ts";
 
 const ROOT_TOKEN = "root-token-of-transit";

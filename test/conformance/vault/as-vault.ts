@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { freePort, STRONGROOM } from "../../guarantees/server-process.ts";
+import { freePort } from "../../../packages/secrets/src/testing/free-port.ts";
+import { STRONGROOM } from "../../guarantees/server-process.ts";
 
 /** The tests choose what they expect by this version. */
 const VERSION_LINE = "Vault v1.17.0\n";

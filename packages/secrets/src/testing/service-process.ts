@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePort } from "./free-port.ts";
 
 const SCRIPTS = resolve(import.meta.dirname, "../../../../test/services");
 /** Enough to install the service on a busy machine. */
@@ -71,13 +71,4 @@ async function untilReady(script: string, child: ChildProcess, probe: () => Prom
     }
   }
   throw new Error(`${script} did not start:\n${log}`, { cause: failure });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return port;
 }
