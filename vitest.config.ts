@@ -14,6 +14,7 @@ export default defineConfig({
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    expect: { poll: { timeout: 60_000 } },
     reporters: ["default", "./test/closing-line-reporter.ts"],
   },
 });

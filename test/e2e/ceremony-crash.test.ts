@@ -127,13 +127,15 @@ describe.each(steps)("after kill -9 of a node during the %s", (step) => {
     // Until a leader has applied the whole log, a node may still know the seal before.
     const accepted = async (keys: readonly string[]): Promise<boolean> =>
       keys.length > 0 && (await put(0, "sys/unseal", { key: keys[0] })).status === 200;
-    await until(async () => ((await accepted(shares)) ? 1 : 0) + ((await accepted(made)) ? 1 : 0) === 1);
-    const valid = (await accepted(made)) ? made : shares;
-    const other = valid === made ? shares : made;
+    let valid = shares;
     await until(async () => {
+      const [isOld, isNew] = [await accepted(shares), await accepted(made)];
+      if (isOld === isNew) return false;
+      valid = isNew ? made : shares;
       for (const key of valid.slice(1)) await put(1, "sys/unseal", { key });
       return (await Promise.all(NODES.map(isOpen))).every(Boolean);
     });
+    const other = valid === made ? shares : made;
     for (const index of other.length > 0 ? NODES : []) {
       expect((await put(index, "sys/unseal", { key: other[1] })).status, named).toBe(400);
     }

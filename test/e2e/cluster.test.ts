@@ -142,7 +142,7 @@ describe("a cluster of three processes", () => {
     await sleep(300);
     await cluster.kill(leader);
     const before = acknowledged.length;
-    for (let i = 0; i < 200 && acknowledged.length < before + 20; i++) await sleep(50);
+    for (let i = 0; i < 1_200 && acknowledged.length < before + 20; i++) await sleep(50);
     stopped = true;
     await Promise.all(writers);
     expect(acknowledged.length).toBeGreaterThanOrEqual(before + 20);

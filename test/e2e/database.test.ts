@@ -67,9 +67,10 @@ describe("database users of a cluster", () => {
   });
 
   it("of static roles get a new password from the leader at their time", async () => {
-    await post(1, "database/static-roles/batch", { db_name: "main", username: "batch", rotation_period: "5s" });
+    await post(1, "database/static-roles/batch", { db_name: "main", username: "batch", rotation_period: "1h" });
     const first = await get(2, "database/static-creds/batch");
     await works(first);
+    await post(1, "database/static-roles/batch", { db_name: "main", username: "batch", rotation_period: "5s" });
     await expect
       .poll(async () => (await get(0, "database/static-creds/batch")).password, { timeout: 60_000 })
       .not.toBe(first.password);

@@ -28,10 +28,10 @@ describe("a token and a wrapped response that expire while all nodes are down", 
   it("cannot read, write, renew, create children or be unwrapped after the start", async () => {
     const policy = 'path "secret/*" { capabilities = ["create", "read", "update"] }';
     await post(0, "sys/policies/acl/app", { body: { policy } });
-    const madeMs = Date.now();
     const made = await post(0, "auth/token/create", { body: { policies: ["app"], ttl: `${TTL_SECONDS}s` } });
     const token = made.json?.auth?.client_token ?? "";
     const wrapped = await post(1, "auth/token/create", { wrapTtl: `${TTL_SECONDS}s` });
+    const madeMs = Date.now();
     const wrapping = wrapped.json?.wrap_info?.token ?? "";
     expect((await post(2, "secret/data/alive", { token, body: { data: { a: 1 } } })).status).toBe(200);
 

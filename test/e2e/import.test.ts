@@ -116,7 +116,7 @@ describe("import", () => {
     expect(plan.output).toContain("transit/ (transit): this engine does not hand out its data");
     expect(await secretsOf(strongroom)).toEqual([]);
 
-    const killed = start(["import", "-rate=60", bao.address], strongroom);
+    const killed = start(["import", "-rate=20", bao.address], strongroom);
     await vi.waitUntil(async () => (await secretsOf(strongroom)).length > 3, { timeout: 60_000 });
     killed.child.kill("SIGKILL");
     await killed.ended;

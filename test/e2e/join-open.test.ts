@@ -17,7 +17,7 @@ beforeAll(async () => {
   await cluster.startNode(0);
   await cluster.initialize();
   await cluster.openNode(0);
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster?.close();
@@ -38,8 +38,7 @@ describe("a join token made with -open", () => {
     });
     const { token } = (made.json as { readonly data: { readonly token: string } }).data;
     await cluster.startNode(1, { joinToken: token });
-    for (let i = 0; i < 200 && (await isSealed(1)); i++) await sleep(50);
-    expect(await isSealed(1)).toBe(false);
+    await expect.poll(() => isSealed(1)).toBe(false);
     const sealing = await cluster.request(1, { method: "PUT", path: "sys/seal" });
     expect(sealing.status).toBe(204);
     await sleep(1500);

@@ -18,7 +18,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 }, 60_000);
 
-async function start(requests: readonly object[]): Promise<LocalCluster> {
+async function configure(requests: readonly object[]): Promise<LocalCluster> {
   const keyFile = join(directory, "seal.key");
   writeFileSync(keyFile, "0123456789abcdef".repeat(4));
   const config = {
@@ -26,17 +26,17 @@ async function start(requests: readonly object[]): Promise<LocalCluster> {
     initialize: [{ setup: { request: requests } }],
   };
   cluster = await LocalCluster.create({ directory, nodes: 1, basePort: await basePort(), config });
-  await cluster.startNode(0);
   return cluster;
 }
 
 const update = (path: string, data: object) => ({ operation: "update", path, data });
 
 it("a cluster mounts, writes and creates an administrator, and keeps no root token", async () => {
-  const started = await start([
+  const started = await configure([
     { userpass: update("sys/auth/userpass", { type: "userpass" }) },
     { admin: update("auth/userpass/users/admin", { password: "hunter22", token_policies: ["default"] }) },
   ]);
+  await started.startNode(0);
   const login = { method: "POST", path: "auth/userpass/login/admin", body: '{"password":"hunter22"}' } as const;
   await expect.poll(async () => (await started.request(0, login)).status, { timeout: 60_000 }).toBe(200);
   const data = started.nodes[0]?.dataDir ?? "";
@@ -48,7 +48,9 @@ it("a cluster mounts, writes and creates an administrator, and keeps no root tok
 }, 180_000);
 
 it("a node ends when its set-up fails, and refuses to go on with a cluster without an administrator", async () => {
-  const started = await start([{ wrong: update("sys/auth/userpass", { type: "no-such-method" }) }]);
+  const started = await configure([{ wrong: update("sys/auth/userpass", { type: "no-such-method" }) }]);
+  // The node may end before it has answered.
+  await started.startNode(0).catch(() => undefined);
   await expect.poll(() => started.nodes[0]?.pid, { timeout: 60_000 }).toBeUndefined();
   const log = readFileSync(started.nodes[0]?.logFile ?? "", "utf8");
   expect(log).toContain("request setup.wrong of the configuration's initialize blocks failed");

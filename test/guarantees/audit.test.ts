@@ -135,9 +135,9 @@ describe("a server with two workers", () => {
     process.kill(server.pid, "SIGHUP");
     await ask();
     await until(() => has(device(), sent.at(-1)));
-    const both = [...linesOf(`${device()}.1`), ...linesOf(device())];
-    const ids = idsOf(both, "response");
-    expect(sent.filter((id) => !ids.has(id))).toEqual([]);
+    // Each worker writes its own records, so the last one can arrive before earlier ones.
+    const missing = () => sent.filter((id) => !has(`${device()}.1`, id) && !has(device(), id));
+    await expect.poll(missing).toEqual([]);
 
     await server.stop("SIGKILL");
     expect(await server.start()).toBe("running");

@@ -1,7 +1,6 @@
 /** Renewed certificates in a whole server process with several workers. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "node:tls";
 import { makeServerCertificates } from "@strongroom/cluster";
 import { nodeEntropy } from "@strongroom/runtime/node";
@@ -46,12 +45,7 @@ async function shownHosts(): Promise<readonly string[]> {
 
 /** A connection may be reset while workers are replaced. */
 async function untilShown(host: string): Promise<void> {
-  let hosts: readonly string[] = [];
-  for (let i = 0; i < 100 && hosts.join() !== host; i++) {
-    if (i > 0) await sleep(100);
-    hosts = await shownHosts().catch((error: Error) => [error.message]);
-  }
-  expect(hosts).toEqual([host]);
+  await expect.poll(shownHosts).toEqual([host]);
 }
 
 /** Starts the server with a certificate that it does not watch. Returns the root token. */
@@ -66,7 +60,6 @@ async function start(): Promise<string> {
   expect(await server.start(`-config=${file("tls.json")}`)).toBe("running");
   const { rootToken } = await server.initialize();
   await untilShown("first.example");
-  for (let i = 0; i < 200 && !server.output.includes("server started"); i++) await sleep(50);
   return rootToken;
 }
 
@@ -74,7 +67,7 @@ it("all listeners serve a renewed certificate after SIGHUP, and the node stays u
   const rootToken = await start();
   writeFileSync(file("tls.crt"), "");
   process.kill(server.pid, "SIGHUP");
-  for (let i = 0; i < 200 && !server.output.includes("keeps its old certificate"); i++) await sleep(50);
+  await expect.poll(() => server.output).toContain("keeps its old certificate");
   expect(server.output).toContain(`tls_cert_file ${file("tls.crt")} contains no certificate`);
   expect(await shownHosts()).toEqual(["first.example"]);
 

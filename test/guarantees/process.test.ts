@@ -25,7 +25,7 @@ describe("a server", () => {
     const segment = join(server.dataDirectory, "wal", "0000000000000001.wal");
     const file = openSync(segment, "r+");
     // In the first records, which later ones confirm.
-    writeSync(file, Uint8Array.of(0xff), 0, 1, 200);
+    writeSync(file, Uint8Array.of(readFileSync(segment).readUInt8(200) ^ 0xff), 0, 1, 200);
     closeSync(file);
     const damaged = readFileSync(segment);
     expect(await server.start()).toBe(1);
@@ -61,8 +61,6 @@ describe("a server", () => {
 
   it("stops in order, however many signals it gets", async () => {
     expect(await server.start()).toBe("running");
-    // The server answers slightly before it handles signals.
-    for (let i = 0; i < 200 && !server.output.includes("server started"); i++) await sleep(50);
     // A pending request when the next signal arrives.
     const request = connect(Number(new URL(server.address).port), "127.0.0.1");
     request.on("error", () => {});

@@ -10,7 +10,7 @@ import { freePort } from "../../packages/secrets/src/testing/free-port.ts";
 
 export const STRONGROOM: string = fileURLToPath(new URL("../../apps/cli/bin/strongroom.js", import.meta.url));
 
-const START_TIMEOUT_MS = 30_000;
+const START_TIMEOUT_MS = 120_000;
 
 export interface Answer {
   readonly status: number;
@@ -51,7 +51,7 @@ export class ServerProcess {
     return this.#child?.pid ?? 0;
   }
 
-  /** Resolves when the process responds, or with its exit code if it ends. */
+  /** Resolves when the server has started, or with its exit code if it ends. */
   async start(...args: readonly string[]): Promise<number | "running"> {
     this.output = "";
     const config = `-config=${join(this.directory, "config.json")}`;
@@ -69,7 +69,8 @@ export class ServerProcess {
     });
     for (let waitedMs = 0; waitedMs < START_TIMEOUT_MS; waitedMs += 50) {
       if (code !== undefined) return code;
-      if ((await this.call("GET", "sys/seal-status").catch(() => undefined))?.status === 200) return "running";
+      // The first worker answers before the others listen and before signals are handled.
+      if (this.output.includes("server started")) return "running";
       await Promise.race([sleep(50), ended]);
     }
     throw new Error(`the server did not start:\n${this.output}`);

@@ -367,10 +367,10 @@ describe("the listener", () => {
       return new Promise(() => undefined);
     });
     const gone = refusalOf(
-      client.unary(KvService.method.get, { mount: "kv", path: "a" }, ALICE, { deadline: Date.now() + 400 }),
+      client.unary(KvService.method.get, { mount: "kv", path: "a" }, ALICE, { deadline: Date.now() + 2000 }),
     );
     const { deadlineMs } = await seen.promise;
-    expect(deadlineMs - performance.now()).toBeLessThan(301);
+    expect(deadlineMs - performance.now()).toBeLessThan(1501);
     expect((await gone).status).toBe(status.DEADLINE_EXCEEDED);
     await expect.poll(() => signal?.aborted).toBe(true);
   });

@@ -43,7 +43,7 @@ function connect(more: Readonly<Record<string, string>> = {}) {
   return { time, service: new TransitKeyService(parts) };
 }
 
-const renewals = (count: number) => vi.waitFor(() => expect(requests).toHaveLength(count));
+const renewals = (count: number) => expect.poll(() => requests).toHaveLength(count);
 
 describe("the token of a transit seal", () => {
   it("is renewed at half of its lifetime for as long as the service is in use", async () => {
