@@ -175,6 +175,20 @@ describe("a second issuer", () => {
   });
 });
 
+describe("lookup", () => {
+  it("can have its response wrapped", async () => {
+    const headers = { "X-Vault-Token": "root", "X-Vault-Wrap-TTL": "1h" };
+    const response = await fetch(`${server.address}/v1/ssh/lookup`, {
+      method: "POST",
+      headers,
+      body: '{"ip":"127.0.0.1"}',
+    });
+    expect(response.status).toBe(200);
+    const { token } = ((await response.json()) as { wrap_info: { token: string } }).wrap_info;
+    expect(await post("sys/wrapping/unwrap", { token })).toEqual({ roles: ["otp"] });
+  });
+});
+
 describe("config/ca", () => {
   it.each([["ed25519"], ["ecdsa", "-b", "521"], ["rsa", "-b", "2048"], ["rsa", "-m", "PEM"]])(
     "imports the keys of ssh-keygen: %s %s %s",

@@ -1,7 +1,7 @@
 /** `lookup`: the roles that issue one-time passwords for a host. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
 import { checkAddress, servesAddress } from "./host-address.ts";
-import { listRoles } from "./path-roles.ts";
+import { listRoles, type NamedRoles } from "./path-roles.ts";
 
 export const pathLookup: PathDefinition = definePath({
   pattern: "lookup",
@@ -9,9 +9,10 @@ export const pathLookup: PathDefinition = definePath({
   operations: {
     update: {
       summary: "List the roles for a host.",
-      async handler({ storage }, _request, given) {
+      prepare: ({ storage }) => listRoles(storage),
+      handler({ storage, prepared }, _request, given) {
         const ip = checkAddress(given.get("ip"));
-        const roles = (await listRoles(storage)).filter(
+        const roles = (prepared as NamedRoles).filter(
           ([name, role]) => role.key_type === "otp" && servesAddress(storage, name, role, ip),
         );
         return { kind: "data", data: { roles: roles.map(([name]) => name) } };
