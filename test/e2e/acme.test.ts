@@ -126,6 +126,17 @@ describe("ACME through all nodes of a cluster", { timeout: 180_000 }, () => {
     expect(await verify(".lego/certificates/_.shop.test.crt")).toBe("DNS:*.shop.test");
   });
 
+  it("lets another account revoke a certificate once it has proven the name", async () => {
+    const order = `--http --http.port ${CLIENT_ADDRESS}:${port} -d sold.shop.test`;
+    const file = ".lego/certificates/sold.shop.test.crt";
+    await lego(`${order} run`);
+    const sellers = read(file);
+    await lego(`--email buyer@shop.test ${order} run`);
+    writeFileSync(join(folder, file), sellers);
+    await lego("--email buyer@shop.test -d sold.shop.test revoke --keep");
+    await expect(verify(file)).rejects.toThrow("certificate revoked");
+  });
+
   it("accepts a nonce once, even if all nodes receive it at the same time", async () => {
     const options = { tls: { ca: LOCALHOST_CERTIFICATE }, signal: AbortSignal.timeout(120_000) };
     const { headers } = await sendHttp({ ...options, method: "HEAD", url: `${mountUrl}/acme/new-nonce` });

@@ -128,8 +128,8 @@ export class EffectMount extends TestMount {
       generatePassword: (policy) => Promise.resolve(this.generatePassword(policy)),
       read: async (body) => body(this.storage),
       write: (body) =>
-        this.atomically(async () => {
-          const result = await body(this.storage);
+        this.atomically(async (storage) => {
+          const result = await body(storage);
           this.beforeCommit();
           return result;
         }),

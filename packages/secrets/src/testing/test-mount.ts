@@ -10,13 +10,14 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  type LogicalStorage,
   type MountConfig,
   PreparedStaleError,
   type RequestContext,
   resolveOperation,
 } from "@strongroom/logical";
 import { MemoryLogicalStorage, type TestRequest, testContext, testRequest } from "@strongroom/logical/testing";
-import { type Entropy, fromUtf8 } from "@strongroom/runtime";
+import { assert, type Entropy, fromUtf8 } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 
 export interface Answer {
@@ -104,19 +105,21 @@ export class TestMount {
     const { definition } = callOf(this.backend.route(request.path), request);
     const first = definition.preparesOnDemand === true ? undefined : await this.#prepare(context, request);
     try {
-      return await this.atomically(() => dispatch(this.backend, { ...context, prepared: first }, request));
+      return await this.atomically((storage) =>
+        dispatch(this.backend, { ...context, storage, prepared: first }, request),
+      );
     } catch (error) {
       if (!(error instanceof PreparedStaleError)) throw error;
       const prepared = await this.#prepare(context, request);
-      return this.atomically(() => dispatch(this.backend, { ...context, prepared }, request));
+      return this.atomically((storage) => dispatch(this.backend, { ...context, storage, prepared }, request));
     }
   }
 
   /** Runs `body` as a transaction: what it has written is undone if it throws. */
-  protected async atomically<T>(body: () => T | Promise<T>): Promise<T> {
+  protected async atomically<T>(body: (storage: LogicalStorage) => T | Promise<T>): Promise<T> {
     const rows = new Map(this.storage.rows);
     try {
-      return await body();
+      return await body(withoutPhantoms(this.storage));
     } catch (error) {
       this.storage.rows.clear();
       for (const [path, row] of rows) this.storage.rows.set(path, row);
@@ -133,6 +136,19 @@ export class TestMount {
     const kdf = { hash: () => Promise.reject(new Error("no passwords")), verify: () => Promise.resolve(false) };
     return definition.prepare?.({ ...context, kdf, deadlineMs: Infinity, signal: undefined }, request, fields);
   }
+}
+
+/** Enforces the barrier's rule for one transaction: it lists or writes, never both. */
+function withoutPhantoms(storage: LogicalStorage): LogicalStorage {
+  const uses = new Set<"list" | "write">();
+  return new Proxy(storage, {
+    get(target, name: keyof LogicalStorage) {
+      if (name === "list") uses.add("list");
+      if (name === "put" || name === "delete") uses.add("write");
+      assert(uses.size < 2, "a transaction that lists does not write");
+      return target[name]?.bind(target);
+    },
+  });
 }
 
 const OPERATIONS: Readonly<Record<string, TestRequest["operation"]>> = {

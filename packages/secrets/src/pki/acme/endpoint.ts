@@ -33,7 +33,7 @@ export interface AcmeReply {
   readonly up?: string;
 }
 
-/** A function runs after the commit. */
+/** A function runs after the commit. Only it may list: the request's own transaction writes the nonce. */
 export type AcmeOutcome = AcmeReply | ((effect: EffectContext) => Promise<AcmeReply>);
 
 /** Throws `AcmeProblem`. A problem is a response and undoes nothing, so a handler checks everything before it writes. */
@@ -84,6 +84,10 @@ async function serve(call: Omit<AcmeCall, "directory">, handle: AcmeHandler): Pr
   const { context, capture } = call;
   const config = readAcmeConfig(context.storage);
   const headers = new Map([["Cache-Control", "no-store"]]);
+  const refuse = (error: unknown): RawResponse => {
+    if (!(error instanceof AcmeProblem)) throw error;
+    return responseOf({ status: error.document.status, body: error.document }, headers);
+  };
   try {
     if (config?.settings.enabled !== true)
       throw new AcmeProblem("serverInternal", "ACME is not enabled on this mount", { status: 404 });
@@ -101,11 +105,10 @@ async function serve(call: Omit<AcmeCall, "directory">, handle: AcmeHandler): Pr
     };
     const outcome = await handle({ ...call, directory });
     return typeof outcome === "function"
-      ? { kind: "effect", run: (effect) => outcome(effect).then(respond) }
+      ? { kind: "effect", run: (effect) => outcome(effect).then(respond, refuse) }
       : respond(outcome);
   } catch (error) {
-    if (!(error instanceof AcmeProblem)) throw error;
-    return responseOf({ status: error.document.status, body: error.document }, headers);
+    return refuse(error);
   }
 }
 

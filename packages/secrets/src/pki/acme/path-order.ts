@@ -2,7 +2,7 @@
 import { formatTimestamp, type PathDefinition } from "@strongroom/logical";
 import { keepAccount } from "./account-row.ts";
 import { type AccountCall, byAccount } from "./authentication.ts";
-import { type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import { type AcmeOutcome, type AcmeReply, defineEndpoint } from "./endpoint.ts";
 import { scheduleDeletion } from "./expiry.ts";
 import { parseIdentifiers } from "./identifier.ts";
 import { newId, randomText } from "./ids.ts";
@@ -59,11 +59,12 @@ function create(call: AccountCall): AcmeReply {
   return { ...orderReply(call, order), status: 201 };
 }
 
-async function list({ context, directory, account }: AccountCall): Promise<AcmeReply> {
-  const orders = (await ordersOf(context.storage, account.id)).filter(
-    (order) => orderStatus(order, context.nowMs) !== "invalid",
-  );
-  return { body: { orders: orders.map(({ orderId }) => `${directory.url}order/${orderId}`) } };
+function list({ directory, account }: AccountCall): AcmeOutcome {
+  return async (effect) => {
+    const all = await effect.read((storage) => ordersOf(storage, account.id));
+    const orders = all.filter((order) => orderStatus(order, effect.nowMs()) !== "invalid");
+    return { body: { orders: orders.map(({ orderId }) => `${directory.url}order/${orderId}`) } };
+  };
 }
 
 /** The certificate and the order are one commit, so an order has one certificate at most. */

@@ -3,12 +3,13 @@ import { X509Certificate } from "node:crypto";
 import { LogicalError, type PathDefinition } from "@strongroom/logical";
 import { readRevocation } from "../revocation/revocation-row.ts";
 import { revokeCertificate } from "../revocation/revoke.ts";
+import type { WriteContext } from "../settings.ts";
 import { parseCertificate } from "../x509/parse.ts";
 import { type SignedCall, signed } from "./authentication.ts";
-import { type AcmeReply, defineEndpoint } from "./endpoint.ts";
-import { type Ownership, readOwnership } from "./issuance.ts";
+import { type AcmeOutcome, type AcmeReply, defineEndpoint } from "./endpoint.ts";
+import { readOwnership } from "./issuance.ts";
 import { isSameKey } from "./jws.ts";
-import { ordersOf } from "./order-row.ts";
+import { type Order, ordersOf } from "./order-row.ts";
 import { AcmeProblem } from "./problem.ts";
 
 /** Those of RFC 5280 §5.3.1 that a subscriber can have. The CRL does not record them. */
@@ -20,8 +21,7 @@ export const revokePaths: readonly PathDefinition[] = defineEndpoint({
   post: signed(revoke),
 });
 
-async function revoke(call: SignedCall): Promise<AcmeReply> {
-  const { context, payload } = call;
+async function revoke({ context, payload, account, key }: SignedCall): Promise<AcmeOutcome> {
   const reason = payload?.at("reason");
   if (reason?.isNull() === false && !REASONS.includes(reason.asInteger()))
     throw new AcmeProblem("badRevocationReason", `the reason must be one of ${REASONS.join(", ")}`);
@@ -29,12 +29,19 @@ async function revoke(call: SignedCall): Promise<AcmeReply> {
   const ownership = readOwnership(context.storage, der);
   if (ownership === undefined)
     throw new AcmeProblem("malformed", "the certificate has expired or was not issued through ACME", { status: 404 });
-  if (!(await mayRevoke(call, der, ownership))) {
-    throw new AcmeProblem(
-      "unauthorized",
-      "a revocation needs the certificate's account, its key, or authorizations for all its names",
-    );
+  if (account === undefined) {
+    if (!isSameKey(new X509Certificate(der).publicKey, key)) throw unauthorized();
+    return revokeOnce(context, der);
   }
+  if (account.id === ownership.accountId) return revokeOnce(context, der);
+  return async (effect) => {
+    const orders = await effect.read((storage) => ordersOf(storage, account.id));
+    if (!proveAll(orders, ownership.names, effect.nowMs())) throw unauthorized();
+    return effect.write((storage) => revokeOnce({ storage, nowMs: effect.nowMs() }, der));
+  };
+}
+
+async function revokeOnce(context: WriteContext, der: Uint8Array): Promise<AcmeReply> {
   const { serial } = await parseCertificate(der);
   if (readRevocation(context.storage, serial) !== undefined)
     throw new AcmeProblem("alreadyRevoked", "the certificate is revoked already");
@@ -44,15 +51,16 @@ async function revoke(call: SignedCall): Promise<AcmeReply> {
   return {};
 }
 
-async function mayRevoke(
-  { context, account, key }: SignedCall,
-  der: Uint8Array,
-  { accountId, names }: Ownership,
-): Promise<boolean> {
-  if (account === undefined) return isSameKey(new X509Certificate(der).publicKey, key);
-  if (account.id === accountId) return true;
-  const current = (await ordersOf(context.storage, account.id)).filter(({ expiresMs }) => expiresMs > context.nowMs);
+function proveAll(orders: readonly Order[], names: readonly string[], nowMs: number): boolean {
+  const current = orders.filter(({ expiresMs }) => expiresMs > nowMs);
   const valid = current.flatMap(({ authorizations }) => authorizations).filter(({ status }) => status === "valid");
   const proven = new Set(valid.map(({ identifier }) => identifier.value));
   return names.every((name) => proven.has(name));
+}
+
+function unauthorized(): AcmeProblem {
+  return new AcmeProblem(
+    "unauthorized",
+    "a revocation needs the certificate's account, its key, or authorizations for all its names",
+  );
 }
