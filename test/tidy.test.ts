@@ -31,7 +31,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   secrets: ["runtime", "storage", "logical", "cloud", "ldap"],
   auth: ["runtime", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "proto"],
-  core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit"],
+  core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit"],
   api: ["runtime", "proto", "logical", "audit", "core"],
   cli: ["runtime", "seal", "client", "logical", "cloud", "policy", "audit", "cluster", "server"],
   server: [

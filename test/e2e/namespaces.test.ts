@@ -2,8 +2,7 @@
 import type { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { run } from "../../apps/cli/src/testing/harness.ts";
-import { threeNodes } from "./three-nodes.ts";
+import { commandAt, threeNodes } from "./three-nodes.ts";
 
 const PATIENCE = { timeout: 50_000, interval: 200 };
 const NODES = [0, 1, 2];
@@ -13,18 +12,7 @@ let cluster: LocalCluster;
 
 const get = (index: number, path: string) => cluster.request(index, { method: "GET", path });
 const statuses = (path: string) => Promise.all(NODES.map(async (index) => (await get(index, path)).status));
-
-/** The output of a command, which must succeed. */
-async function command(line: string): Promise<string> {
-  const environment = {
-    VAULT_ADDR: cluster.nodes[0]?.apiAddress ?? "",
-    VAULT_CACERT: cluster.caCertificateFile,
-    VAULT_TOKEN: cluster.rootToken,
-  };
-  const { code, out, err } = await run(line.split(" "), { environment });
-  expect(code, err).toBe(0);
-  return out.trim();
-}
+const command = (line: string) => commandAt(cluster, 0, line);
 
 threeNodes((up) => {
   cluster = up;

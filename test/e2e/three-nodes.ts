@@ -3,17 +3,21 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
-import { afterAll, beforeAll } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
+import { run } from "../../apps/cli/src/testing/harness.ts";
 import { portBlock } from "./port-block.ts";
 
 /** Call at the top of a test file. `use` gets the cluster once it is up, before any test. */
-export function threeNodes(use: (cluster: LocalCluster) => void | Promise<void>): void {
+export function threeNodes(
+  use: (cluster: LocalCluster) => void | Promise<void>,
+  options: { readonly workers?: number } = {},
+): void {
   const basePort = portBlock({ nodes: 3 });
   let directory = "";
   let cluster: LocalCluster | undefined;
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-    cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort() });
+    cluster = await LocalCluster.create({ ...options, directory, nodes: 3, basePort: await basePort() });
     await cluster.up();
     await use(cluster);
   }, 180_000);
@@ -21,4 +25,16 @@ export function threeNodes(use: (cluster: LocalCluster) => void | Promise<void>)
     await cluster?.close();
     rmSync(directory, { recursive: true, force: true });
   }, 60_000);
+}
+
+/** The output of a command against one node, which must succeed. */
+export async function commandAt(cluster: LocalCluster, index: number, line: string): Promise<string> {
+  const environment = {
+    VAULT_ADDR: cluster.nodes[index]?.apiAddress ?? "",
+    VAULT_CACERT: cluster.caCertificateFile,
+    VAULT_TOKEN: cluster.rootToken,
+  };
+  const { code, out, err } = await run(line.split(" "), { environment });
+  expect(code, err).toBe(0);
+  return out.trim();
 }

@@ -220,6 +220,10 @@ export const COMMANDS: Commands = {
     summary: "Delete a namespace with its data",
     load: async () => (await import("./commands/namespace-delete.ts")).namespaceDelete,
   },
+  "namespace delete-sealed": {
+    summary: "Delete a sealed namespace without its key",
+    load: async () => (await import("./commands/namespace-delete-sealed.ts")).namespaceDeleteSealed,
+  },
   "namespace list": {
     summary: "List child namespaces",
     load: async () => (await import("./commands/namespace-list.ts")).namespaceList,
@@ -240,9 +244,21 @@ export const COMMANDS: Commands = {
     summary: "List namespaces recursively",
     load: async () => (await import("./commands/namespace-list.ts")).namespaceScan,
   },
+  "namespace seal": {
+    summary: "Seal a namespace",
+    load: async () => (await import("./commands/namespace-seal.ts")).namespaceSeal,
+  },
+  "namespace seal-status": {
+    summary: "Show the status of a namespace's seal",
+    load: async () => (await import("./commands/namespace-seal-status.ts")).namespaceSealStatus,
+  },
   "namespace unlock": {
     summary: "Unlock a namespace",
     load: async () => (await import("./commands/namespace-unlock.ts")).namespaceUnlock,
+  },
+  "namespace unseal": {
+    summary: "Submit a key share of a namespace",
+    load: async () => (await import("./commands/namespace-unseal.ts")).namespaceUnseal,
   },
   "operator diagnose": {
     summary: "Examine a node and name remedies",

@@ -82,6 +82,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   // Requests that the current state does not allow.
   ["namespace_not_found", { http: 404, grpc: notFound }],
   ["namespace_locked", { http: 503, grpc: failedPrecondition }],
+  ["namespace_sealed", { http: 503, grpc: failedPrecondition }],
   ["revocation_pending", { http: 503, grpc: unavailable }],
   ["prepared_stale", { http: 503, grpc: GRPC_STATUS.aborted }],
   ["unknown_node", { http: 400, grpc: notFound }],

@@ -14,6 +14,7 @@ import { type ClusterCa, createKeyring, ID_BYTES, KEY_BYTES, type KeyringState, 
 import { unwrapKeyring, wipeKeyring, wrapKeyring } from "./keyring-record.ts";
 import { ListingCache, type ListingLimits } from "./listing-cache.ts";
 import { NameHasher, type Scope } from "./names.ts";
+import { NamespaceKey } from "./namespace-key.ts";
 import { openRowValue, SealedRows, sealRowValue } from "./sealed-rows.ts";
 import { Sealer } from "./sealer.ts";
 import { selfTest } from "./self-test.ts";
@@ -23,6 +24,11 @@ export interface BarrierOptions {
   /** The maximum number of children that one LIST reads. */
   readonly maxListEntries?: number;
   readonly listings?: ListingLimits;
+}
+
+export interface ViewOptions extends ViewCaches {
+  /** For the rows of a namespace with a seal of its own. */
+  readonly key?: NamespaceKey | undefined;
 }
 
 export interface InitializedBarrier {
@@ -158,18 +164,24 @@ export class Barrier {
   }
 
   /** The rows of one mount by their clear names, in one transaction. */
-  view(tx: Transaction, scope: Scope, { decodedRows, listings }: ViewCaches = NO_CACHES): BarrierView {
+  view(tx: Transaction, scope: Scope, { decodedRows, listings, key }: ViewOptions = NO_CACHES): BarrierView {
     this.#freshen();
     return new BarrierView({
       tx,
       scope,
-      sealer: this.#sealer,
-      names: this.#names,
+      sealer: key?.sealer ?? this.#sealer,
+      names: key?.names ?? this.#names,
       activeTerm: () => this.#activeTerm(),
       maxListEntries: this.#maxListEntries,
       decodedRows,
       listings,
     });
+  }
+
+  /** Prepares the 32 bytes of a namespace's key for use. The caller wipes both. */
+  namespaceKey(key: Uint8Array): NamespaceKey {
+    assert(key.length === KEY_BYTES, "keys have 32 bytes");
+    return new NamespaceKey(key, { keys: this.#keys, entropy: this.#entropy });
   }
 
   /** Encrypted rows at keys that are fixed or already hashed. `purpose` is part of their associated data. */
@@ -184,16 +196,21 @@ export class Barrier {
   }
 
   /** The term and value of a row that `rows(tx, purpose)` can read at `storageKey`. */
-  sealValue(storageKey: Uint8Array, purpose: string, plaintext: Uint8Array): { term: number; value: Uint8Array } {
+  sealValue(
+    storageKey: Uint8Array,
+    purpose: string,
+    plaintext: Uint8Array,
+    key?: NamespaceKey,
+  ): { term: number; value: Uint8Array } {
     this.#freshen();
     const term = this.#activeTerm();
-    return { term, value: sealRowValue(this.#sealer, { term, storageKey, purpose, plaintext }) };
+    return { term, value: sealRowValue(key?.sealer ?? this.#sealer, { term, storageKey, purpose, plaintext }) };
   }
 
   /** Throws `IntegrityError`. */
-  openValue(storageKey: Uint8Array, purpose: string, row: Pick<Row, "term" | "value">): Uint8Array {
+  openValue(storageKey: Uint8Array, purpose: string, row: Pick<Row, "term" | "value">, key?: NamespaceKey): Uint8Array {
     this.#freshen();
-    return openRowValue(this.#sealer, storageKey, purpose, row);
+    return openRowValue(key?.sealer ?? this.#sealer, storageKey, purpose, row);
   }
 
   /**

@@ -10,6 +10,16 @@ export class SealedError extends StrongroomError {
   }
 }
 
+/** The key of a namespace with a seal of its own is not in memory. Clients match OpenBao's text. */
+export class NamespaceSealedError extends StrongroomError {
+  readonly code = "namespace_sealed";
+  readonly fromState = true;
+
+  constructor() {
+    super("namespace is sealed");
+  }
+}
+
 /**
  * Stored bytes do not decrypt: they are damaged, were moved, belong to another cluster, or the key is wrong. The
  * message is the same in all cases, so that it does not reveal which part was right.

@@ -2,7 +2,7 @@
  * The barrier encrypts everything that passes to storage: names, values and keys. docs/formats/barrier.md defines every
  * format and lists what remains visible.
  */
-export type { BarrierOptions, InitializedBarrier } from "./barrier.ts";
+export type { BarrierOptions, InitializedBarrier, ViewOptions } from "./barrier.ts";
 export { Barrier } from "./barrier.ts";
 export type { BarrierView, ListOptions, ViewCaches, WalkedRow } from "./barrier-view.ts";
 export type { ClusterRecord } from "./cluster-record.ts";
@@ -15,6 +15,7 @@ export {
   InvalidPathError,
   KeyringFullError,
   ListTooLargeError,
+  NamespaceSealedError,
   SealedError,
   UnknownFormatError,
 } from "./errors.ts";
@@ -24,6 +25,7 @@ export { createKeyWrap, KEY_CHECK_BYTES } from "./key-wrap.ts";
 export type { ClusterCa } from "./keyring.ts";
 export type { Scope } from "./names.ts";
 export { MOUNT_ID_BYTES, NAMESPACE_ID_BYTES, scopeKey } from "./names.ts";
+export type { NamespaceKey } from "./namespace-key.ts";
 export { MAX_PATH_BYTES, MAX_SEGMENTS } from "./path.ts";
 export type { SealedRows } from "./sealed-rows.ts";
 export { accessorRowKey, tokenRowKey } from "./sealed-rows.ts";

@@ -17,13 +17,19 @@ export interface Binding {
   readonly path?: Uint8Array;
 }
 
+/** The keyring's keys, or those that a namespace derives from them. */
+export type SealerKeys = Pick<
+  SharedKeys,
+  "state" | "assertUnchanged" | "dataKeyWords" | "nameKeyView" | "tokenKeyView" | "barrierIdView"
+>;
+
 export class Sealer {
-  readonly #keys: SharedKeys;
+  readonly #keys: SealerKeys;
   readonly #entropy: Entropy;
   /** By purpose, for the term used last. */
   readonly #prefixes = new Map<string, { readonly term: number; readonly prefix: Uint8Array }>();
 
-  constructor({ keys, entropy }: { readonly keys: SharedKeys; readonly entropy: Entropy }) {
+  constructor({ keys, entropy }: { readonly keys: SealerKeys; readonly entropy: Entropy }) {
     this.#keys = keys;
     this.#entropy = entropy;
   }

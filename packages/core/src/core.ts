@@ -72,7 +72,9 @@ export class Core {
     this.#demand = new DemandExchange({ ...dependencies, limiter: services.limiter });
     this.#durations = requestDurations(metrics);
     this.#stopReleasing = timers.every(RELEASE_CHECK_MS, () => {
-      if (barrier.sealed) services.mounts.release();
+      if (!barrier.sealed) return;
+      services.mounts.release();
+      services.keyKeeper.clear();
     });
     this.#unsubscribe = store.onInvalidation((event) => this.#invalidate(event));
   }
@@ -230,6 +232,7 @@ export class Core {
     this.#unsubscribe();
     this.#demand.close();
     this.#stopReleasing();
+    this.#services.keyKeeper.close();
     this.#services.mounts.release();
     // There will be no more invalidations, so the caches must stay empty from here on.
     this.#invalidate({ type: "all", index: Number.POSITIVE_INFINITY });
@@ -239,6 +242,7 @@ export class Core {
   #invalidate(event: Invalidation): void {
     const { namespaces, tokens, mounts, identities, quotas, leaseQuotas, policies, auditTable } = this.#services;
     namespaces.onInvalidation(event);
+    this.#services.keyKeeper.onInvalidation(event);
     leaseQuotas.onInvalidation(event);
     tokens.store.onInvalidation(event);
     identities.onInvalidation(event);

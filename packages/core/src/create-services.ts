@@ -17,8 +17,14 @@ import { MountSweeper } from "./lease/mount-sweeper.ts";
 import { EngineDuties } from "./mounts/engine-duties.ts";
 import { MountTableSplit } from "./mounts/mount-table-split.ts";
 import { Mounts } from "./mounts/mounts.ts";
+import { KeyKeeper } from "./namespaces/key-keeper.ts";
+import { LostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
+import { NamespaceKeys } from "./namespaces/namespace-keys.ts";
+import { NamespaceSeals } from "./namespaces/namespace-seals.ts";
 import { NamespaceStore } from "./namespaces/namespace-store.ts";
 import { NamespaceSweeper } from "./namespaces/namespace-sweeper.ts";
+import { ShareCollection } from "./namespaces/share-collection.ts";
+import { VolatileSecrets } from "./namespaces/volatile-secrets.ts";
 import { KeyRotation } from "./node/key-rotation.ts";
 import { VersionRecorder } from "./node/version-history.ts";
 import { PasswordPolicyStore } from "./policies/password-policy-store.ts";
@@ -43,16 +49,21 @@ export function createServices(
 ): CoreServices {
   const { store, barrier, backends, timers, entropy, logger, metrics } = dependencies;
   const namespaces = new NamespaceStore(barrier);
-  const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout);
-  const identities = new Identities(new IdentityRows(barrier));
-  const policies = new PolicyStore(barrier, identities);
-  const passwordPolicies = new PasswordPolicyStore(barrier);
+  const secrets = new VolatileSecrets(dependencies);
+  const keys = new NamespaceKeys(barrier, namespaces, secrets);
+  const collection = new ShareCollection({ ...dependencies, namespaces, secrets });
+  const sealParts = { ...dependencies, namespaces, secrets, keys, collection };
+  const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys);
+  const identities = new Identities(new IdentityRows(keys));
+  const policies = new PolicyStore(keys, identities);
+  const passwordPolicies = new PasswordPolicyStore(keys);
   const auditTable = new AuditTable(barrier);
   const leaseQuotas = new LeaseQuotas(dependencies);
   const leases: Leases = createLeases({
     ...dependencies,
     mounts,
     namespaces,
+    keys,
     leaseQuotas,
     // Leases end tokens, and tokens have leases, so one of them gets its reference to the other later.
     tokens: {
@@ -72,7 +83,7 @@ export function createServices(
   const tokenSweeper = new TokenSweeper(tokens);
   const { configuredAuditDevices = [] } = dependencies;
   for (const task of [
-    new EngineDuties({ mounts, namespaces, passwordPolicies, entropy, timers, logger }),
+    new EngineDuties({ mounts, namespaces, keys, passwordPolicies, entropy, timers, logger }),
     mountSweeper,
     new NamespaceSweeper({
       namespaces,
@@ -80,13 +91,14 @@ export function createServices(
       logger,
       metrics,
     }),
+    new LostKeySweeper(sealParts),
     new MountTableSplit({ mounts, cluster: dependencies.cluster, logger }),
     new IdempotencySweeper(barrier),
     new FeedSweeper(barrier),
     tokenSweeper,
-    inEachNamespace(namespaces, new GroupSweeper(identities.groups)),
-    inEachNamespace(namespaces, new ExpiringRowSweeper(identities.expiring)),
-    inEachNamespace(namespaces, new OidcKeyRotation({ oidc: identities.oidc, entropy })),
+    inEachNamespace(namespaces, keys, new GroupSweeper(identities.groups)),
+    inEachNamespace(namespaces, keys, new ExpiringRowSweeper(identities.expiring)),
+    inEachNamespace(namespaces, keys, new OidcKeyRotation({ oidc: identities.oidc, entropy })),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     new KeyRotation({ barrier, logger }),
@@ -97,20 +109,32 @@ export function createServices(
   ]) {
     background.register(task);
   }
+  const onKeysWiped = (): void => {
+    // No row has changed, so the caches may be filled again from any snapshot.
+    for (const cache of [mounts, identities, policies]) cache.onInvalidation({ type: "all", index: 0 });
+    mounts.release((entry) => {
+      const owner = namespaces.latest.ownerOf(entry);
+      return owner === undefined || !keys.isOpen(owner);
+    });
+  };
   return {
     dependencies,
     namespaces,
+    namespaceKeys: keys,
+    namespaceSeals: new NamespaceSeals(sealParts),
+    volatileSecrets: secrets,
+    keyKeeper: new KeyKeeper({ ...sealParts, onKeysWiped }),
     mounts,
     identities,
     quotas: new QuotaStore({ store, barrier }),
     leaseQuotas,
     limiter: new RateLimiter(),
     tokens,
-    roles: new TokenRoles(barrier),
+    roles: new TokenRoles(keys),
     policies,
     passwordPolicies,
     leases,
-    wrapper: new ResponseWrapper({ barrier, tokens, namespaces }),
+    wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),

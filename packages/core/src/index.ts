@@ -28,6 +28,7 @@ export type { NodeLogs } from "./node/node-logs.ts";
 export type { Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus } from "./node/seal-gate.ts";
+export type { WorkerCalls } from "./node/worker-calls.ts";
 export { envelopeJson } from "./request/envelope.ts";
 export {
   AlreadyInitializedError,

@@ -20,13 +20,13 @@ export class InvalidShareError extends StrongroomError {
   readonly code = "invalid_share";
 }
 
-/** A well-formed share that does not belong to this cluster. Earlier shares still count. */
+/** A well-formed share that does not belong to the seal. Earlier shares still count. */
 export class WrongShareError extends StrongroomError {
   readonly code = "wrong_share";
 
-  constructor() {
+  constructor(owner: "cluster" | "namespace" = "cluster") {
     super(
-      "this is not one of the cluster's current unseal shares; the shares submitted before still count, so try another one",
+      `this is not one of the ${owner}'s current unseal shares; the shares submitted before still count, so try another one`,
     );
   }
 }

@@ -79,7 +79,7 @@ export async function combineShares(shares: readonly Uint8Array[], config: SealC
 export function checkShare(share: Uint8Array, config: SealConfig): void {
   const expected = shareBytes(config);
   if (share.length !== expected) {
-    throw new InvalidShareError(`a share of this cluster has ${expected} bytes; the one given has ${share.length}`);
+    throw new InvalidShareError(`a share of this seal has ${expected} bytes; the one given has ${share.length}`);
   }
   if (config.shares > 1 && xCoordinate(share) === 0) {
     throw new InvalidShareError("the share's last byte is zero, which no share has");

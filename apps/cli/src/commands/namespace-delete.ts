@@ -3,6 +3,7 @@ import { EXIT } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { namespaceEndpoint } from "./namespace-endpoints.ts";
+import { deletionText } from "./namespace-output.ts";
 
 export const namespaceDelete: Command = defineCommand({
   usage: "[options] PATH",
@@ -15,9 +16,7 @@ export const namespaceDelete: Command = defineCommand({
     const [name = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));
     const { json } = await api.call({ method: "DELETE", path: namespaceEndpoint(name) });
-    context.terminal.out(
-      json?.data == null ? "Requested namespace does not exist\n" : `Success! Namespace deletion scheduled: ${name}\n`,
-    );
+    context.terminal.out(deletionText(name, json?.data));
     return EXIT.ok;
   },
 });

@@ -25,6 +25,7 @@ import type { NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
 import { hostInfo } from "../wiring/host-info.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
+import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
 import { initializeItself } from "../wiring/self-initialization.ts";
@@ -96,6 +97,7 @@ export class WorkerHost {
       barrier,
       seal,
       cluster: new NodeClusterView({ store, cluster, barrier, manager, keyServices, clock, entropy }),
+      workers: nodeWorkerCalls({ cluster, nodeId: store.nodeId, index: parts.index, workers: settings.workers }),
       process: {
         hostInfo: () => hostInfo(settings.dataDirectory, clock),
         configuration: () => sanitizedSettings(settings),

@@ -15,6 +15,21 @@ export interface Namespace {
   readonly lockHash: string;
   /** True while it is being deleted. */
   readonly closing: boolean;
+  /** True if it is being deleted without its key, so that its leases cannot be revoked. */
+  readonly discarded?: true | undefined;
+  /** Undefined unless it was created with a seal of its own. */
+  readonly seal?: NamespaceSeal | undefined;
+}
+
+export interface NamespaceSeal {
+  /** The id under which workers hold the namespace's key in memory; empty while it is sealed. */
+  readonly keyId: string;
+  /** The log time at which the submitted key shares expire; 0 if there are none. */
+  readonly sharesUntilMs: number;
+}
+
+export interface SealableNamespace extends Namespace {
+  readonly seal: NamespaceSeal;
 }
 
 export const ROOT_NAMESPACE: Namespace = { id: "root", path: "", parent: undefined, lockHash: "", closing: false };
@@ -76,4 +91,13 @@ export function isWithin(namespace: Namespace, outer: Namespace): boolean {
 export function lockedBy(namespace: Namespace): Namespace | undefined {
   const above = namespace.parent && lockedBy(namespace.parent);
   return above ?? (namespace.lockHash === "" ? undefined : namespace);
+}
+
+export function isSealable(namespace: Namespace): namespace is SealableNamespace {
+  return namespace.seal !== undefined;
+}
+
+/** True if the state records the namespace or one of its ancestors as sealed. */
+export function isBehindSeal({ parent, seal }: Namespace): boolean {
+  return seal?.keyId === "" || (parent !== undefined && isBehindSeal(parent));
 }

@@ -3,7 +3,7 @@
  * bumps the epoch row in the same command, and every writing request guards that one row, so that it never commits
  * under an outdated configuration.
  */
-import type { Scope } from "@strongroom/barrier";
+import type { Barrier, Scope } from "@strongroom/barrier";
 import { fromHex } from "@strongroom/runtime";
 import { EPOCH_KEY, type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
 import { type Namespace, type Owned, ownedBy } from "./namespace.ts";
@@ -16,6 +16,11 @@ export const SYSTEM_SCOPE: Scope = { namespaceId: ROOT_NAMESPACE_ID, mountId: ne
 
 /** The identity store. Its mount cannot be moved or disabled. */
 export const IDENTITY_MOUNT_UUID = "00000000-0000-0000-0000-000000000003";
+
+const SEAL_UUID = "00000000-0000-0000-0000-000000000004";
+
+/** The part of the barrier for stores of tenants' data. `NamespaceKeys` implements it with the key of each scope. */
+export type BarrierViews = Pick<Barrier, "view" | "listings">;
 
 interface NamespaceScopes {
   /** Policies, token roles and other settings. */
@@ -36,6 +41,11 @@ export function scopesOf(namespace: Namespace): NamespaceScopes {
     scopes.set(namespace, known);
   }
   return known;
+}
+
+/** The scope with the rows of a namespace's own seal. */
+export function sealScopeOf(namespace: Namespace): Scope {
+  return scopeOf({ ...ownedBy(namespace), uuid: SEAL_UUID });
 }
 
 /** The scope with the rows of a mount. */

@@ -2,12 +2,12 @@
  * Access to the rows of the identity store: JSON with a version, under hidden names in a scope of their own. Rows that
  * requests depend on are cached, decoded, until they change.
  */
-import type { Barrier, BarrierView, DecodedRow } from "@strongroom/barrier";
+import type { BarrierView, DecodedRow } from "@strongroom/barrier";
 import { assert, fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, makeKey, type Transaction } from "@strongroom/storage";
 import { namespaceOf } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { scopesOf } from "../common/system-scope.ts";
+import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 
 const CACHED_ROWS = 8192;
 const VERSION = 1;
@@ -19,10 +19,10 @@ const VERSION = 1;
 export const GROUPS_KEY: Uint8Array = makeKey(KEY_KIND.index, Uint8Array.of(0x91));
 
 export class IdentityRows {
-  readonly #barrier: Barrier;
+  readonly #barrier: BarrierViews;
   readonly #decodedRows = new StateCache<DecodedRow>(CACHED_ROWS);
 
-  constructor(barrier: Barrier) {
+  constructor(barrier: BarrierViews) {
     this.#barrier = barrier;
   }
 

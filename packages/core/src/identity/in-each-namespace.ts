@@ -1,20 +1,21 @@
-/** Repeats the background work of the identity store for each namespace that has identity rows. */
+/** Repeats the background work of the identity store for each unsealed namespace that has identity rows. */
 import { scopeKey } from "@strongroom/barrier";
 import { asError } from "@strongroom/runtime";
 import { LeadershipLostError, prefixRange } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import { scopesOf } from "../common/system-scope.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 
-export function inEachNamespace(namespaces: NamespaceStore, task: BackgroundTask): BackgroundTask {
+export function inEachNamespace(namespaces: NamespaceStore, keys: NamespaceKeys, task: BackgroundTask): BackgroundTask {
   return {
     name: task.name,
     everyMs: task.everyMs,
     async run(store) {
       const { all } = await store.read((tx) => namespaces.tree(tx, "read"));
       const stores = all
-        .filter(({ closing }) => !closing)
+        .filter((namespace) => !namespace.closing && keys.isOpen(namespace))
         .map((namespace) => ({ namespace, range: prefixRange(scopeKey(scopesOf(namespace).identity)) }));
       const filled = await store.filled(stores.map(({ range }) => range));
       const used = stores.filter(({ range }) => filled.has(range)).map(({ namespace }) => namespace);

@@ -14,6 +14,7 @@ export interface LeaseEntry {
   readonly renewable: boolean;
   readonly ttlSeconds: number;
   readonly maxTtlSeconds: number;
+  /** As `LeaseInternals` has encrypted it. */
   readonly internal: Internal;
   /**
    * `live`: usable until it expires. `revoking`: it has ended, and its external effect is being undone. `irrevocable`:

@@ -30,6 +30,19 @@ export function dueUntil(nowMs: number): KeyRange {
   return { gte, lt: dueKey(Math.floor(nowMs) + 1, { mountId: new Uint8Array(0), leaseHash: new Uint8Array(0) }) };
 }
 
+/** The due time of leases that wait for their namespace to be unsealed. */
+export const PARKED_MS: number = 2 ** 48 - 1;
+
+/** The leases with that time, ordered by mount. */
+export function parkedRange(): KeyRange {
+  return { gte: dueUntil(PARKED_MS - 1).lt, lt: dueRange().lt };
+}
+
+/** The beginning of a due lease's key that all leases with its time and its mount share. */
+export function mountPrefixOf(key: Uint8Array): Uint8Array {
+  return key.subarray(0, key.length - ID_BYTES);
+}
+
 /** The whole index. */
 export function dueRange(): KeyRange {
   return prefixRange(makeKey(KEY_KIND.index, Uint8Array.of(INDEX.due)));

@@ -11,6 +11,7 @@ import { namespaceOf, ownerId } from "../common/namespace.ts";
 import type { Mounts, MountTable } from "../mounts/mounts.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
+import type { LeaseInternals } from "./lease-internals.ts";
 import { tokenRange } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
 import { leaseIdOf, leaseOwner, leaseSuffix, refsOf } from "./lease-paths.ts";
@@ -30,6 +31,7 @@ export interface FoundLease {
 
 export interface LeaseManagerParts {
   readonly rows: LeaseRows;
+  readonly internals: LeaseInternals;
   readonly mounts: Mounts;
   readonly leaseQuotas: LeaseQuotas;
   readonly entropy: Entropy;
@@ -60,31 +62,28 @@ export class LeaseManager implements LeaseStore {
     const leaseId = `${path}/${own}${leaseSuffix(namespaceOf(tx))}`;
     assert(leaseId.startsWith(mountPath), "a lease's path begins with its mount's, so that it can be found");
     const expireTimeMs = Math.ceil(lease.expireTimeMs);
-    rows.add(
-      tx,
-      { mountUuid: lease.mountUuid, path: leaseId.slice(mountPath.length) },
-      {
-        kind,
-        tokenHash,
-        issueTimeMs: Math.floor(lease.issueTimeMs),
-        expireTimeMs,
-        lastRenewalMs: 0,
-        renewable: lease.renewable,
-        ttlSeconds: lease.ttlSeconds ?? 0,
-        maxTtlSeconds: lease.maxTtlSeconds ?? 0,
-        internal: lease.internal,
-        // A claimed lease belongs to this node, which is revoking it: no other node touches it until the claim expires.
-        state: options === undefined ? "live" : "revoking",
-        dueMs: options?.claimedUntilMs ?? expireTimeMs,
-        claimedUntilMs: options?.claimedUntilMs ?? 0,
-        attempts: 0,
-        error: "",
-        force: false,
-        madeAtIndex: 0,
-        quotaId,
-        loginRole,
-      },
-    );
+    const ref = { mountUuid: lease.mountUuid, path: leaseId.slice(mountPath.length) };
+    rows.add(tx, ref, {
+      kind,
+      tokenHash,
+      issueTimeMs: Math.floor(lease.issueTimeMs),
+      expireTimeMs,
+      lastRenewalMs: 0,
+      renewable: lease.renewable,
+      ttlSeconds: lease.ttlSeconds ?? 0,
+      maxTtlSeconds: lease.maxTtlSeconds ?? 0,
+      internal: this.#parts.internals.encrypt(tx, ref, lease.internal),
+      // A claimed lease belongs to this node, which is revoking it: no other node touches it until the claim expires.
+      state: options === undefined ? "live" : "revoking",
+      dueMs: options?.claimedUntilMs ?? expireTimeMs,
+      claimedUntilMs: options?.claimedUntilMs ?? 0,
+      attempts: 0,
+      error: "",
+      force: false,
+      madeAtIndex: 0,
+      quotaId,
+      loginRole,
+    });
     return leaseId;
   }
 
@@ -118,7 +117,7 @@ export class LeaseManager implements LeaseStore {
       issueTimeMs: entry.issueTimeMs,
       expireTimeMs: entry.expireTimeMs,
       renewable: entry.renewable,
-      internal: entry.internal,
+      internal: this.#parts.internals.decrypt(tx, ref, entry.internal),
       ttlSeconds: entry.ttlSeconds,
       maxTtlSeconds: entry.maxTtlSeconds,
     };
@@ -142,7 +141,7 @@ export class LeaseManager implements LeaseStore {
         expireTimeMs,
         dueMs: expireTimeMs,
         lastRenewalMs: Math.floor(nowMs()),
-        internal: to.internal ?? entry.internal,
+        internal: to.internal === undefined ? entry.internal : this.#parts.internals.encrypt(tx, ref, to.internal),
         renewable: to.renewable ?? entry.renewable,
       },
     });

@@ -13,10 +13,13 @@ import type { LeaderStore } from "../background/leader-store.ts";
 import { ownerId } from "../common/namespace.ts";
 import type { Mount, Mounts, MountTable } from "../mounts/mounts.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
+import type { LeaseInternals } from "./lease-internals.ts";
+import type { FoundLease } from "./lease-manager.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
 import { leaseIdOf, leaseOwner } from "./lease-paths.ts";
 import type { LeaseRef, LeaseRows } from "./lease-rows.ts";
 import type { TokenExpiry } from "./lease-store.ts";
+import type { ParkedLeases } from "./parked-leases.ts";
 
 /** As in Vault: after this many failures a lease is retried only on request. */
 const MAX_ATTEMPTS = 6;
@@ -39,6 +42,8 @@ export interface DueLease {
 
 export interface LeaseRevokerParts {
   readonly rows: LeaseRows;
+  readonly internals: LeaseInternals;
+  readonly parked: ParkedLeases;
   readonly mounts: Mounts;
   readonly tokens: TokenExpiry;
   /** The context of an engine's hook: a state to read while the hook runs. */
@@ -51,6 +56,13 @@ export interface LeaseRevokerParts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
+}
+
+interface EndedLease {
+  readonly ref: LeaseRef;
+  readonly entry: LeaseEntry;
+  readonly mount: Mount | undefined;
+  readonly nowMs: number;
 }
 
 interface ClaimedLease {
@@ -108,14 +120,9 @@ export class LeaseRevoker {
         if (entry.dueMs > nowMs) continue;
         const table = tables.of(ownerId(leaseOwner(ref.path)));
         const mount = table.byUuid.get(ref.mountUuid);
-        if (!hasEffect(tx, entry, mount)) {
-          if (entry.kind === "secret" && mount?.backend.forget !== undefined) {
-            mount.backend.forget(mounts.storage(tx, mount), heldLease(leaseIdOf(table, ref), ref, entry), nowMs);
-          }
-          rows.remove(tx, ref, entry);
-          done++;
-          continue;
-        }
+        const outcome = this.#endWithoutClaim(tx, table, { ref, entry, mount, nowMs });
+        if (outcome === "deleted") done++;
+        if (outcome !== "needs-claim") continue;
         metrics.timeInQueue.observe(nowMs - entry.dueMs);
         claimed.push(this.#claimOne(tx, table, { ref, entry, mount, nowMs }));
       }
@@ -123,11 +130,44 @@ export class LeaseRevoker {
     });
   }
 
-  #claimOne(
+  /** Handles a lease that has no effect to undo, or whose engine cannot read its rows. */
+  #endWithoutClaim(
     tx: Transaction,
     table: MountTable,
-    { ref, entry, mount, nowMs }: { ref: LeaseRef; entry: LeaseEntry; mount: Mount | undefined; nowMs: number },
-  ): ClaimedLease {
+    { ref, entry, mount, nowMs }: EndedLease,
+  ): "deleted" | "parked" | "needs-claim" {
+    const { rows, mounts, parked } = this.#parts;
+    const namespace = entry.kind === "secret" ? parked.namespaceState(tx, ref) : "open";
+    if (namespace === "sealed") {
+      parked.park(tx, ref, entry);
+      return "parked";
+    }
+    if (namespace === "open") {
+      if (hasEffect(tx, entry, mount)) return "needs-claim";
+      if (entry.kind === "secret" && mount?.backend.forget !== undefined) {
+        mount.backend.forget(
+          mounts.storage(tx, mount),
+          this.#held(tx, { ref, entry, leaseId: leaseIdOf(table, ref) }),
+          nowMs,
+        );
+      }
+    }
+    rows.remove(tx, ref, entry);
+    return "deleted";
+  }
+
+  #held(tx: Transaction, { ref, entry, leaseId }: FoundLease): HeldLease {
+    return {
+      leaseId,
+      path: ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/"))),
+      issueTimeMs: entry.issueTimeMs,
+      expireTimeMs: entry.expireTimeMs,
+      incrementSeconds: 0,
+      internal: this.#parts.internals.decrypt(tx, ref, entry.internal),
+    };
+  }
+
+  #claimOne(tx: Transaction, table: MountTable, { ref, entry, mount, nowMs }: EndedLease): ClaimedLease {
     const token = entry.kind === "token";
     const claimedUntilMs = nowMs + (token ? TOKEN_CLAIM_MS : REVOKE_LIMIT_MS + retryMs(entry.attempts + 1));
     const attempts = entry.attempts + 1;
@@ -188,10 +228,9 @@ export class LeaseRevoker {
     return text.slice(0, MAX_ERROR_LENGTH);
   }
 
-  async #undoSecret(store: LeaderStore, { ref, entry, mount, leaseId }: ClaimedLease): Promise<void> {
+  async #undoSecret(store: LeaderStore, { mount, ...lease }: ClaimedLease): Promise<void> {
     const { clock, timers, context, mounts } = this.#parts;
     if (mount === undefined) throw new RevocationError("this server has no engine for the lease's mount");
-    const held = heldLease(leaseId, ref, entry);
     const limit = new AbortController();
     const signal = AbortSignal.any([store.signal, limit.signal]);
     const cancel = timers.after(REVOKE_LIMIT_MS, () => limit.abort());
@@ -201,7 +240,9 @@ export class LeaseRevoker {
         read: (body) => store.read((tx) => body(mounts.storage(tx, mount))),
         write: (body) => store.write((tx) => body(mounts.storage(tx, mount))),
       };
-      const work = store.read((tx) => mount.backend.revoke?.({ ...context(tx, mount, wait), ...transactions }, held));
+      const work = store.read((tx) =>
+        mount.backend.revoke?.({ ...context(tx, mount, wait), ...transactions }, this.#held(tx, lease)),
+      );
       await Promise.race([work, aborted(signal)]);
     } finally {
       cancel();
@@ -242,17 +283,6 @@ export class LeaseRevoker {
         }
       });
   }
-}
-
-function heldLease(leaseId: string, ref: LeaseRef, entry: LeaseEntry): HeldLease {
-  return {
-    leaseId,
-    path: ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/"))),
-    issueTimeMs: entry.issueTimeMs,
-    expireTimeMs: entry.expireTimeMs,
-    incrementSeconds: 0,
-    internal: entry.internal,
-  };
 }
 
 /** The delay after attempt number `attempts`. */

@@ -116,10 +116,14 @@ export class LeaseTasks implements BackgroundTask {
     this.#parts.logger.info("checked all leases", { leases: checked, mended });
   }
 
-  /** Ends all leases of a closing mount, which cannot get new ones; skips those that were already tried. */
-  endAll(store: LeaderStore, mount: Pick<MountEntry, "uuid">): Promise<number> {
+  /**
+   * Ends all leases of a closing mount, which cannot get new ones. Skips those that were already tried, unless their
+   * namespace is discarded: no operator could force them there.
+   */
+  async endAll(store: LeaderStore, mount: Pick<MountEntry, "uuid" | "namespaceId">): Promise<number> {
+    const owner = await store.read((tx) => this.#parts.namespaces.tree(tx, "read").ownerOf(mount));
     const all = { mountUuid: mount.uuid, prefix: "", force: false };
-    return this.#queueBelow(store, all, (entry) => entry.state === "live");
+    return this.#queueBelow(store, all, (entry) => entry.state === "live" || owner?.discarded === true);
   }
 
   /** Marks the task's leases for revocation, and returns their number. */

@@ -4,21 +4,25 @@ import type { Clock, Entropy, Logger, Metrics, Timers } from "@strongroom/runtim
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import { ExpiryWorker } from "./expiry-worker.ts";
 import { LeaseCounter } from "./lease-counter.ts";
+import { LeaseInternals } from "./lease-internals.ts";
 import { LeaseManager } from "./lease-manager.ts";
 import { type LeaseMetrics, leaseMetrics } from "./lease-metrics.ts";
 import { LeaseRevoker, type LeaseRevokerParts } from "./lease-revoker.ts";
 import { LeaseRows } from "./lease-rows.ts";
 import { LeaseTasks } from "./lease-tasks.ts";
+import { ParkedLeases } from "./parked-leases.ts";
 
 export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context"> {
   readonly store: Pick<ReplicatedStore, "logTimeMs">;
   readonly barrier: Barrier;
   readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;
+  readonly keys: NamespaceKeys;
   readonly leaseQuotas: LeaseQuotas;
   readonly entropy: Entropy;
   readonly clock: Clock;
@@ -32,6 +36,7 @@ export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context
 export interface Leases {
   readonly manager: LeaseManager;
   readonly rows: LeaseRows;
+  readonly internals: LeaseInternals;
   readonly tasks: LeaseTasks;
   readonly metrics: LeaseMetrics;
   /** Register these with the background work. */
@@ -43,9 +48,11 @@ export function createLeases(parts: LeasesParts): Leases {
   const metrics = leaseMetrics(parts.metrics);
   const rows = new LeaseRows(barrier);
   const nowMs = (): number => parts.store.logTimeMs();
-  const revoker = new LeaseRevoker({ ...parts, rows, metrics });
-  const manager = new LeaseManager({ ...parts, rows, metrics, nowMs });
+  const internals = new LeaseInternals(barrier, parts.keys);
+  const parked = new ParkedLeases({ ...parts, rows });
+  const revoker = new LeaseRevoker({ ...parts, rows, internals, parked, metrics });
+  const manager = new LeaseManager({ ...parts, rows, internals, metrics, nowMs });
   const tasks = new LeaseTasks({ ...parts, rows, manager });
   const worker = new ExpiryWorker({ rows, revoker, metrics, timers: parts.timers, nowMs, onWorked: parts.onWorked });
-  return { manager, rows, tasks, metrics, background: [worker, tasks, new LeaseCounter(metrics)] };
+  return { manager, rows, internals, tasks, metrics, background: [worker, tasks, parked, new LeaseCounter(metrics)] };
 }

@@ -2,6 +2,8 @@
 import { asError, type Entropy, type Logger, present, type Timers } from "@strongroom/runtime";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import type { Namespace } from "../common/namespace.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
 import { EngineWork } from "./engine-work.ts";
@@ -14,6 +16,7 @@ const LIMIT_MS = 60_000;
 export interface EngineDutiesParts {
   readonly mounts: Mounts;
   readonly namespaces: NamespaceStore;
+  readonly keys: NamespaceKeys;
   readonly passwordPolicies: PasswordPolicyStore;
   readonly entropy: Entropy;
   readonly timers: Timers;
@@ -42,9 +45,11 @@ export class EngineDuties implements BackgroundTask {
         tree: this.#parts.namespaces.tree(tx, "read"),
       };
     });
+    const ownerOf = ({ entry }: Mount): Namespace => present(tree.ownerOf(entry), "a mount has a namespace");
     const started = new Map<string, number>();
     const due: Mount[] = [];
     for (const mount of mounts) {
+      if (!this.#parts.keys.isOpen(ownerOf(mount))) continue;
       const { uuid } = mount.entry;
       const last = this.#started.get(uuid);
       const isDue = last === undefined || nowMs - last >= (mount.backend.periodic?.everyMs ?? 0);
@@ -52,9 +57,7 @@ export class EngineDuties implements BackgroundTask {
       if (isDue) due.push(mount);
     }
     this.#started = started;
-    const storeOf = ({ entry }: Mount): LeaderStore =>
-      store.in(present(tree.ownerOf(entry), "a mount has a namespace"));
-    await Promise.all(due.map((mount) => this.#runMount(storeOf(mount), mount)));
+    await Promise.all(due.map((mount) => this.#runMount(store.in(ownerOf(mount)), mount)));
   }
 
   async #runMount(store: LeaderStore, { backend, info }: Mount): Promise<void> {

@@ -15,9 +15,9 @@ import {
 } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, type Revision, type Transaction } from "@strongroom/storage";
-import { type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
+import { type Namespace, namespaceOf, ownedBy, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { bumpEpoch, changesEpoch, scopeOf, scopesOf } from "../common/system-scope.ts";
+import { type BarrierViews, bumpEpoch, changesEpoch, scopeOf, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import { Recordings } from "../feed/recordings.ts";
 import {
@@ -94,7 +94,7 @@ const DEFAULT_TTLS: SystemTtls = {
 export class Mounts {
   /** The mounts whose changes enter the feed. */
   readonly recordings: Recordings;
-  readonly #barrier: Barrier;
+  readonly #barrier: BarrierViews;
   readonly #systemTtls: SystemTtls;
   readonly #lockouts: LockoutDefaults;
   /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
@@ -110,15 +110,16 @@ export class Mounts {
   /** By UUID: a mount stays the same object while other mounts change. */
   #running = new Map<string, Mount>();
 
-  /** `lockouts`, by mount type, apply to auth mounts without settings of their own. */
+  /** `lockouts`, by mount type, apply to auth mounts without settings of their own. `views` opens the rows of mounts. */
   constructor(
     barrier: Barrier,
     factories: readonly BackendFactory[],
     systemTtls: SystemTtls = DEFAULT_TTLS,
     lockouts: LockoutDefaults = {},
+    views: BarrierViews = barrier,
   ) {
     this.#lockouts = lockouts;
-    this.#barrier = barrier;
+    this.#barrier = views;
     this.recordings = new Recordings(barrier);
     this.#tableRows = new MountRows(barrier);
     this.#caches = { decodedRows: this.#decodedRows, listings: barrier.listings };
@@ -156,6 +157,21 @@ export class Mounts {
   change(tx: Transaction, change: (state: MountTableState) => MountTableState): void {
     const { id } = namespaceOf(tx);
     this.#change(tx, (state) => withNamespace(state, id, change(byNamespace(state)(id))));
+  }
+
+  /**
+   * Disables all mounts of namespaces that this transaction marks as closing. Only root tokens have no lease, so
+   * disabling `auth/token/` and the auth methods revokes all their tokens.
+   */
+  disableAll(tx: Transaction, namespaces: readonly Namespace[]): void {
+    const open = namespaces.filter(({ closing }) => !closing);
+    const ids = new Set(open.map(({ id }) => id));
+    const stays = (entry: MountEntry): boolean => !ids.has(ownerId(entry));
+    this.#change(tx, ({ mounts, closing, tuned }) => ({
+      mounts: mounts.filter(stays),
+      closing: [...closing, ...mounts.filter((entry) => !stays(entry)), ...open.map(ownedBy).map(tokenMountOf)],
+      tuned: tuned.filter(stays),
+    }));
   }
 
   /** Removes a closing mount of any namespace, once its leases and rows are deleted. */
@@ -276,8 +292,8 @@ export class Mounts {
   }
 
   /** Closes the engines' connections to other systems. They are opened again when they are needed. */
-  release(): void {
-    for (const { backend } of this.#running.values()) backend.release?.();
+  release(selects: (entry: MountEntry) => boolean = () => true): void {
+    for (const { entry, backend } of this.#running.values()) if (selects(entry)) backend.release?.();
   }
 
   #rows(tx: Transaction): BarrierView {

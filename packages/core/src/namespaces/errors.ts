@@ -1,6 +1,8 @@
 /** Refusals of requests to a namespace. The texts are OpenBao's, which clients match. */
+
+import { NamespaceSealedError } from "@strongroom/barrier";
 import { StrongroomError } from "@strongroom/runtime";
-import { lockedBy, type Namespace } from "../common/namespace.ts";
+import { isBehindSeal, lockedBy, type Namespace } from "../common/namespace.ts";
 
 /** The namespace does not exist, or is being deleted. */
 export class NamespaceNotFoundError extends StrongroomError {
@@ -27,4 +29,10 @@ class NamespaceLockedError extends StrongroomError {
 export function requireUnlocked(namespace: Namespace): void {
   const locked = lockedBy(namespace);
   if (locked !== undefined) throw new NamespaceLockedError(locked);
+}
+
+/** Like `requireUnlocked`, and throws `NamespaceSealedError` if the namespace or one of its ancestors is sealed. */
+export function requireAvailable(namespace: Namespace): void {
+  if (isBehindSeal(namespace)) throw new NamespaceSealedError();
+  requireUnlocked(namespace);
 }

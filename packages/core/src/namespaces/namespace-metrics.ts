@@ -15,3 +15,7 @@ export function namespaceMetrics(metrics: Metrics): NamespaceMetrics {
     ),
   };
 }
+
+export function sealedNamespaces(metrics: Metrics): Gauge {
+  return metrics.gauge("strongroom_namespaces_sealed", "Namespaces whose own seal is closed; reported by the leader.");
+}

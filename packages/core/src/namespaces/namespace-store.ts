@@ -74,13 +74,23 @@ export class NamespaceStore {
     return namespace;
   }
 
-  put(tx: Transaction, { id, path, lockHash, closing }: NamespaceEntry): void {
-    this.#replace(tx, id, [{ id, path, lockHash, closing }]);
+  put(tx: Transaction, ...namespaces: readonly NamespaceEntry[]): void {
+    const entries = namespaces.map(({ id, path, lockHash, closing, discarded, seal }) => ({
+      id,
+      path,
+      lockHash,
+      closing,
+      discarded,
+      seal,
+    }));
+    for (const [part, changed] of Map.groupBy(entries, ({ id }) => partOf(id))) {
+      this.#replace(tx, part, new Set(changed.map(({ id }) => id)), changed);
+    }
   }
 
   /** Removes a namespace whose contents are deleted. */
   remove(tx: Transaction, { id }: Namespace): void {
-    this.#replace(tx, id, []);
+    this.#replace(tx, partOf(id), new Set([id]), []);
     this.#view(tx).delete(`${DETAILS_PATH}/${id}`);
   }
 
@@ -99,10 +109,10 @@ export class NamespaceStore {
     else for (const key of event.keys) this.#parts.invalidate(key, event.index);
   }
 
-  #replace(tx: Transaction, id: string, entries: Part): void {
+  #replace(tx: Transaction, part: number, ids: ReadonlySet<string>, entries: Part): void {
     const view = this.#view(tx);
-    const path = partPath(Number.parseInt(id.slice(0, 2), 16) % PARTS);
-    const namespaces = [...readPart(view, path).filter((other) => other.id !== id), ...entries];
+    const path = partPath(part);
+    const namespaces = [...readPart(view, path).filter(({ id }) => !ids.has(id)), ...entries];
     if (namespaces.length === 0) view.delete(path);
     else view.put(path, PART_ROW.encode({ namespaces }));
     tx.guardEpoch();
@@ -134,6 +144,10 @@ export class NamespaceStore {
   #view(tx: Transaction): BarrierView {
     return this.#barrier.view(tx, SYSTEM_SCOPE);
   }
+}
+
+function partOf(id: string): number {
+  return Number.parseInt(id.slice(0, 2), 16) % PARTS;
 }
 
 function partPath(part: number): string {

@@ -7,7 +7,7 @@ import { fromHex, type Logger, type Metrics } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, makeKey, prefixRange, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { enterNamespace } from "../common/namespace.ts";
+import { enterNamespace, isWithin } from "../common/namespace.ts";
 import { changesEpoch } from "../common/system-scope.ts";
 import { type NamespaceMetrics, namespaceMetrics } from "./namespace-metrics.ts";
 import type { NamespaceStore } from "./namespace-store.ts";
@@ -42,7 +42,9 @@ export class NamespaceSweeper implements BackgroundTask {
       const closing = all.filter((namespace) => namespace.closing);
       this.#metrics.all.set(all.length);
       this.#metrics.closing.set(closing.length);
-      return closing.filter((namespace) => !hasMounts(enterNamespace(tx, namespace)));
+      // A sealed namespace is deleted together with its descendants, and they go first.
+      const busy = closing.filter((namespace) => hasMounts(enterNamespace(tx, namespace)));
+      return closing.filter((namespace) => !busy.some((other) => isWithin(other, namespace))).reverse();
     });
     for (const namespace of emptied) {
       await store.deleteRange(prefixRange(makeKey(KEY_KIND.barrier, fromHex(namespace.id))));

@@ -21,10 +21,10 @@ export class NamespaceTree {
   constructor(entries: readonly NamespaceEntry[]) {
     this.all = entries
       .toSorted((a, b) => (a.path < b.path ? -1 : 1))
-      .map(({ id, path, lockHash, closing }) => {
+      .map(({ id, path, lockHash, closing, discarded, seal }) => {
         const parentPath = path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
         const parent = present(this.at(parentPath), "a namespace is deleted only after its children");
-        const namespace = { id, path, parent, lockHash, closing };
+        const namespace = { id, path, parent, lockHash, closing, discarded, seal };
         this.#byPath.set(path, namespace);
         this.#byId.set(id, namespace);
         return namespace;

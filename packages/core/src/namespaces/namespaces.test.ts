@@ -43,11 +43,7 @@ describe("sys/namespaces", () => {
     ]) {
       expect(await world.code("update", `a/sys/namespaces/${name}`), name).toMatch(/^invalid_request/);
     }
-    for (const body of [
-      { custom_metadata: { x: 1 } },
-      { custom_metadata: { x: "x".repeat(8192) } },
-      { seal: "shamir" },
-    ]) {
+    for (const body of [{ custom_metadata: { x: 1 } }, { custom_metadata: { x: "x".repeat(8192) } }]) {
       expect(await world.code("update", "a/sys/namespaces/b", { body })).toMatch(/^invalid_request/);
     }
     expect(await world.call("list", "a/sys/namespaces/")).toEqual({});

@@ -225,7 +225,7 @@ export class Attempt {
     const [tx, nowMs] = [this.#tx, this.#nowMs];
     const isCubbyhole = target.engine.entry.type === CUBBYHOLE_MOUNT.type;
     const storage = isCubbyhole
-      ? cubbyholeOf(tx, dependencies.barrier, this.#bearer)
+      ? cubbyholeOf(tx, this.#services.namespaceKeys, this.#bearer)
       : mounts.storage(tx, target.engine);
     const generatePassword = (policy: string): string => passwordPolicies.generate(tx, policy, entropy);
     const others = otherPaths(mounts, tx, this.#mode, () =>

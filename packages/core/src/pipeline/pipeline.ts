@@ -91,6 +91,7 @@ export class Pipeline {
     try {
       return (await runTransaction(dependencies.store, admit, { mode: "read", deadlineMs, signal })).result;
     } catch (error) {
+      if (await this.#services.namespaceKeys.recover(error)) return this.admitBody(sent);
       throw await trail.refusal(error, false);
     }
   }
@@ -158,7 +159,7 @@ export class Pipeline {
         } else if (error instanceof PreparedStaleError && clock.monotonicMs() < state.request.deadlineMs) {
           state.prepared = undefined;
           state.stale = true;
-        } else throw error;
+        } else if (state.tookEffect || !(await this.#services.namespaceKeys.recover(error))) throw error;
       }
     }
   }

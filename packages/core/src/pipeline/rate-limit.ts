@@ -1,4 +1,5 @@
 /** Applies the rate limits to a request before anything else is done for it, and to a login once its role is known. */
+import { NamespaceSealedError } from "@strongroom/barrier";
 import { LogicalError, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { Transaction } from "@strongroom/storage";
 import { enterNamespace, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -100,8 +101,8 @@ function roleOf({ mounts }: Services, tx: Transaction, path: string, body: Reque
     const object = body.object(UNAUTHENTICATED_JSON_LIMITS);
     return object === undefined ? undefined : mount.backend.roleOfLogin(mounts.storage(tx, mount), object);
   } catch (error) {
-    // The handler reports what is wrong with the body.
-    if (error instanceof LogicalError) return undefined;
+    // Later stages report what is wrong with the body or the namespace.
+    if (error instanceof LogicalError || error instanceof NamespaceSealedError) return undefined;
     throw error;
   }
 }

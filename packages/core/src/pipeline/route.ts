@@ -75,6 +75,8 @@ export function enterRoute(services: CoreServices, tx: Transaction, routed: Rout
   if (namespace.parent === undefined) return;
   // An operator must be able to find and force the leases that hold up a deletion.
   if (namespace.closing && !place.path.startsWith("sys/leases")) throw new NamespaceNotFoundError();
+  // Throws if the namespace is sealed.
+  services.namespaceKeys.of(tx, namespace);
   requireUnlocked(place.path === "sys/namespaces/api-lock/unlock" ? namespace.parent : namespace);
   const declared = routed.system?.declared;
   if (declared !== undefined && declared.namespaced !== true) {

@@ -1,22 +1,22 @@
 /**
  * A namespace's password policies: one encrypted row each, read only to generate a password and therefore not cached.
  */
-import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import { LogicalError } from "@strongroom/logical";
 import { generatePassword, parsePasswordPolicy, requirePlainPolicyName } from "@strongroom/policy";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
 import { namespaceOf } from "../common/namespace.ts";
-import { scopesOf } from "../common/system-scope.ts";
+import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 
 const DIRECTORY = "core/policies/password";
 const ROW = new JsonRow<{ readonly text: string }>("a password policy's row", 1);
 
 export class PasswordPolicyStore {
-  readonly #barrier: Barrier;
+  readonly #barrier: BarrierViews;
 
-  constructor(barrier: Barrier) {
+  constructor(barrier: BarrierViews) {
     this.#barrier = barrier;
   }
 

@@ -3,7 +3,7 @@
  * are cached by the set of policy names and by the identity values in their templates. Each change bumps the epoch,
  * which clears these caches on every node. No entry expires by time.
  */
-import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import { LogicalError } from "@strongroom/logical";
 import {
   BUILT_IN_POLICIES,
@@ -32,7 +32,7 @@ import {
   ROOT_NAMESPACE,
 } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
-import { bumpEpoch, changesEpoch, scopesOf } from "../common/system-scope.ts";
+import { type BarrierViews, bumpEpoch, changesEpoch, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
@@ -58,12 +58,12 @@ export interface PolicyHolder extends Owned {
 }
 
 export class PolicyStore {
-  readonly #barrier: Barrier;
+  readonly #barrier: BarrierViews;
   readonly #identities: Pick<Identities, "ofToken">;
   readonly #sets = new StateCache<PolicySet>(CACHED_SETS);
   readonly #acls = new StateCache<CompiledAcl>(CACHED_ACLS);
 
-  constructor(barrier: Barrier, identities: Pick<Identities, "ofToken">) {
+  constructor(barrier: BarrierViews, identities: Pick<Identities, "ofToken">) {
     this.#barrier = barrier;
     this.#identities = identities;
   }

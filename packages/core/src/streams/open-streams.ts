@@ -10,7 +10,7 @@ import { type Cancel, type Gauge, type Metrics, present } from "@strongroom/runt
 import { type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
 import { enterNamespace } from "../common/namespace.ts";
 import { readLocally } from "../common/read-locally.ts";
-import { NamespaceNotFoundError, requireUnlocked } from "../namespaces/errors.ts";
+import { NamespaceNotFoundError, requireAvailable } from "../namespaces/errors.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { PolicyStore } from "../policies/policy-store.ts";
 import { ClosingError } from "../request/errors.ts";
@@ -75,7 +75,7 @@ export class OpenStreams {
       return readLocally(store, (tx) => {
         const namespace = namespaces.tree(tx, "read").at(namespacePrefix(request));
         if (namespace === undefined || namespace.closing) throw new NamespaceNotFoundError();
-        requireUnlocked(namespace);
+        requireAvailable(namespace);
         enterNamespace(tx, namespace);
         const current = authenticator.authenticate(tx, presented, "read", {
           remoteAddress,

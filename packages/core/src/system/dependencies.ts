@@ -10,6 +10,7 @@ import type { ClusterView } from "../node/cluster-view.ts";
 import type { NodeLogs } from "../node/node-logs.ts";
 import type { ProcessView } from "../node/process-view.ts";
 import type { SealGate } from "../node/seal-gate.ts";
+import type { WorkerCalls } from "../node/worker-calls.ts";
 
 /** This node's audit devices. */
 export interface AuditDevicesView {
@@ -23,6 +24,7 @@ export interface CoreDependencies {
   readonly barrier: Barrier;
   readonly seal: SealGate;
   readonly cluster: ClusterView;
+  readonly workers: WorkerCalls;
   readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];
   readonly clock: Clock;

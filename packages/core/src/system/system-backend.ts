@@ -31,6 +31,7 @@ import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
 import { namespacePath } from "./namespaces/namespace.ts";
+import { namespaceSealPaths } from "./namespaces/namespace-seal.ts";
 import { internalUiNamespacesPath, namespacesPath } from "./namespaces/namespaces.ts";
 import { counterPaths } from "./node/counters.ts";
 import { haStatusPath } from "./node/ha-status.ts";
@@ -193,6 +194,7 @@ const NAMESPACE_PATHS = [
   mountTunePath,
   namespaceLockPaths,
   namespacePath,
+  namespaceSealPaths,
   namespacesPath,
   policiesAclNamePath,
   policiesAclPath,

@@ -12,7 +12,9 @@ import type { NewLease, TokenExpiry } from "../lease/lease-store.ts";
 import { createLeases, type Leases } from "../lease/leases.ts";
 import { type MountEntry, PLAIN_MOUNT } from "../mounts/mount-entry.ts";
 import { Mounts } from "../mounts/mounts.ts";
+import { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import { NamespaceStore } from "../namespaces/namespace-store.ts";
+import { VolatileSecrets } from "../namespaces/volatile-secrets.ts";
 import { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 import { TestNode } from "./test-node.ts";
@@ -52,11 +54,13 @@ export class LeaseWorld {
       this.tokenCalls.push(...hashes.map((hash) => `${word} ${toHex(hash.subarray(0, 2))}`));
     };
     const tokens: TokenExpiry = { expire: note("expire"), revoke: note("revoke") };
+    const namespaces = new NamespaceStore(node.barrier);
     this.leases = createLeases({
       store,
       barrier: node.barrier,
       mounts,
-      namespaces: new NamespaceStore(node.barrier),
+      namespaces,
+      keys: new NamespaceKeys(node.barrier, namespaces, new VolatileSecrets(node.dependencies)),
       leaseQuotas: new LeaseQuotas(node.dependencies),
       entropy: node.dependencies.entropy,
       clock: time,

@@ -9,17 +9,27 @@ import { NAMESPACES } from "../node/cluster-view.ts";
 import { PLAIN_KDF } from "./identity-world.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "./test-node.ts";
+import { TestWorkerCalls } from "./test-worker-calls.ts";
 import { wireCode } from "./wire-code.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
 const EVERYTHING = 'path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }';
-const TASKS = ["lease-tasks", "mount-sweep", "lease-expiry", "token-sweep", "mount-sweep", "namespace-sweep"];
+const TASKS = [
+  "lease-tasks",
+  "lease-unpark",
+  "mount-sweep",
+  "lease-expiry",
+  "token-sweep",
+  "mount-sweep",
+  "namespace-sweep",
+];
 
 export class TenantWorld {
   readonly time: VirtualTime = new VirtualTime();
   readonly store: MemoryStore = new MemoryStore({ clock: this.time, timers: this.time });
   readonly outside: OutsideWorld = new OutsideWorld();
+  readonly workers: TestWorkerCalls = new TestWorkerCalls();
   readonly node: TestNode = this.#node(1);
   readonly other: TestNode = this.#node(2);
 
@@ -80,7 +90,13 @@ export class TenantWorld {
 
   #node(seed: number): TestNode {
     const backends = [kvFactory, cubbyholeFactory, userpassFactory, approleFactory, leaseEngine(this.outside)];
-    const node = new TestNode(backends, { store: this.store, seed, kdf: PLAIN_KDF, background: false });
+    const node = new TestNode(backends, {
+      store: this.store,
+      workers: this.workers,
+      seed,
+      kdf: PLAIN_KDF,
+      background: false,
+    });
     node.cluster.summary = { ...node.cluster.summary, clusterVersion: NAMESPACES };
     return node;
   }

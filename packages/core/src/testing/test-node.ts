@@ -19,6 +19,7 @@ import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from ".
 import type { AuditDevicesView, CoreDependencies } from "../system/dependencies.ts";
 import { SingleNodeGate } from "./single-node-gate.ts";
 import { TestLogs } from "./test-logs.ts";
+import { TestWorkerCalls } from "./test-worker-calls.ts";
 
 /** Records the requests that it gets. */
 export class TestClusterView implements ClusterView {
@@ -112,6 +113,7 @@ export class TestClusterView implements ClusterView {
 export interface TestNodeOptions {
   readonly seed?: number;
   readonly store?: MemoryStore;
+  readonly workers?: TestWorkerCalls;
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
@@ -177,6 +179,7 @@ export class TestNode {
       barrier: this.barrier,
       seal: this.gate,
       cluster: this.cluster,
+      workers: options.workers ?? new TestWorkerCalls(),
       backends,
       clock,
       timers,

@@ -1,14 +1,15 @@
 /** The cubbyhole of a token: its rows belong to the token and not to the mount. */
-import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import { LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { Bearer } from "./authenticator.ts";
 import { cubbyholeScope } from "./token-keys.ts";
 
 /** Throws `LogicalError` for a request without a token, and for a batch token, which has no cubbyhole. */
-export function cubbyholeOf(tx: Transaction, barrier: Barrier, bearer: Bearer | undefined): BarrierView {
+export function cubbyholeOf(tx: Transaction, keys: NamespaceKeys, bearer: Bearer | undefined): BarrierView {
   if (bearer === undefined || bearer.entry.type === "batch") {
     throw new LogicalError("invalid_request", 'cubbyhole operations are only supported by "service" type tokens');
   }
-  return barrier.view(tx, cubbyholeScope(bearer.hash));
+  return keys.viewFor(tx, cubbyholeScope(bearer.hash), bearer.entry);
 }

@@ -1,9 +1,9 @@
 /** Token roles: determine the properties of tokens created with them. One encrypted system row each. */
-import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import type { Transaction } from "@strongroom/storage";
 import { JsonRow } from "../common/json-row.ts";
 import { namespaceOf } from "../common/namespace.ts";
-import { scopesOf } from "../common/system-scope.ts";
+import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 
 export interface TokenRole {
   readonly allowedPolicies: readonly string[];
@@ -47,9 +47,9 @@ const DIRECTORY = "core/token-roles/";
 const ROW = new JsonRow<TokenRole>("a token role", 1);
 
 export class TokenRoles {
-  readonly #barrier: Barrier;
+  readonly #barrier: BarrierViews;
 
-  constructor(barrier: Barrier) {
+  constructor(barrier: BarrierViews) {
     this.#barrier = barrier;
   }
 

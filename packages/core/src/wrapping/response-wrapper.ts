@@ -3,13 +3,14 @@
  * instead. Both are written in one command. Unwrapping deletes the token in the same command, and the response is sent
  * after its commit. So of all clients that try, on any nodes, only one gets the content, and a theft is noticed.
  */
-import type { Barrier } from "@strongroom/barrier";
+import type { BarrierView } from "@strongroom/barrier";
 import { encodeJson, formatTimestamp, LogicalError, parseJson, STORED_JSON_LIMITS } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { inNamespace, isWithin, type Namespace, namespaceOf, ownedBy } from "../common/namespace.ts";
+import { inNamespace, isWithin, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
 import { tokenMountOf, WRAPPING_LEASE_PATH } from "../mounts/mount-entry.ts";
 import { requireUnlocked } from "../namespaces/errors.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { envelopeJson } from "../request/envelope.ts";
 import type { CoreRequest, CoreResult, WrapInfo } from "../request/request.ts";
@@ -39,17 +40,17 @@ export interface WrappingToken extends Wrapping {
 }
 
 export class ResponseWrapper {
-  readonly #barrier: Barrier;
+  readonly #keys: NamespaceKeys;
   readonly #tokens: TokenServices;
   readonly #namespaces: NamespaceStore;
 
   constructor(parts: {
-    readonly barrier: Barrier;
+    readonly keys: NamespaceKeys;
     readonly tokens: TokenServices;
     readonly namespaces: NamespaceStore;
   }) {
     this.#namespaces = parts.namespaces;
-    this.#barrier = parts.barrier;
+    this.#keys = parts.keys;
     this.#tokens = parts.tokens;
   }
 
@@ -89,19 +90,20 @@ export class ResponseWrapper {
     const { store } = this.#tokens;
     const hash = store.hash(id);
     const entry = store.live(tx, hash, "write", nowMs);
-    const info = entry?.policies[0] === WRAPPING_POLICY ? this.#view(tx, hash).get(WRAP_INFO) : undefined;
-    if (entry === undefined || info === undefined) throw notAWrappingToken();
+    if (entry?.policies[0] !== WRAPPING_POLICY) throw notAWrappingToken();
     const here = namespaceOf(tx);
     const namespace = this.#namespaces.tree(tx, "write").ownerOf(entry);
     if (namespace === undefined || namespace.closing) throw notAWrappingToken();
     if (!isWithin(namespace, here) && !isWithin(here, namespace)) throw notAWrappingToken();
+    const info = this.#view(tx, hash, entry).get(WRAP_INFO);
+    if (info === undefined) throw notAWrappingToken();
     requireUnlocked(namespace);
     return { hash, entry, namespace, ...decodeInfo(info) };
   }
 
   /** The complete wrapped response; the token is deleted with the transaction's commit. */
   unwrap(tx: Transaction, { hash, entry }: WrappingToken): Uint8Array {
-    const view = this.#view(tx, hash);
+    const view = this.#view(tx, hash, entry);
     const payload = view.get(RESPONSE);
     // The token's holder may have overwritten it.
     if (payload === undefined) throw notAWrappingToken();
@@ -143,7 +145,7 @@ export class ResponseWrapper {
       },
       creationTimeMs,
     );
-    const view = this.#view(tx, store.hash(auth.clientToken));
+    const view = this.#view(tx, store.hash(auth.clientToken), ownedBy(namespaceOf(tx)));
     const payload = encodeJson({ response: fromUtf8(envelope) });
     view.put(RESPONSE, payload);
     payload.fill(0);
@@ -158,8 +160,8 @@ export class ResponseWrapper {
     };
   }
 
-  #view(tx: Transaction, hash: Uint8Array): ReturnType<Barrier["view"]> {
-    return this.#barrier.view(tx, cubbyholeScope(hash));
+  #view(tx: Transaction, hash: Uint8Array, token: Owned): BarrierView {
+    return this.#keys.viewFor(tx, cubbyholeScope(hash), token);
   }
 }
 

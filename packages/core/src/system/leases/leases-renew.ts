@@ -64,11 +64,12 @@ async function renew(
   const mount = byUuid.get(ref.mountUuid);
   // Leases of a closing mount cannot be renewed.
   if (mount === undefined || byPath.get(mount.entry.path) !== mount) throw noSuchLease();
-  const { issueTimeMs, expireTimeMs, internal } = entry;
+  const { issueTimeMs, expireTimeMs } = entry;
+  const internal = leases.internals.decrypt(transaction, ref, entry.internal);
   const path = ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/")));
   const held = { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal };
   const world = { storage: mounts.storage(transaction, mount), nowMs, mount: mount.info, entropy };
-  const granted = (await mount.backend.renew?.(world, held)) ?? entry;
+  const granted = (await mount.backend.renew?.(world, held)) ?? { ...entry, internal };
   const { ttlSeconds, warnings } = calculateTtl({
     incrementSeconds,
     ttlSeconds: granted.ttlSeconds,

@@ -1,28 +1,26 @@
 /** `sys/namespaces/:name`: create, read, change and delete a child of the request's namespace. */
-import type { DataResponse, JsonNode } from "@strongroom/logical";
+import type { JsonNode } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { randomUuid } from "../../common/base62.ts";
-import { inNamespace, type Namespace, namespaceOf, ownedBy } from "../../common/namespace.ts";
-import { tokenMountOf } from "../../mounts/mount-entry.ts";
+import { type Namespace, namespaceOf } from "../../common/namespace.ts";
+import { hexJson } from "../../common/secret-json.ts";
 import type { NamespaceDetails } from "../../namespaces/namespace-store.ts";
 import { NAMESPACES } from "../../node/cluster-view.ts";
+import type { JsonMembers } from "../../request/request.ts";
 import { refused } from "../refused.ts";
+import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 import { NO_SUCH_NAMESPACE, namespaceBody } from "./namespace-body.ts";
+import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
+import { deliverShares } from "./new-shares.ts";
+import { parseSealConfig } from "./seal-config.ts";
 
-/** ASCII without wildcards, so that a name is unambiguous in policies, headers and logs. */
-const NAME = /^[\w-][\w.-]*$/;
-const RESERVED = ["root", "sys", "audit", "auth", "cubbyhole", "identity"];
 const MAX_PATH_LENGTH = 512;
 const MAX_DEPTH = 16;
 /** Every worker keeps the whole tree in memory. */
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
-
-/** OpenBao's endpoints for namespaces that are sealed separately. */
-const SEAL_ENDPOINT = /\/(?:seal|unseal|seal-status|delete-sealed)$/;
-const NO_SEAL = "a namespace cannot have a seal of its own; lock it to refuse its requests";
 
 export function namespacePath(services: CoreServices): SystemPath {
   const { namespaces } = services;
@@ -32,9 +30,17 @@ export function namespacePath(services: CoreServices): SystemPath {
     run: "transaction",
     reply: "envelope",
     fields: {
-      path: { type: "string", description: "The namespace's name.", default: "" },
+      ...NAME_FIELD,
       custom_metadata: { type: "object", description: "Strings that describe it. In a patch, null removes a key." },
-      seal: { type: "json", description: "Must be empty: all namespaces share the cluster's seal." },
+      seal: {
+        type: "string",
+        description: 'For a new namespace, a seal of its own: seal "shamir" { shares = 5, threshold = 3 }.',
+        default: "",
+      },
+      pgp_keys: {
+        type: "json",
+        description: "A public PGP key in base64 for each share, which is then returned encrypted to it.",
+      },
     },
     operations: {
       read: {
@@ -48,14 +54,19 @@ export function namespacePath(services: CoreServices): SystemPath {
       update: {
         summary: "Create a namespace, or replace its metadata.",
         handler: async ({ transaction, entropy }, fields) => {
-          const seal = fields.get("seal");
-          if (seal !== undefined && seal.asString() !== "") throw refused(NO_SEAL);
+          const seal = fields.get("seal") === "" ? undefined : parseSealConfig(fields.get("seal"));
           const name = nameOf(fields.get("path"));
           const customMetadata = patched({}, fields.get("custom_metadata"));
           const known = childNamed(services, transaction, name);
+          if (known !== undefined && seal !== undefined) throw refused("cannot modify existing namespace seal config");
           const uuid = known === undefined ? randomUuid(entropy) : namespaces.details(transaction, known).uuid;
           const namespace = known ?? (await create(services, transaction, name));
-          return save(services, transaction, namespace, { uuid, customMetadata });
+          const data = save(services, transaction, namespace, { uuid, customMetadata });
+          if (seal === undefined) return { kind: "data", data };
+          const pgpKeys = await pgpKeysOf(fields.get("pgp_keys"), seal.shares);
+          const shares = await services.namespaceSeals.create(transaction, namespace, seal);
+          const encoded = await deliverShares(shares, pgpKeys, (all) => all.map(hexJson));
+          return { kind: "data", data: { ...data, key_shares: encoded, key_threshold: seal.threshold } };
         },
       },
       patch: {
@@ -65,7 +76,7 @@ export function namespacePath(services: CoreServices): SystemPath {
           if (namespace === undefined) throw refused(NO_SUCH_NAMESPACE);
           const { uuid, customMetadata: before } = namespaces.details(transaction, namespace);
           const customMetadata = fields.isNull("custom_metadata") ? {} : patched(before, fields.get("custom_metadata"));
-          return save(services, transaction, namespace, { uuid, customMetadata });
+          return { kind: "data", data: save(services, transaction, namespace, { uuid, customMetadata }) };
         },
       },
       delete: {
@@ -83,23 +94,6 @@ export function namespacePath(services: CoreServices): SystemPath {
       "A deleted namespace is unavailable as soon as the response is sent. It is shown as tainted until its leases " +
       "are revoked and its data is deleted.",
   });
-}
-
-/** Throws `LogicalError`. */
-function nameOf(given: string): string {
-  const name = given.replace(/\/$/, "");
-  if (SEAL_ENDPOINT.test(name)) throw refused(NO_SEAL);
-  if (name.includes("/")) throw refused("namespace name cannot contain /");
-  if (!NAME.test(name))
-    throw refused("a namespace name consists of letters, digits and _ - . and does not begin with a dot");
-  if (RESERVED.includes(name.toLowerCase())) {
-    throw refused(`"${name}/" is a reserved path and cannot be used as a namespace name`);
-  }
-  return name;
-}
-
-function childNamed({ namespaces }: CoreServices, tx: Transaction, name: string): Namespace | undefined {
-  return namespaces.tree(tx, "read").at(`${namespaceOf(tx).path}${name}/`);
 }
 
 async function create(
@@ -128,24 +122,22 @@ function save(
   tx: Transaction,
   namespace: Namespace,
   details: NamespaceDetails,
-): DataResponse {
+): JsonMembers {
   if (namespace.closing) throw refused(`the namespace "${namespace.path}" is being deleted; try again when it is gone`);
   namespaces.putDetails(tx, namespace, details);
-  return { kind: "data", data: namespaceBody(namespace, details) };
+  return namespaceBody(namespace, details);
 }
 
-/** Only root tokens have no lease, so disabling `auth/token/` and the auth methods revokes all tokens of a namespace. */
 function close(services: CoreServices, tx: Transaction, namespace: Namespace): void {
-  const { namespaces, mounts } = services;
+  const { namespaces, namespaceKeys, mounts } = services;
+  // Throws if the namespace is sealed: revoking its leases needs its key.
+  namespaceKeys.of(tx, namespace);
   if (namespaces.tree(tx, "write").children(namespace).length > 0) {
     throw refused("unable to delete namespace containing child namespaces");
   }
   if (namespace.lockHash !== "") throw refused(`the namespace "${namespace.path}" is locked; unlock it first`);
   namespaces.put(tx, { ...namespace, closing: true });
-  const tokens = tokenMountOf(ownedBy(namespace));
-  inNamespace(tx, namespace, () =>
-    mounts.change(tx, (state) => ({ mounts: [], closing: [...state.closing, ...state.mounts, tokens], tuned: [] })),
-  );
+  mounts.disableAll(tx, [namespace]);
 }
 
 /** Throws `LogicalError`. */

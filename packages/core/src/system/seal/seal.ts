@@ -2,7 +2,7 @@
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
-export function sealPath({ dependencies }: CoreServices): SystemPath {
+export function sealPath({ dependencies, keyKeeper }: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "seal",
     access: "sudo",
@@ -14,6 +14,7 @@ export function sealPath({ dependencies }: CoreServices): SystemPath {
         summary: "Seal this node.",
         handler: async () => {
           await dependencies.seal.seal();
+          keyKeeper.clear();
           return { kind: "empty" };
         },
       },

@@ -1,7 +1,7 @@
 /** `sys/events/subscribe/<type>`: the changes of all mounts in the form of Vault's events. */
 import { LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { inNamespace, isWithin, lockedBy, type Namespace, namespaceOf } from "../../common/namespace.ts";
+import { inNamespace, isBehindSeal, isWithin, lockedBy, type Namespace, namespaceOf } from "../../common/namespace.ts";
 import type { FeedEvent } from "../../feed/change-feed.ts";
 import type { FeedChange } from "../../feed/feed-rows.ts";
 import { ALL_MOUNTS } from "../../feed/recordings.ts";
@@ -124,6 +124,7 @@ function eventFor(
 }
 
 function covers(selection: Selection, subscribed: Namespace, owner: Namespace): boolean {
-  if (!isWithin(owner, subscribed) || owner.closing || lockedBy(owner) !== undefined) return false;
+  if (!isWithin(owner, subscribed) || owner.closing || isBehindSeal(owner) || lockedBy(owner) !== undefined)
+    return false;
   return owner.id === subscribed.id || selection.namespace(owner.path.slice(subscribed.path.length, -1).toLowerCase());
 }

@@ -17,7 +17,7 @@ import { EMPTY_IDENTITY } from "../../identity/identity.ts";
 import { syncGroups } from "../../identity/login-entity.ts";
 import { withIdentity } from "../../identity/token-identity.ts";
 import { findMount } from "../../mounts/mounts.ts";
-import { requireUnlocked } from "../../namespaces/errors.ts";
+import { requireAvailable } from "../../namespaces/errors.ts";
 import { renewToken } from "../../token/renew-token.ts";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import { isBatchId } from "../../token/token-id.ts";
@@ -94,7 +94,7 @@ export function tokenRenewPath(services: CoreServices): SystemPath {
         const entry = store.live(transaction, hash, "write", nowMs);
         if (entry === undefined) throw new LogicalError("invalid_request", "token not found", { fromState: true });
         enterNamespace(transaction, namespaceOfNamed(services, transaction, entry));
-        requireUnlocked(namespaceOf(transaction));
+        requireAvailable(namespaceOf(transaction));
         return { hash, entry, clientToken, incrementSeconds: fields.get("increment") };
       }),
     },

@@ -1,0 +1,27 @@
+/** The name of a child namespace in the path of an endpoint. */
+import type { Transaction } from "@strongroom/storage";
+import { type Namespace, namespaceOf } from "../../common/namespace.ts";
+import { refused } from "../refused.ts";
+import type { CoreServices } from "../services.ts";
+
+/** ASCII without wildcards, so that a name is unambiguous in policies, headers and logs. */
+const NAME = /^[\w-][\w.-]*$/;
+const RESERVED = ["root", "sys", "audit", "auth", "cubbyhole", "identity"];
+
+export const NAME_FIELD = { path: { type: "string", description: "The namespace's name.", default: "" } } as const;
+
+/** Throws `LogicalError`. */
+export function nameOf(given: string): string {
+  const name = given.replace(/\/$/, "");
+  if (name.includes("/")) throw refused("namespace name cannot contain /");
+  if (!NAME.test(name))
+    throw refused("a namespace name consists of letters, digits and _ - . and does not begin with a dot");
+  if (RESERVED.includes(name.toLowerCase())) {
+    throw refused(`"${name}/" is a reserved path and cannot be used as a namespace name`);
+  }
+  return name;
+}
+
+export function childNamed({ namespaces }: CoreServices, tx: Transaction, name: string): Namespace | undefined {
+  return namespaces.tree(tx, "read").at(`${namespaceOf(tx).path}${name}/`);
+}
