@@ -17,14 +17,14 @@ interface World {
   readonly work: BackgroundWork;
 }
 
-function world(run: (store: LeaderStore) => Promise<void>): World {
+function world(run: (store: LeaderStore) => Promise<void>, everyMs = 1000): World {
   const time = new VirtualTime();
   const store = new MemoryStore({ clock: time, timers: time });
   const barrier = { sealed: false };
   const metrics = new MetricsRegistry();
   const work = new BackgroundWork({ store, barrier, logger: silentLogger, metrics });
   const wakesOn = (event: { type: string }): boolean => event.type === "all";
-  work.register({ name: "t", everyMs: 1000, wakesOn, run });
+  work.register({ name: "t", everyMs, wakesOn, run });
   return { time, store, barrier, metrics, work };
 }
 
@@ -55,6 +55,17 @@ describe("BackgroundWork", () => {
     barrier.sealed = false;
     await work.run("t");
     expect(runs).toBe(3);
+  });
+
+  it("continues the work of the last leader without waiting for its interval", async () => {
+    const terms: number[] = [];
+    const { time, store, work } = world(async ({ raftTerm }) => void terms.push(raftTerm), 60_000);
+    store.setLeadership({ leader: false, raftTerm: 2 });
+    work.start();
+    store.setLeadership({ leader: true, raftTerm: 3 });
+    time.advance(5_000);
+    await settle();
+    expect(terms).toEqual([3]);
   });
 
   it("never runs twice at a time, and runs again if it was requested meanwhile", async () => {

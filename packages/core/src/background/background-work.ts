@@ -10,6 +10,8 @@ import { type Invalidation, LeadershipLostError, type ReplicatedStore } from "@s
 import { type TaskMetrics, taskMetrics } from "./background-metrics.ts";
 import { LeaderStore } from "./leader-store.ts";
 
+const TAKEOVER_CHECK_MS = 1_000;
+
 export interface BackgroundTask {
   /** Stable: used in metrics labels and in the log. */
   readonly name: string;
@@ -34,6 +36,9 @@ export class BackgroundWork {
   readonly #parts: BackgroundWorkParts;
   readonly #duties = new Map<string, TaskDuty>();
   #unsubscribe: Cancel = () => {};
+  #stopChecking: Cancel = () => {};
+  /** The Raft term in which this node was last seen to lead while unsealed; 0 if it did not. */
+  #workingTerm = 0;
   #started = false;
 
   constructor(parts: BackgroundWorkParts) {
@@ -51,6 +56,8 @@ export class BackgroundWork {
     if (this.#started) return;
     this.#started = true;
     for (const duty of this.#duties.values()) duty.start();
+    this.#workingTerm = this.#currentTerm();
+    this.#stopChecking = this.#parts.store.timers.every(TAKEOVER_CHECK_MS, () => this.#takeOver());
     this.#unsubscribe = this.#parts.store.onInvalidation((event) => {
       for (const duty of this.#duties.values()) if (duty.task.wakesOn?.(event) === true) void duty.look();
     });
@@ -67,7 +74,21 @@ export class BackgroundWork {
   async close(): Promise<void> {
     this.#started = true;
     this.#unsubscribe();
+    this.#stopChecking();
     await Promise.all([...this.#duties.values()].map((duty) => duty.close()));
+  }
+
+  /** A new leader has ignored the changes that its tasks wait for, so it does not wait for their intervals. */
+  #takeOver(): void {
+    const before = this.#workingTerm;
+    this.#workingTerm = this.#currentTerm();
+    if (this.#workingTerm === before || this.#workingTerm === 0) return;
+    for (const duty of this.#duties.values()) if (duty.task.wakesOn !== undefined) void duty.look();
+  }
+
+  #currentTerm(): number {
+    const { store, barrier } = this.#parts;
+    return store.isLeaderNode() && !barrier.sealed ? store.raftTerm() : 0;
   }
 }
 
