@@ -20,6 +20,7 @@ import { Mounts } from "./mounts/mounts.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
 import { LostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
 import { NamespaceKeys } from "./namespaces/namespace-keys.ts";
+import { NamespaceRekeys } from "./namespaces/namespace-rekeys.ts";
 import { NamespaceSeals } from "./namespaces/namespace-seals.ts";
 import { NamespaceStore } from "./namespaces/namespace-store.ts";
 import { NamespaceSweeper } from "./namespaces/namespace-sweeper.ts";
@@ -53,6 +54,7 @@ export function createServices(
   const keys = new NamespaceKeys(barrier, namespaces, secrets);
   const collection = new ShareCollection({ ...dependencies, namespaces, secrets });
   const sealParts = { ...dependencies, namespaces, secrets, keys, collection };
+  const seals = new NamespaceSeals(sealParts);
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys);
   const identities = new Identities(new IdentityRows(keys));
   const policies = new PolicyStore(keys, identities);
@@ -121,7 +123,8 @@ export function createServices(
     dependencies,
     namespaces,
     namespaceKeys: keys,
-    namespaceSeals: new NamespaceSeals(sealParts),
+    namespaceSeals: seals,
+    namespaceRekeys: new NamespaceRekeys({ ...sealParts, seals }),
     volatileSecrets: secrets,
     keyKeeper: new KeyKeeper({ ...sealParts, onKeysWiped }),
     mounts,

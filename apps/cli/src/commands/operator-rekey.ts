@@ -12,7 +12,7 @@ type Answer = Readonly<Record<string, unknown>>;
 
 export const operatorRekey: Command = defineCommand({
   usage: "[options] [KEY | -]",
-  description: `Replaces the unseal key and its shares, the root key and the data key in one step. An administrator starts the rekey, and custodians approve it with the current shares. The command that gives the last required share prints the new shares, once. They take effect when enough of them were verified with -verify; until then the current shares stay valid.
+  description: `Replaces the unseal key and its shares, the root key and the data key in one step. An administrator starts the rekey, and custodians approve it with the current shares. The command that gives the last required share prints the new shares, once. They take effect when enough of them were verified with -verify; until then the current shares stay valid. In a namespace with a seal of its own, the command replaces only that namespace's shares.
 
   strongroom operator rekey -init -key-shares=5 -key-threshold=3
   strongroom operator rekey
@@ -57,6 +57,7 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     const show = (body: Answer, text: () => string): Promise<number> =>
       print(context, format, { body, fields: body, table: text });
     const prefix = prefixOf(flags.target);
+    const command = commandOf(prefix) + (connection.namespace ? ` -namespace=${connection.namespace}` : "");
     if (flags["backup-retrieve"]) {
       const data = (await api.call({ method: "GET", path: backupPath(prefix) })).json?.data ?? {};
       return show(data, () => backupText(data));
@@ -68,7 +69,7 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     }
     if (flags.cancel && flags.verify) {
       const status = (await api.call({ method: "DELETE", path: `${prefix}/verify` })).json ?? {};
-      return show(status, () => `${verifiedText(status)}\nNext, each custodian: ${commandOf(prefix)} -verify\n`);
+      return show(status, () => `${verifiedText(status)}\nNext, each custodian: ${command} -verify\n`);
     }
     if (flags.cancel) {
       await api.call({ method: "DELETE", path: `${prefix}/init` });
@@ -88,13 +89,13 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
         require_verification: !flags["no-verify"],
       });
       const status = (await api.call({ method: "PUT", path: `${prefix}/init`, body })).json ?? {};
-      return show(status, () => `${statusTable(status)}\n${startedText(status, commandOf(prefix))}`);
+      return show(status, () => `${statusTable(status)}\n${startedText(status, command)}`);
     }
     const nonce = flags.nonce ?? (await nonceOf(api, `${prefix}/${phase}`));
     const key = await readShare(context, positional[0], flags.verify ? "New key share" : "Key share");
     const path = flags.verify ? `${prefix}/verify` : `${prefix}/update`;
     const answer = (await api.call({ method: "PUT", path, body: JSON.stringify({ key, nonce }) })).json ?? {};
-    return show(answer, () => (flags.verify ? verifiedText(answer) : approvedText(answer, commandOf(prefix))));
+    return show(answer, () => (flags.verify ? verifiedText(answer) : approvedText(answer, command)));
   },
 });
 

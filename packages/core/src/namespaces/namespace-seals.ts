@@ -1,7 +1,7 @@
 /** Creates, opens and closes the seals of namespaces. A seal has the record and the shares of a cluster's Shamir seal. */
 import { type BarrierView, createKeyWrap } from "@strongroom/barrier";
 import { type Entropy, present, SecretBytes } from "@strongroom/runtime";
-import { createSeal, decodeSealRecord, type SealConfig, type SealRecord } from "@strongroom/seal";
+import { createSeal, decodeSealRecord, type NewSeal, type SealConfig, type SealRecord } from "@strongroom/seal";
 import type { Transaction } from "@strongroom/storage";
 import {
   isSealable,
@@ -46,15 +46,26 @@ export class NamespaceSeals {
   /** Gives a new namespace a seal, and leaves it sealed. The caller wipes the shares. Throws `SealConfigError`. */
   async create(tx: Transaction, namespace: Namespace, config: SealConfig): Promise<readonly SecretBytes[]> {
     const { namespaces, entropy } = this.#parts;
-    const rootKey = entropy.bytes(KEY_BYTES);
+    const { record, shares } = await this.split(new SecretBytes(entropy.bytes(KEY_BYTES)), config);
+    this.putRecord(tx, namespace, record);
+    namespaces.put(tx, { ...namespace, seal: SEALED });
+    return shares;
+  }
+
+  /** Creates new shares for a namespace's key, and the record that they open. Wipes `key`. */
+  async split(key: SecretBytes, { shares, threshold }: SealConfig): Promise<Pick<NewSeal, "record" | "shares">> {
+    const { entropy } = this.#parts;
+    const options = {
+      shares,
+      threshold,
+      barrierId: entropy.bytes(SEAL_ID_BYTES),
+      generation: 1,
+      rootKey: key.expose(),
+    };
     try {
-      const options = { ...config, barrierId: entropy.bytes(SEAL_ID_BYTES), generation: 1, rootKey };
-      const { record, shares } = await createSeal(options, { keyWrap: createKeyWrap({ entropy }), entropy });
-      this.putRecord(tx, namespace, record);
-      namespaces.put(tx, { ...namespace, seal: SEALED });
-      return shares;
+      return await createSeal(options, { keyWrap: createKeyWrap({ entropy }), entropy });
     } finally {
-      rootKey.fill(0);
+      key.wipe();
     }
   }
 

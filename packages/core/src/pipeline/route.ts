@@ -12,7 +12,7 @@ import type { NamespacedPath, NamespaceTree } from "../namespaces/namespace-tree
 import type { CoreRequest } from "../request/request.ts";
 import type { CoreServices } from "../system/services.ts";
 import type { SystemBackend } from "../system/system-path.ts";
-import { type SystemTarget, systemTarget } from "../system/target.ts";
+import { type SystemTarget, sealableSystemTarget, systemTarget } from "../system/target.ts";
 import type { Presented } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
 import type { RequestBody } from "./request-body.ts";
@@ -45,7 +45,7 @@ export function routeTo(
   place: NamespacedPath | undefined,
 ): Route {
   const { namespace, path } = place ?? { namespace: ROOT_NAMESPACE, path: sent.path };
-  const system = systemTarget(systems, path);
+  const system = namespace.seal === undefined ? systemTarget(systems, path) : sealableSystemTarget(systems, path);
   if (path === sent.path) return { sent, request: sent, system, namespace };
   const engine = sent.engine && {
     ...sent.engine,

@@ -7,6 +7,7 @@ import type { Leases } from "../lease/leases.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { KeyKeeper } from "../namespaces/key-keeper.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
+import type { NamespaceRekeys } from "../namespaces/namespace-rekeys.ts";
 import type { NamespaceSeals } from "../namespaces/namespace-seals.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { VolatileSecrets } from "../namespaces/volatile-secrets.ts";
@@ -28,6 +29,7 @@ export interface CoreServices {
   readonly namespaces: NamespaceStore;
   readonly namespaceKeys: NamespaceKeys;
   readonly namespaceSeals: NamespaceSeals;
+  readonly namespaceRekeys: NamespaceRekeys;
   readonly volatileSecrets: VolatileSecrets;
   readonly keyKeeper: KeyKeeper;
   readonly mounts: Mounts;

@@ -31,6 +31,7 @@ import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
 import { namespacePath } from "./namespaces/namespace.ts";
+import { namespaceRekeyPaths } from "./namespaces/namespace-rekey.ts";
 import { namespaceSealPaths } from "./namespaces/namespace-seal.ts";
 import { internalUiNamespacesPath, namespacesPath } from "./namespaces/namespaces.ts";
 import { counterPaths } from "./node/counters.ts";
@@ -250,16 +251,24 @@ const TOKEN_PATHS = [
 
 export function systemBackends(services: CoreServices): readonly SystemBackend[] {
   const backends: readonly SystemBackend[] = [
-    systemBackend(
-      "sys/",
-      SYSTEM_MOUNT,
-      [
-        ...SYSTEM_PATHS.flatMap((make) => make(services)),
-        ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
-        ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)).map(namespaced),
-      ],
-      "The server itself.",
-    ),
+    {
+      ...systemBackend(
+        "sys/",
+        SYSTEM_MOUNT,
+        [
+          ...SYSTEM_PATHS.flatMap((make) => make(services)),
+          ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
+          ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)).map(namespaced),
+        ],
+        "The server itself.",
+      ),
+      withOwnSeal: systemBackend(
+        "sys/",
+        SYSTEM_MOUNT,
+        namespaceRekeyPaths(services).map(namespaced),
+        "A namespace's seal.",
+      ),
+    },
     systemBackend(
       "auth/token/",
       TOKEN_MOUNT,

@@ -135,6 +135,8 @@ export function accessOf({ access }: SystemPath): PathAccess {
 export interface SystemBackend {
   readonly mount: MountInfo;
   readonly backend: Backend;
+  /** Endpoints that take precedence in a namespace with a seal of its own. */
+  readonly withOwnSeal?: SystemBackend;
   /** The declaration of one of the backend's own paths. */
   declaration(path: PathDefinition): SystemPath;
 }

@@ -54,6 +54,13 @@ export function engineTarget(engine: Mount, path: string): EngineTarget {
   return { kind: "engine", mount: info, backend, below, match: backend.route(below), engine };
 }
 
+/** Like `systemTarget`, in a namespace with a seal of its own. */
+export function sealableSystemTarget(systems: readonly SystemBackend[], path: string): SystemTarget | undefined {
+  const target = systemTarget(systems, path);
+  const own = target?.system.withOwnSeal && systemTarget([target.system.withOwnSeal], path);
+  return own?.declared === undefined ? target : own;
+}
+
 /** The declaration of a path that was found. */
 export function declaredOf(target: SystemTarget): SystemPath {
   return present(target.declared, "a path that is served was declared");

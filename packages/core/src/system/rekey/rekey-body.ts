@@ -8,6 +8,29 @@ import { nonceOf } from "../seal/nonce.ts";
 import { keyMembers } from "../seal/pgp-keys.ts";
 import { shareOf } from "../seal/share-field.ts";
 
+export const NEW_SEAL_FIELDS = {
+  secret_shares: { type: "int", description: "Number of new shares, 1 to 255." },
+  secret_threshold: { type: "int", description: "Shares that are needed; at least 2 if there are several." },
+  require_verification: {
+    type: "bool",
+    description: "Require verification: the new shares take effect only after a threshold of them was submitted.",
+    default: false,
+  },
+  pgp_keys: {
+    type: "json",
+    description: "A public PGP key in base64 for each new share, which is then returned encrypted to it.",
+  },
+  backup: {
+    type: "bool",
+    description: "Store the encrypted shares in the cluster, too. Requires pgp_keys.",
+    default: false,
+  },
+  custodians: {
+    type: "string-slice",
+    description: "A label for the custodian of each new share, such as a name.",
+  },
+} as const;
+
 export function rekeyStatusBody(status: RekeyStatus): JsonMembers {
   const { nonce, shares, threshold, progress, required, verify, verificationNonce } = status;
   return {
@@ -23,8 +46,21 @@ export function rekeyStatusBody(status: RekeyStatus): JsonMembers {
   };
 }
 
+/** The response to the last required share. `keys` has the new ones. */
+export function approvedBody(status: RekeyStatus, keys: JsonMembers): JsonMembers {
+  const { nonce, verify, verificationNonce } = status;
+  return {
+    nonce: toUuid(nonce),
+    complete: true,
+    ...keys,
+    ...pgpMembers(status),
+    verification_required: verify,
+    ...(verify ? { verification_nonce: toUuid(verificationNonce) } : {}),
+  };
+}
+
 /** `pgp_fingerprints` is null without PGP keys, as in Vault. */
-export function pgpMembers({ backup, pgpFingerprints }: RekeyStatus): JsonMembers {
+function pgpMembers({ backup, pgpFingerprints }: RekeyStatus): JsonMembers {
   return { backup, pgp_fingerprints: pgpFingerprints.length === 0 ? null : pgpFingerprints };
 }
 

@@ -3,7 +3,7 @@ import { LogicalError } from "@strongroom/logical";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
-import { rekeyStatusBody } from "./rekey-body.ts";
+import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
 import { checkTarget, REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyInitPaths({ dependencies }: CoreServices): readonly SystemPath[] {
@@ -16,28 +16,7 @@ export function rekeyInitPaths({ dependencies }: CoreServices): readonly SystemP
       open: ["read"],
       run: "effect",
       reply: family.reply,
-      fields: {
-        secret_shares: { type: "int", description: "Number of new shares, 1 to 255." },
-        secret_threshold: { type: "int", description: "Shares that are needed; at least 2 if there are several." },
-        require_verification: {
-          type: "bool",
-          description: "Require verification: the new shares take effect only after a threshold of them was submitted.",
-          default: false,
-        },
-        pgp_keys: {
-          type: "json",
-          description: "A public PGP key in base64 for each new share, which is then returned encrypted to it.",
-        },
-        backup: {
-          type: "bool",
-          description: "Store the encrypted shares in the cluster, too. Requires pgp_keys.",
-          default: false,
-        },
-        custodians: {
-          type: "string-slice",
-          description: "A label for the custodian of each new share, such as a name.",
-        },
-      },
+      fields: NEW_SEAL_FIELDS,
       operations: {
         read: {
           summary: "Show the current rekey.",

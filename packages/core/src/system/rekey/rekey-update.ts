@@ -1,8 +1,7 @@
 /** `sys/rekey/update` and its other names: accepts a current share that approves the rekey. */
-import { toUuid } from "@strongroom/runtime";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
-import { giveRekeyShare, newKeys, pgpMembers, rekeyStatusBody } from "./rekey-body.ts";
+import { approvedBody, giveRekeyShare, newKeys, rekeyStatusBody } from "./rekey-body.ts";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyUpdatePaths({ dependencies }: CoreServices): readonly SystemPath[] {
@@ -26,14 +25,7 @@ export function rekeyUpdatePaths({ dependencies }: CoreServices): readonly Syste
             const { status, outcome } = progress;
             if (outcome === "collecting") return { kind: "data", data: rekeyStatusBody(status) };
             if (outcome === "unknown") logger.error("a rekey was submitted, but its outcome is unknown");
-            const data = {
-              nonce: toUuid(status.nonce),
-              complete: outcome !== "unknown",
-              ...newKeys(progress),
-              ...pgpMembers(status),
-              verification_required: status.verify,
-              ...(outcome === "made" ? { verification_nonce: toUuid(status.verificationNonce) } : {}),
-            };
+            const data = { ...approvedBody(status, newKeys(progress)), complete: outcome !== "unknown" };
             return { kind: "data", data };
           },
         },
