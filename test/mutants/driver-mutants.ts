@@ -427,8 +427,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     name: "runaway-clock-believed",
     breaks: "a single wrong clock moves the log's time",
     file: `${CLUSTER}/state/log-clock.ts`,
-    find: "return latestFirst[Math.floor(voters.length / 2)];",
-    replace: "return latestFirst[0];",
+    find: "if (reached > voters.length / 2)",
+    replace: "if (reached > 0)",
     tests: ["state/log-clock"],
   },
   {
