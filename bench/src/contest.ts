@@ -1,4 +1,5 @@
 /** Several servers under the same load, row by row, with what each request costs them. */
+import { present } from "@strongroom/runtime";
 import { processCpuUs } from "./process-cpu.ts";
 import type { Servers } from "./subject.ts";
 import { type LoadResult, type Recipe, wrkRecipe } from "./wrk.ts";
@@ -27,6 +28,8 @@ const PEER_WARM_UP_SECONDS = 3;
 export interface ContestOptions {
   readonly clients: readonly number[];
   readonly seconds: number;
+  /** How often each row is measured; once by default. */
+  readonly rounds?: number;
   /** Of Strongroom, which V8 compiles during the first minute of a process. */
   readonly warmUpSeconds: number;
 }
@@ -39,7 +42,13 @@ export async function contest(entrants: readonly Entrant[], options: ContestOpti
     await wrkRecipe({ targets: subject.targets, clients: 32, seconds, recipe });
   }
   for (const clients of options.clients) {
-    for (const entrant of entrants) rows.push(await run(entrant, clients, options.seconds));
+    const runs = new Map<Entrant, Row[]>(entrants.map((entrant) => [entrant, []]));
+    for (let round = 0; round < (options.rounds ?? 1); round++) {
+      for (const [entrant, own] of runs) own.push(await run(entrant, clients, options.seconds));
+    }
+    const medians = [...runs.values()].map(medianRow);
+    process.stdout.write(`${medians.map(line).join("\n")}\n`);
+    rows.push(...medians);
   }
   return rows;
 }
@@ -49,9 +58,13 @@ async function run({ subject, work, recipe }: Entrant, clients: number, seconds:
   const before = cpu();
   const result = await wrkRecipe({ targets: subject.targets, clients, seconds, recipe });
   const serverCpuUs = (cpu() - before) / Math.max(1, result.perSecond * seconds);
-  const row = { subject: subject.name, work, clients, ...result, serverCpuUs };
-  process.stdout.write(`${line(row)}\n`);
-  return row;
+  return { subject: subject.name, work, clients, ...result, serverCpuUs };
+}
+
+/** The round with the median CPU time, and the failures of all rounds. */
+function medianRow(rounds: readonly Row[]): Row {
+  const middle = rounds.toSorted((a, b) => a.serverCpuUs - b.serverCpuUs)[Math.floor(rounds.length / 2)];
+  return { ...present(middle, "a contest has a round"), failures: rounds.reduce((sum, row) => sum + row.failures, 0) };
 }
 
 function line({ subject, work, clients, perSecond, p50Ms, p99Ms, serverCpuUs, failures }: Row): string {

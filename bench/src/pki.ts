@@ -25,8 +25,9 @@ interface Place {
 export async function pkiBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
     parts: ["issue,revoke,full", "to run"],
-    seconds: [8, "of load for each row"],
-    "warm-up": [30, "seconds of load before"],
+    seconds: [6, "of load in each round"],
+    rounds: [5, "for each row, which shows the median"],
+    "warm-up": [60, "seconds of load before"],
     clients: [16, "connections"],
     revocations: [10_000, "in the part revoke"],
     certificates: [1_000_000, "in the part full"],
@@ -34,8 +35,8 @@ export async function pkiBench(args: readonly string[]): Promise<void> {
     results: ["bench/results", "the folder for pki-PART.json"],
   });
   requireWrk();
-  const { clients, seconds, "warm-up": warmUpSeconds } = values;
-  const load = { clients: [clients], seconds, warmUpSeconds };
+  const { clients, seconds, rounds, "warm-up": warmUpSeconds } = values;
+  const load = { clients: [clients], seconds, rounds, warmUpSeconds };
   const parts: Readonly<Record<string, (place: Place) => Promise<object>>> = {
     issue: (place) => besideOpenBao(place, load),
     revoke: (place) =>

@@ -22,8 +22,9 @@ const WORKS: Readonly<Record<string, object>> = {
 
 export async function transitBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
-    seconds: [8, "of load for each row"],
-    "warm-up": [30, "seconds of load before"],
+    seconds: [6, "of load in each round"],
+    rounds: [5, "for each row, which shows the median"],
+    "warm-up": [60, "seconds of load before"],
     clients: [64, "connections"],
     "base-port": [18_700, "first of the nodes' ports"],
     json: ["bench/results/transit.json", "where the figures are written"],
@@ -48,7 +49,9 @@ export async function transitBench(args: readonly string[]): Promise<void> {
         } as const;
         return { subject, work, recipe };
       });
-      const options = { clients: [values.clients], seconds: values.seconds, warmUpSeconds: values["warm-up"] };
+      // Later rows run mostly the same code.
+      const warmUpSeconds = Math.ceil(values["warm-up"] / (rows.length === 0 ? 1 : 6));
+      const options = { clients: [values.clients], seconds: values.seconds, rounds: values.rounds, warmUpSeconds };
       rows.push(...(await contest(entrants, options)));
     }
     process.stdout.write(`\n${comparison(rows)}`);
