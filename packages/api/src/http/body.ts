@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { LogicalError } from "@strongroom/logical";
-import { asError, type Cancel, plainBytes, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel, copyBytes, plainBytes, type Timers } from "@strongroom/runtime";
 import { type BodyHold, bodiesFull } from "../body-memory.ts";
 import { ClientGoneError, ListenerRefusalError, UnsupportedEncodingError } from "./errors.ts";
 import type { RequestHeaders } from "./headers.ts";
@@ -41,16 +41,26 @@ export function checkBodyHeaders(headers: RequestHeaders, maxBytes: number): voi
  * Returns the whole body, in memory that only the caller uses. Throws `LogicalError` body_too_large or overloaded,
  * `ClientGoneError`, a refusal with status 408, and the errors of `maxBytes`.
  */
-export function readBody(request: IncomingMessage, reading: BodyReading): Promise<Uint8Array> {
+export async function readBody(request: IncomingMessage, reading: BodyReading): Promise<Uint8Array> {
+  // Lets the parser finish its input. Most bodies arrive with their headers, and then need no stream.
+  await Promise.resolve();
+  if (request.destroyed) throw closedEarly();
+  const { complete, readableLength } = request;
+  if (!complete || readableLength === 0 || readableLength > SMALL_BODY_BYTES) return streamBody(request, reading);
+  if (!reading.hold.take(readableLength)) throw bodiesFull();
+  const body = request.read(readableLength) as Buffer;
+  // Node joins several chunks in its shared pool.
+  return body.length === body.buffer.byteLength ? plainBytes(body) : copyBytes(body);
+}
+
+function streamBody(request: IncomingMessage, reading: BodyReading): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const reader = new BodyReader(request, reading, { resolve, reject });
     request.on("data", (chunk: Buffer) => reader.add(chunk));
     request.on("end", () => reader.end());
     request.on("close", () => {
       // This event follows every request, so the error is created only if the request is incomplete.
-      if (!request.complete) {
-        reader.fail(new ClientGoneError("the connection closed before the request was complete"));
-      }
+      if (!request.complete) reader.fail(closedEarly());
     });
     request.on("error", (cause) => reader.fail(new ClientGoneError("the request could not be read", { cause })));
   });
@@ -176,6 +186,10 @@ function pages(length: number): ArrayBuffer {
 }
 
 const NO_BYTES = new Uint8Array(0);
+
+function closedEarly(): ClientGoneError {
+  return new ClientGoneError("the connection closed before the request was complete");
+}
 
 function tooLarge(): LogicalError {
   return new LogicalError("body_too_large", "http: request body too large");

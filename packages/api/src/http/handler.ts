@@ -282,7 +282,7 @@ export class HttpHandler {
       checkBodyHeaders(headers, await maxBytes());
     }
     if (headers.expectContinue) response.writeContinue();
-    return readBody(request, { length: headers.contentLength, maxBytes, hold, timers: this.#timers });
+    return await readBody(request, { length: headers.contentLength, maxBytes, hold, timers: this.#timers });
   }
 
   /** Returns the maximum length of the body. Rejects if the request is refused regardless of its body. */
