@@ -51,7 +51,8 @@ export function callOf(match: RouteMatch<PathDefinition> | undefined, request: L
     throw new LogicalError("unsupported_operation", "unsupported operation");
   }
   if (request.operation === "patch") checkPatchType(request.contentType);
-  return { definition, request, ...collectFields(match, request) };
+  const { fields, warnings } = collectFields(match, request);
+  return { definition, request, fields, warnings };
 }
 
 /**
@@ -151,12 +152,11 @@ function nameList(names: string[]): string {
   return `[${texts.join(" ")}${names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ""}]`;
 }
 
-function* inputs(request: LogicalRequest): Generator<readonly [string, FieldInput]> {
-  if (request.operation === "create" || request.operation === "update" || request.operation === "patch") {
-    for (const member of request.body?.members() ?? []) yield [member.key, member.value];
-  } else {
-    yield* request.query;
-  }
+function inputs({ operation, body, query }: LogicalRequest): Iterable<readonly [string, FieldInput]> {
+  if (operation !== "create" && operation !== "update" && operation !== "patch") return query;
+  const members: (readonly [string, FieldInput])[] = [];
+  for (const { key, value } of body?.members() ?? []) members.push([key, value]);
+  return members;
 }
 
 /** The names come from the client: `constructor` must not match an inherited property. */

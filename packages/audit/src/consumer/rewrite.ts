@@ -19,9 +19,8 @@ type JsonRecord = Record<string, unknown>;
 const LIST = '"operation":"list"';
 const RESPONSE = '"type":"response"';
 const ACCESSORS = ["accessor", "client_token_accessor", "wrapped_accessor"];
-const ACCESSOR = Buffer.from('accessor":"');
-const MOUNT = Buffer.from("mount_");
-const HASHED = [Buffer.from("hmac-sha256:"), Buffer.from('redacted"')];
+/** A mount's accessor is always in clear, and is left unchanged. */
+const CLEAR_ACCESSOR = /accessor":"(?<!mount_accessor":")(?!hmac-sha256:|redacted")/;
 
 export class Rewriter {
   readonly #options: RewriteOptions;
@@ -36,7 +35,7 @@ export class Rewriter {
   rewrite(line: Uint8Array): Uint8Array {
     const bytes = Buffer.from(line.buffer, line.byteOffset, line.length);
     const elides = this.#options.elideListResponses && bytes.includes(LIST) && bytes.includes(RESPONSE);
-    const hides = this.#options.hmacAccessor && hasClearAccessor(bytes);
+    const hides = this.#options.hmacAccessor && CLEAR_ACCESSOR.test(bytes.toString("latin1"));
     const changed = elides || hides ? this.#changed(bytes, elides, hides) : line;
     return changed.length > this.#options.maxLineBytes ? shortened(bytes) : changed;
   }
@@ -69,21 +68,6 @@ export class Rewriter {
     }
     return altered;
   }
-}
-
-/** True if an accessor may be in clear. A mount's accessor always is, and is left unchanged. */
-function hasClearAccessor(line: Buffer): boolean {
-  for (let at = line.indexOf(ACCESSOR); at >= 0; at = line.indexOf(ACCESSOR, at)) {
-    at += ACCESSOR.length;
-    if (standsAt(line, MOUNT, at - ACCESSOR.length - MOUNT.length)) continue;
-    if (!HASHED.some((hashed) => standsAt(line, hashed, at))) return true;
-  }
-  return false;
-}
-
-function standsAt(line: Uint8Array, word: Uint8Array, at: number): boolean {
-  for (let i = 0; i < word.length; i++) if (line[at + i] !== word[i]) return false;
-  return true;
 }
 
 /** The rest of a record that is too long for a message: its subject, and where to find the complete record. */

@@ -26,6 +26,8 @@ export interface EncodedAuth {
   readonly token: string;
   /** Belongs to `request`. */
   readonly clientId: string;
+  /** The result of `authJson` for the caller's previous request. */
+  last?: { readonly decision: AuditDecision; readonly json: string };
 }
 
 export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth {
@@ -48,8 +50,8 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
     .number("token_ttl", auth.tokenTtlSeconds)
     .text("token_issue_time", auth.tokenIssueTimeMs === undefined ? "" : formatTimestamp(auth.tokenIssueTimeMs));
   return {
-    before: before.flat(),
-    after: after.flat(),
+    before: before.inner,
+    after: after.inner,
     token: tokenMembers(token, accessor),
     clientId: clientIdOf(auth),
   };
@@ -67,11 +69,27 @@ function clientIdOf({ entityId, policies = [], namespaceId = "root" }: AuditAuth
 
 /** The value of `auth`, or empty. */
 export function authJson(auth: EncodedAuth | undefined, decision: AuditDecision | undefined): string {
+  if (auth === undefined || decision === undefined) return authMembers(auth, decision).object();
+  if (auth.last === undefined || !isSameDecision(auth.last.decision, decision))
+    auth.last = { decision, json: `{${authMembers(auth, decision).flat()}}` };
+  return auth.last.json;
+}
+
+function isSameDecision(one: AuditDecision, other: AuditDecision): boolean {
+  return (
+    one.allowed === other.allowed &&
+    one.namespaceId === other.namespaceId &&
+    one.grantingPolicies.length === other.grantingPolicies.length &&
+    one.grantingPolicies.every((name, i) => name === other.grantingPolicies[i])
+  );
+}
+
+function authMembers(auth: EncodedAuth | undefined, decision: AuditDecision | undefined): Members {
   const members = new Members();
   if (auth !== undefined) members.splice(auth.before);
   if (decision !== undefined) members.json("policy_results", decisionJson(decision));
   if (auth !== undefined) members.splice(auth.after);
-  return members.object();
+  return members;
 }
 
 /** The value of `request`, as one flat string: both records of the request contain it. */

@@ -98,7 +98,7 @@ export class Attempt {
       await this.#state.trail.written();
       return { kind: "prepared", value: await this.#prepare(target, asked, context) };
     }
-    return this.#handle(target, asked, context);
+    return await this.#handle(target, asked, context);
   }
 
   /** Checks policies on path and parameters, and audits the request. Throws `PermissionDeniedError`. */
@@ -139,7 +139,8 @@ export class Attempt {
     if (definition.writes === true && this.#mode === "read") throw new RunAgain("write");
     const prepares = definition.prepare !== undefined && (definition.preparesOnDemand !== true || state.stale);
     if (prepares && state.prepared === undefined) throw new RunAgain("prepared");
-    const response = await runCall(call, context);
+    const called = runCall(call, context);
+    const response = called instanceof Promise ? await called : called;
     if (response.kind === "refusal") throw new KeptWrites({ kind: "refusal", error: response.error });
     if (response.kind === "effect") throw new KeptWrites(this.#effect(target, response));
     const { dependencies, wrapper } = this.#services;

@@ -145,7 +145,9 @@ export class Pipeline {
     for (let prepares = false; ; ) {
       try {
         if (prepares) state.prepared = { value: await this.#prepare(state) };
-        return await this.#settle(state, await this.#transact(state, false));
+        const outcome = await this.#transact(state, false);
+        if (outcome.kind === "answer" && outcome.afterCommit === undefined) return outcome.result;
+        return await this.#settle(state, outcome);
       } catch (error) {
         prepares = error instanceof RunAgain && error.as === "prepared";
         if (error instanceof RunAgain) {
@@ -166,7 +168,6 @@ export class Pipeline {
 
   /** The steps after the transaction. */
   async #settle(state: RequestState, outcome: Outcome): Promise<CoreResult> {
-    if (outcome.kind === "answer" && outcome.afterCommit === undefined) return outcome.result;
     await state.trail.written();
     switch (outcome.kind) {
       case "answer":
@@ -199,14 +200,17 @@ export class Pipeline {
     const writing = changesState(operation) && !effect;
     const mode: Mode = !preparing && (writing || state.writes) ? "write" : "read";
     const run = async (tx: Transaction): Promise<Outcome> => {
-      const outcome = await this.#attempt(tx, state, mode, preparing);
-      if (tx.dirty) await state.trail.written();
-      return outcome;
+      try {
+        const outcome = await this.#attempt(tx, state, mode, preparing);
+        if (tx.dirty) await state.trail.written();
+        return outcome;
+      } catch (error) {
+        throw mode === "read" ? error : withRouteFromState(error);
+      }
     };
-    const body = mode === "read" ? run : provingRoutes(run);
     const fresh = state.writes || (state.system === undefined && mounts.mostlyReads(state.namespace, path));
     const options = { mode, fresh, deadlineMs, signal };
-    const { result, revision } = await runTransaction(dependencies.store, body, options);
+    const { result, revision } = await runTransaction(dependencies.store, run, options);
     if (revision !== undefined) {
       state.tookEffect = true;
       state.revision = revision;
@@ -214,14 +218,18 @@ export class Pipeline {
     return result;
   }
 
-  async #attempt(tx: Transaction, state: RequestState, mode: Mode, preparing: boolean): Promise<Outcome> {
-    const { tokens } = this.#services;
+  #attempt(tx: Transaction, state: RequestState, mode: Mode, preparing: boolean): Promise<Outcome> {
     const { target, bearer, nowMs } = this.#identify(tx, state, mode);
     const attempt = (as: Bearer | undefined): Promise<Outcome> =>
       new Attempt(this.#services, tx, state, { target, bearer: as, mode, nowMs, preparing }).run();
     if (bearer === undefined || !bearer.useLimited || preparing) return attempt(bearer);
     // The response commits together with the token use, so rows that are read without a guard must be fresh too.
     if (!state.writes) throw new RunAgain("write");
+    return this.#spendingUse(tx, bearer, attempt);
+  }
+
+  /** A refusal uses the token too. */
+  async #spendingUse(tx: Transaction, bearer: Bearer, attempt: (as: Bearer) => Promise<Outcome>): Promise<Outcome> {
     let outcome: Outcome;
     try {
       outcome = await attempt(afterThisUse(bearer));
@@ -230,7 +238,7 @@ export class Pipeline {
       tx.discardWrites();
       outcome = { kind: "refusal", error };
     }
-    spendUse(tx, bearer, tokens);
+    spendUse(tx, bearer, this.#services.tokens);
     return outcome;
   }
 
@@ -280,14 +288,8 @@ export class Pipeline {
  * Engines know their own paths, not where they are mounted. "Unsupported path" therefore depends on the mount table,
  * and in a transaction on this node's own state it must be confirmed on a fresh one.
  */
-function provingRoutes<T>(body: (tx: Transaction) => Promise<T>): (tx: Transaction) => Promise<T> {
-  return async (tx) => {
-    try {
-      return await body(tx);
-    } catch (error) {
-      if (!(error instanceof LogicalError) || error.fromState) throw error;
-      if (error.code !== "unsupported_path" && error.code !== "unsupported_operation") throw error;
-      throw new LogicalError(error.code, error.message, { fromState: true, cause: error });
-    }
-  };
+function withRouteFromState(error: unknown): unknown {
+  if (!(error instanceof LogicalError) || error.fromState) return error;
+  if (error.code !== "unsupported_path" && error.code !== "unsupported_operation") return error;
+  return new LogicalError(error.code, error.message, { fromState: true, cause: error });
 }

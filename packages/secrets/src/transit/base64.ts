@@ -13,7 +13,9 @@ export function fromBase64(text: string, what = ""): Buffer {
 }
 
 export function decodeBase64(text: string): Buffer | undefined {
-  if (text.length % 4 === 0 && BASE64.test(text)) return Buffer.from(text, "base64");
+  const bytes = Buffer.from(text, "base64");
+  // Node skips what is not base64. Encoding again takes less time than the pattern, and proves most texts valid.
+  if (bytes.toString("base64") === text || (text.length % 4 === 0 && BASE64.test(text))) return bytes;
   const joined = text.replaceAll(/[\r\n]/g, "");
   return joined.length < text.length ? decodeBase64(joined) : undefined;
 }
