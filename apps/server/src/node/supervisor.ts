@@ -106,6 +106,8 @@ export class Supervisor {
       await supervisor.#startReplica();
       // The replica has locked the data directory, and no worker writes yet.
       prepareAuditDirectory(settings, parts);
+      // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
+      setFlagsFromString("--no-memory-reducer");
       await supervisor.#startWorkers();
       return supervisor;
     } catch (error) {
