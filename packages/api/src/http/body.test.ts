@@ -1,8 +1,11 @@
+import { IncomingMessage } from "node:http";
+import { Socket } from "node:net";
 import { approleFactory } from "@strongroom/auth";
-import type { Timers } from "@strongroom/runtime";
+import { sleep, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { readBody } from "./body.ts";
 import type { RawClient, RawResponse } from "./testing/raw-client.ts";
 import { startTestServer, type TestServer } from "./testing/test-server.ts";
 
@@ -154,4 +157,14 @@ describe("a large body", () => {
     expect(response?.headers).toMatch(/^Connection: close$/m);
     client.close();
   });
+});
+
+it("reads a body to its end if it arrived whole before its limit was known", async () => {
+  const request = new IncomingMessage(new Socket());
+  for (const chunk of [Buffer.alloc(60_000, 1), Buffer.alloc(10_000, 2), null]) request.push(chunk);
+  request.complete = true;
+  const maxBytes = () => sleep(nodeTimers, 5).then(() => 100_000);
+  const hold = { take: () => true };
+  const body = await readBody(request, { length: undefined, maxBytes, hold, timers: nodeTimers });
+  expect([body.length, body[0], body.at(-1)]).toEqual([70_000, 1, 2]);
 });

@@ -15,7 +15,7 @@ export interface BodyReading {
   readonly length: number | undefined;
   /** Called once, before more than `SMALL_BODY_BYTES` are read. Rejects with the refusal of the request. */
   readonly maxBytes: () => Promise<number>;
-  readonly hold: BodyHold;
+  readonly hold: Pick<BodyHold, "take">;
   readonly timers: Timers;
 }
 
@@ -82,6 +82,8 @@ class BodyReader {
   #own: ArrayBuffer | undefined;
   /** Undefined until `maxBytes` was called. */
   #maxBytes: number | undefined;
+  /** A chunk waits for `maxBytes`. */
+  #asking = false;
   #done = false;
   #cancelWatch: Cancel | undefined;
 
@@ -115,7 +117,8 @@ class BodyReader {
   }
 
   end(): void {
-    if (this.#done) return;
+    // A paused stream still ends if the waiting chunk was its last.
+    if (this.#done || this.#asking) return;
     this.#finish();
     const whole =
       this.#own?.resizable === true ? new Uint8Array(this.#own.transferToFixedLength(this.#length)) : this.#bytes;
@@ -153,12 +156,15 @@ class BodyReader {
 
   /** Pauses the client until the maximum length is known. */
   #askForMore(chunk: Buffer): void {
+    this.#asking = true;
     this.#request.pause();
     this.#reading.maxBytes().then(
       (maxBytes) => {
         this.#maxBytes = maxBytes;
+        this.#asking = false;
         this.add(chunk);
-        if (!this.#done) this.#request.resume();
+        if (this.#request.readableEnded) this.end();
+        else if (!this.#done) this.#request.resume();
       },
       (error: unknown) => this.fail(asError(error)),
     );
