@@ -66,6 +66,7 @@ describe("trimIdleHeap", () => {
     // A weak reference keeps its object until the end of the turn that created it.
     await setImmediate();
     threadHeap().collect();
+    await setImmediate();
     expect(gone.deref()).toBeUndefined();
   });
 });

@@ -12,7 +12,7 @@ export interface ThreadHeap {
   utilization(): number;
   /** Memory that the heap occupies, garbage and free space included. */
   committedBytes(): number;
-  /** Blocks the thread for some tens of milliseconds. */
+  /** Blocks the thread for some tens of milliseconds, at the end of this turn. */
   collect(): void;
 }
 
@@ -50,7 +50,8 @@ export function threadHeap(): ThreadHeap {
     },
     committedBytes: () => getHeapStatistics().total_physical_size,
     collect() {
-      (runInNewContext("globalThis.gc") as (() => void) | undefined)?.();
+      // Without a live tick, V8 discards the shape of Node's tick objects, and `nextTick` stays four times slower.
+      process.nextTick(() => (runInNewContext("globalThis.gc") as (() => void) | undefined)?.());
     },
   };
 }

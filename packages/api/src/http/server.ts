@@ -16,6 +16,7 @@ import { ConnectionLimit } from "./connection-limit.ts";
 import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
 import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
 import { MethodShim } from "./method-shim.ts";
+import { settleObjectLayouts } from "./object-layouts.ts";
 import { sendRaw } from "./raw-response.ts";
 import { errorReply } from "./response-body.ts";
 import type { Upgrades } from "./upgrades.ts";
@@ -74,6 +75,7 @@ const IDLE_LOOKS = 6;
  * Resolves when the server listens. Rejects with Node's error if the address is in use or the TLS files are invalid.
  */
 export async function startHttpServer(options: HttpServerOptions, parts: HttpServerParts): Promise<HttpServer> {
+  settleObjectLayouts();
   const forwardedFor = options.forwardedFor && new ForwardedFor(options.forwardedFor);
   const { keepAliveTimeoutMs = 300_000 } = options;
   const peers = new PeerCertificates();
