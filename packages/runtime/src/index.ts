@@ -2,6 +2,8 @@
  * The outside world as interfaces, and helpers that every package needs. The real clock, timers and entropy are in
  * `@strongroom/runtime/node`, the seeded and virtual ones in `@strongroom/runtime/testing`.
  */
+
+export { Alarm } from "./alarm.ts";
 export { AssertionError, assert, present, unreachable } from "./assert.ts";
 export { ByteReader, ByteWriter, ShortInputError } from "./byte-io.ts";
 export {
@@ -36,6 +38,7 @@ export type { Random } from "./random.ts";
 export { SecretBytes } from "./redacted.ts";
 export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";
+export { Cohort, NEXT_STAGE } from "./stages.ts";
 export { decodeText, TextEncodingError } from "./text.ts";
 export type { Cancel, Timers } from "./timers.ts";
 export { BUILD_DATE, VERSION } from "./version.ts";

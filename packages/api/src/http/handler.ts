@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
 import type { Operation } from "@strongroom/logical";
-import { asError, type Clock, type Entropy, type Logger, latin1, type Timers } from "@strongroom/runtime";
+import { asError, type Clock, Cohort, type Entropy, type Logger, latin1, type Timers } from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
@@ -73,6 +73,7 @@ export class HttpHandler {
   readonly #timers: Timers;
   readonly #entropy: Entropy;
   readonly #logger: Logger;
+  readonly #cohort: Cohort;
   #closing = false;
 
   constructor(options: HandlerOptions, parts: HandlerParts) {
@@ -85,6 +86,7 @@ export class HttpHandler {
     this.#timers = parts.timers;
     this.#entropy = parts.entropy;
     this.#logger = parts.logger;
+    this.#cohort = new Cohort(parts.timers);
   }
 
   /** Closes each connection after its next response. */
@@ -96,6 +98,7 @@ export class HttpHandler {
   async handle(request: IncomingMessage, response: ServerResponse, method: string): Promise<void> {
     const id = randomUuid(this.#entropy);
     const incoming = incomingOf(id, request);
+    await this.#cohort.join();
     let headers: RequestHeaders | undefined;
     let reply: Reply;
     let cors: Reply["headers"];

@@ -18,5 +18,7 @@ const UNSAFE = /[\u007f-\u009f\u2028\u2029]/g;
 
 /** Escapes such characters in JSON, where they can only be inside strings. */
 export function onOneLine(json: string): string {
+  // Searching costs a fraction of replacing with a function.
+  if (json.search(UNSAFE) < 0) return json;
   return json.replace(UNSAFE, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -16,7 +16,7 @@ import {
   runCall,
   UNAUTHENTICATED_JSON_LIMITS,
 } from "@strongroom/logical";
-import { present } from "@strongroom/runtime";
+import { NEXT_STAGE, present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { renderFor } from "../identity/identities.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
@@ -78,11 +78,15 @@ export class Attempt {
     if (takesBody(request.operation) && request.path.endsWith("/")) {
       throw new LogicalError("invalid_request", "cannot write to a path ending in '/'");
     }
+    await NEXT_STAGE;
     const target = this.#target;
     const early = this.#asked(request.operation);
     const context = target === undefined ? undefined : this.#context(target);
     const operation = context === undefined ? early.operation : resolveOperation(target?.match, context, early);
+    await NEXT_STAGE;
     const { sudo, body } = this.#authorize(operation);
+    await NEXT_STAGE;
+    this.#state.trail.request(this.#services.auditTable.settings(this.#tx), changesState(operation));
     if (target === undefined || context === undefined || (target.kind === "system" && target.declared === undefined)) {
       const refuse = (): Promise<CoreResult> => Promise.reject(noHandler(request.path));
       return { kind: "answer", result: await (once === undefined ? refuse() : once.run(this.#tx, refuse)) };
@@ -98,13 +102,14 @@ export class Attempt {
       await this.#state.trail.written();
       return { kind: "prepared", value: await this.#prepare(target, asked, context) };
     }
+    await NEXT_STAGE;
     return await this.#handle(target, asked, context);
   }
 
-  /** Checks policies on path and parameters, and audits the request. Throws `PermissionDeniedError`. */
+  /** Checks policies on path and parameters. Throws `PermissionDeniedError`. */
   #authorize(operation: Operation): { readonly sudo: boolean; readonly body: LogicalRequest["body"] } {
     const { request, trail } = this.#state;
-    const { policies, auditTable } = this.#services;
+    const { policies } = this.#services;
     const [tx, target, bearer, mode] = [this.#tx, this.#target, this.#bearer, this.#mode];
     const authorization =
       bearer === undefined || !takesPolicy(target, operation)
@@ -116,7 +121,6 @@ export class Attempt {
     trail.operation = operation;
     trail.body = body;
     trail.grantedBy = authorization?.grantedBy ?? [];
-    trail.request(auditTable.settings(tx), writes);
     return { sudo: authorization?.sudo ?? false, body };
   }
 
@@ -139,6 +143,7 @@ export class Attempt {
     if (definition.writes === true && this.#mode === "read") throw new RunAgain("write");
     const prepares = definition.prepare !== undefined && (definition.preparesOnDemand !== true || state.stale);
     if (prepares && state.prepared === undefined) throw new RunAgain("prepared");
+    await NEXT_STAGE;
     const called = runCall(call, context);
     const response = called instanceof Promise ? await called : called;
     if (response.kind === "refusal") throw new KeptWrites({ kind: "refusal", error: response.error });
