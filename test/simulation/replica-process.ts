@@ -207,7 +207,10 @@ export class ReplicaProcess implements Plug {
 
   #turn(): void {
     this.#turnPlanned = false;
-    const effects = this.replica.turn(this.#node.clock.instant());
+    const now = this.#node.clock.instant();
+    const effects = this.replica.turn(now);
+    const { deadlineMs } = this.replica;
+    if (deadlineMs !== undefined) this.later(Math.ceil(deadlineMs - now.monotonicMs), () => this.tell(() => {}));
     for (const effect of effects) {
       if (!this.#node.survivesEffect()) return;
       this.#perform(effect);

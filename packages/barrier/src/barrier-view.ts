@@ -99,9 +99,9 @@ export class BarrierView {
 
   /** Encrypts `value` before it returns; the caller keeps it. Guards nothing by itself. */
   put(path: string, value: Uint8Array, options: { readonly isNew?: boolean } = {}): void {
-    const { tx, sealer } = this.#parts;
+    const { tx, sealer, names, scope } = this.#parts;
     beforeWrite(tx);
-    const storageKey = this.storageKey(path);
+    const storageKey = options.isNew === true ? names.newLeafKey(scope, path) : this.storageKey(path);
     const term = this.#parts.activeTerm();
     const previous = options.isNew === true ? undefined : tx.peek(storageKey);
     tx.put(storageKey, term, sealHiddenRow(sealer, { term, storageKey, path, value, previous }));

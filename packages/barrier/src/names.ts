@@ -80,13 +80,18 @@ export class NameHasher {
     return this.leaf(scope, path).key;
   }
 
+  /** As `leafKey`, without caching the name: for one that may never be used again. */
+  newLeafKey(scope: Scope, path: string): Uint8Array {
+    leafSegments(path);
+    return this.#childKey(this.#names(scope), path, TAG.leaf);
+  }
+
   /** Throws `InvalidPathError`. */
   leaf(scope: Scope, path: string): Leaf {
     const names = this.#names(scope);
     const cached = names.leaves.get(path);
     if (cached !== undefined) return cached;
-    leafSegments(path);
-    const key = this.#childKey(names, path, TAG.leaf);
+    const key = this.newLeafKey(scope, path);
     this.#countOne();
     const leaf = { key, id: mapKey(key) };
     names.leaves.set(path, leaf);

@@ -25,7 +25,7 @@ describe("LeaderIntake", () => {
       intake.offer({ origin: 1, batch: 1, kind: "commands", ids: [], payloads: [new Uint8Array(bytes)] });
     expect(offer(65 * 1024 * 1024)).toBe(true);
     expect(offer(1)).toBe(false);
-    expect(intake.take()).toHaveLength(1);
+    expect(intake.take(0)).toHaveLength(1);
     expect(offer(1)).toBe(true);
   });
 });

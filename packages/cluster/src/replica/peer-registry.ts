@@ -3,7 +3,7 @@
  * one that it last announced, since it may have moved; otherwise the one in its replicated row; otherwise the one from
  * the join. Raft, not this class, tracks who votes.
  */
-import type { ConfState, NodeId, Status } from "@strongroom/raft";
+import type { ConfChangeV2, ConfState, NodeId, Status } from "@strongroom/raft";
 import { decodeRow } from "@strongroom/storage";
 import type { ClusterMember } from "../port/cluster-status.ts";
 import { decodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
@@ -63,6 +63,11 @@ export class PeerRegistry {
     this.#learned.delete(id);
     this.#statuses.delete(id);
     this.#changed = true;
+  }
+
+  /** Removes the nodes that an accepted change removes. */
+  applied({ changes }: ConfChangeV2): void {
+    for (const { type, nodeId } of changes) if (type === "ConfChangeRemoveNode") this.remove(nodeId);
   }
 
   /** True if the node was removed and is not needed any more: it must still vote for leaving a joint configuration. */

@@ -69,6 +69,12 @@ export class Proposals {
     this.#parts = parts;
   }
 
+  /** When `append` has work even without further input; undefined if no such time lies ahead. */
+  deadlineMs(nowMs: number): number | undefined {
+    const { deadlineMs } = this.#intake;
+    return deadlineMs !== undefined && deadlineMs > nowMs ? deadlineMs : undefined;
+  }
+
   /** Stops accepting proposals into the log until the process restarts. */
   refuseAll(): void {
     this.#refusing = true;
@@ -141,11 +147,12 @@ export class Proposals {
     if (this.#intake.isEmpty) return;
     const status = this.#parts.raft.basicStatus();
     if (status.state !== "StateLeader") {
-      for (const intake of this.#intake.take()) this.#drop(intake.origin, intake.batch, "not-leader", intake.ids);
+      for (const intake of this.#intake.take(now.monotonicMs))
+        this.#drop(intake.origin, intake.batch, "not-leader", intake.ids);
       return;
     }
     if (this.#refusing) {
-      for (const { origin, batch, ids } of this.#intake.take()) {
+      for (const { origin, batch, ids } of this.#intake.take(now.monotonicMs)) {
         if (origin === this.#parts.id) this.#notify(this.tracker.dropped(batch, ids, "data-damaged"));
         else this.#drop(origin, batch, "busy", ids);
       }
@@ -153,7 +160,8 @@ export class Proposals {
     }
     // Waits until an entry of this term is applied: only then is the newest timestamp in the log known.
     if (state.appliedTerm !== status.term || !this.#parts.clock.isKnown(now)) return;
-    const taken = this.#intake.take();
+    if (this.#intake.awaitsMore(now.monotonicMs)) return;
+    const taken = this.#intake.take(now.monotonicMs);
     const refusesGrowth = this.#parts.refusesGrowth();
     if (!refusesGrowth) this.#growth.reset();
     const intakes = refusesGrowth ? this.#withoutGrowth(taken, state) : taken;

@@ -4,7 +4,6 @@
  * clock, no waiting and no I/O, so that a simulator can run whole replicas; `ReplicaShell` is the real world.
  */
 import {
-  type ConfChangeV2,
   LOCAL_APPEND_THREAD,
   LOCAL_APPLY_THREAD,
   type Message,
@@ -266,6 +265,11 @@ export class Replica {
     return this.#drain();
   }
 
+  /** The monotonic time at which a turn is due even without an event. Each turn may change it. */
+  get deadlineMs(): number | undefined {
+    return this.#proposals.deadlineMs(this.#now.monotonicMs);
+  }
+
   status(): ClusterStatus {
     return this.#control.status(this.#view());
   }
@@ -439,20 +443,13 @@ export class Replica {
   /** The table has a batch, so workers can see it: they get the changed keys before the verdicts. */
   #batchWritten(result: ApplyResult): void {
     this.#clock.applied(result.logTimeMs);
-    for (const { change, accepted } of result.membership) if (accepted) this.#noteRemovals(change);
+    for (const { change, accepted } of result.membership) if (accepted) this.#peers.applied(change);
     this.#agreement.passed(result.milestones);
     this.#statusDue ||= result.milestones.length > 0;
     const concernsNodes = (key: Uint8Array) => key[0] === KEY_KIND.node || key[0] === KEY_KIND.removedNode;
     if (result.membership.length > 0 || result.changedKeys.some(concernsNodes)) this.#readMembers();
     this.#workers.broadcast({ type: "applied", index: result.appliedIndex, keys: packKeys(result.changedKeys) });
     this.#proposals.applied(result.verdicts);
-  }
-
-  #noteRemovals(change: ConfChangeV2): void {
-    for (const { type, nodeId } of change.changes) {
-      if (type !== "ConfChangeRemoveNode") continue;
-      this.#peers.remove(nodeId);
-    }
   }
 
   #readMembers(): void {

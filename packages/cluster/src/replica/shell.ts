@@ -6,7 +6,7 @@
  */
 import type { Readable } from "node:stream";
 import type { NodeId, Term } from "@strongroom/raft";
-import { asError, assert, type Cancel, sleep, utf8 } from "@strongroom/runtime";
+import { Alarm, asError, assert, type Cancel, sleep } from "@strongroom/runtime";
 import { type Table, TableReadError } from "@strongroom/storage";
 import { withDiskAdvice } from "../disk/disk-failure.ts";
 import { DiskKeeper } from "../disk/disk-keeper.ts";
@@ -15,12 +15,10 @@ import type { ReplicaToWorker, WorkerToReplica } from "../port/messages.ts";
 import type { ReplicaChannel } from "../port/worker-port.ts";
 import { type ScrubResult, UNREADABLE } from "../scrub/scrub-pass.ts";
 import { Scrubber } from "../scrub/scrubber.ts";
-import { SnapshotSink } from "../snapshot/sink.ts";
-import { SnapshotSource } from "../snapshot/source.ts";
 import type { ReceivedSnapshot } from "../snapshot/types.ts";
-import type { CommandAuthenticator } from "../state/authenticator.ts";
 import { NewerClusterError } from "../state/cluster-version.ts";
 import { INITIAL_GENERATION } from "../state/generation-store.ts";
+import type { KeyScan } from "../state/key-filter.ts";
 import type { Instant } from "../state/log-clock.ts";
 import { StateMachine, type StateMachineOptions } from "../state/state-machine.ts";
 import type { WalHandle } from "../wal/types.ts";
@@ -32,6 +30,7 @@ import { logStart, readRemoved } from "./recovered.ts";
 import { Replica } from "./replica.ts";
 import { ReplicaMetrics } from "./replica-metrics.ts";
 import type { ReplicaShellOptions, ReplicaShellParts } from "./shell-options.ts";
+import { SignedSnapshots } from "./signed-snapshots.ts";
 import { receiveSnapshot, sendSnapshot } from "./snapshot-transfer.ts";
 import { StallWarning } from "./stall-warning.ts";
 
@@ -45,6 +44,7 @@ interface Worker {
 interface Standby {
   readonly generation: string;
   readonly table: Table;
+  readonly keyScan: KeyScan;
 }
 
 const STALL_TICKS = 4;
@@ -57,7 +57,9 @@ export class ReplicaShell {
   readonly #replica: Replica;
   readonly #metrics: ReplicaMetrics;
   readonly #stallWarning: StallWarning;
+  readonly #alarm: Alarm;
   readonly #gate: AuthenticatorGate;
+  readonly #snapshots: SignedSnapshots;
   readonly #wal: WalHandle;
   readonly #scrubber: Scrubber;
   readonly #disk: DiskKeeper;
@@ -65,6 +67,7 @@ export class ReplicaShell {
   readonly #workers = new Map<number, Worker>();
   #generation: string;
   #table: Table;
+  #keyScan: KeyScan;
   #standby: Standby | undefined;
   /** The previous generation, until every reader has closed it and it is removed. */
   #retired: Table | undefined;
@@ -88,12 +91,15 @@ export class ReplicaShell {
     this.#options = options;
     this.#stallWarning = new StallWarning(parts.logger, options.timings.electionTicks * options.tickMs);
     this.#parts = parts;
+    this.#alarm = new Alarm(parts, () => this.#event(() => {}));
     this.#table = open.table;
     this.#generation = open.generation;
     this.#gate = new AuthenticatorGate(parts.authenticator);
+    this.#snapshots = new SignedSnapshots(options, parts, this.#gate);
     const now = this.#now();
     this.#lastTickMs = now.monotonicMs;
     const state = StateMachine.open(open.table, this.#stateOptions());
+    this.#keyScan = state.keyScan;
     const log = logStart(parts.wal, state);
     const { random } = parts;
     const { generation, removed } = open;
@@ -120,6 +126,7 @@ export class ReplicaShell {
       clock,
       timers,
       table: () => this.#table,
+      keyScan: () => this.#keyScan,
       onResult: (result) => this.#scrubbed(result),
       onPutOff: (error) => logger.warn("the rows on the disk could not be checked; retrying", { error }),
       onError: (error) => this.#scrubFailed(error),
@@ -233,6 +240,7 @@ export class ReplicaShell {
     if (this.#ended) return;
     try {
       for (const effect of this.#replica.turn(this.#now())) this.#perform(effect);
+      this.#alarm.set(this.#replica.deadlineMs);
     } catch (thrown) {
       this.#fatal(asQuarantine(asError(thrown), () => this.status().appliedIndex));
     }
@@ -354,7 +362,7 @@ export class ReplicaShell {
     let ok = false;
     this.#underWay++;
     try {
-      await sendSnapshot(this.#snapshotSource().stream(), term, stream);
+      await sendSnapshot(this.#snapshots.source(this.#table).stream(), term, stream);
       ok = true;
     } catch (error) {
       this.#parts.logger.warn("a snapshot could not be sent; retrying", { to, error: asError(error) });
@@ -373,7 +381,7 @@ export class ReplicaShell {
     this.#underWay++;
     try {
       const { term, content } = await receiveSnapshot(stream);
-      await this.#takeSnapshot(from, term, await this.#buildGeneration(content));
+      await this.#takeSnapshot(from, term, await this.#snapshots.buildGeneration(content));
     } catch (error) {
       stream.destroy();
       // Every snapshot in this cluster is too new for this version, so retrying cannot help.
@@ -382,32 +390,6 @@ export class ReplicaShell {
     } finally {
       this.#receiving = false;
       this.#workDone();
-    }
-  }
-
-  #snapshotSource(): SnapshotSource {
-    const { snapshotSigner } = this.#parts;
-    const signer = this.#gate.isOpen ? snapshotSigner : undefined;
-    return new SnapshotSource(this.#table.snapshot(), {
-      clusterId: utf8(this.#options.clusterId() ?? ""),
-      nodeId: this.#options.id,
-      ...(signer === undefined ? {} : { signer }),
-    });
-  }
-
-  async #buildGeneration(content: AsyncIterable<Uint8Array>): Promise<ReceivedSnapshot> {
-    const { generations, snapshotAuthenticator } = this.#parts;
-    const authenticator: CommandAuthenticator = {
-      verify: (...args) => (this.#gate.isOpen ? snapshotAuthenticator.verify(...args) : "sealed"),
-    };
-    const clusterId = utf8(this.#options.clusterId() ?? "");
-    const sink = new SnapshotSink({ clusterId }, { generations, authenticator });
-    try {
-      for await (const chunk of content) await sink.write(chunk);
-      return await sink.finish();
-    } catch (error) {
-      await sink.abort();
-      throw error;
     }
   }
 
@@ -426,7 +408,7 @@ export class ReplicaShell {
     const state = StateMachine.open(table, this.#stateOptions());
     assert(state.appliedIndex === header.metadata.index, "a snapshot's header tells its index");
     if (this.#ended) return table.close();
-    this.#standby = { generation, table };
+    this.#standby = { generation, table, keyScan: state.keyScan };
     const { metadata } = header;
     const unverified = received.authenticity !== "ok";
     this.#event(() => this.#replica.snapshotReceived({ from, term, metadata, generation, state, removed, unverified }));
@@ -438,6 +420,7 @@ export class ReplicaShell {
     this.#standby = undefined;
     this.#retired = this.#table;
     this.#table = standby.table;
+    this.#keyScan = standby.keyScan;
     this.#generation = generation;
     void this.#retireOld();
   }
@@ -492,6 +475,7 @@ export class ReplicaShell {
     this.#ended = true;
     this.#disk.stop();
     this.#stopTicks();
+    this.#alarm.set(undefined);
     for (const { channel } of this.#workers.values()) channel.close();
     this.#workers.clear();
   }

@@ -4,6 +4,7 @@
  * slices on an image of the table, while everything else continues.
  */
 import { FIRST_REPLICATED_KIND, type KeyRange, type TableImage } from "@strongroom/storage";
+import type { KeyScan } from "../state/key-filter.ts";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { decodeReplicaState } from "../state/replica-state.ts";
 import { HASH_BYTES, hashRow, RowDigest } from "../state/row-digest.ts";
@@ -26,7 +27,11 @@ const ROWS_PER_SLICE = 64;
  * Waits for `pause` after each slice; an error from it ends the pass, and so does an unreadable row. The caller owns
  * `image`. Undefined if nothing was ever applied: a joining node may wait long for its snapshot.
  */
-export async function scrubPass(image: TableImage, pause: () => Promise<void>): Promise<ScrubResult | undefined> {
+export async function scrubPass(
+  image: TableImage,
+  pause: () => Promise<void>,
+  keys?: KeyScan,
+): Promise<ScrubResult | undefined> {
   const row = await image.get(REPLICA_STATE_KEY);
   if (row === undefined) return undefined;
   const { appliedIndex, digest } = decodeReplicaState(row);
@@ -37,7 +42,10 @@ export async function scrubPass(image: TableImage, pause: () => Promise<void>): 
     for (;;) {
       const slice = await iterator.next(ROWS_PER_SLICE);
       if (slice.length === 0) break;
-      for (const { key, value } of slice) found.add(hashRow(key, value));
+      for (const { key, value } of slice) {
+        found.add(hashRow(key, value));
+        keys?.found(key);
+      }
       rows += slice.length;
       await pause();
     }
@@ -46,5 +54,7 @@ export async function scrubPass(image: TableImage, pause: () => Promise<void>): 
   }
   found.subtract(String.fromCharCode(...digest));
   const difference = found.bytes();
-  return { index: appliedIndex, rows, difference: difference.some((byte) => byte !== 0) ? difference : undefined };
+  if (difference.some((byte) => byte !== 0)) return { index: appliedIndex, rows, difference };
+  keys?.completed(appliedIndex);
+  return { index: appliedIndex, rows, difference: undefined };
 }

@@ -16,6 +16,7 @@ import {
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { CHAIN_START } from "../state/entry-chain.ts";
+import { KeyFilter } from "../state/key-filter.ts";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { encodeReplicaState } from "../state/replica-state.ts";
 import { hashRow, RowDigest } from "../state/row-digest.ts";
@@ -56,6 +57,18 @@ function tableOf(rows: number, seed = 1): MemoryTable {
 const noPause = async () => {};
 
 describe("a scrub", () => {
+  it("completes the filter of keys, unless rows are missing", async () => {
+    const table = tableOf(100);
+    const denied = async () => {
+      const filter = new KeyFilter(101);
+      await scrubPass(await table.image(), noPause, filter);
+      return [0, 99, 100].filter((i) => filter.isAbsent(key(i)));
+    };
+    expect(await denied()).toEqual([100]);
+    table.writeSync([{ type: "delete", key: key(0) }]);
+    expect(await denied()).toEqual([]);
+  });
+
   it("accepts a table with what was applied, and detects any changed, lost or added row", async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(200), fc.nat(), async (rows, seed) => {

@@ -5,6 +5,7 @@
  */
 import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runtime";
 import { type Table, TableOpenError } from "@strongroom/storage";
+import type { KeyScan } from "../state/key-filter.ts";
 import { type ScrubResult, scrubPass } from "./scrub-pass.ts";
 
 export interface ScrubberOptions {
@@ -27,6 +28,8 @@ export interface ScrubberParts {
   readonly timers: Timers;
   /** The table to check. */
   readonly table: () => Pick<Table, "image">;
+  /** Receives the keys of that table. */
+  readonly keyScan?: () => KeyScan;
   readonly onResult: (result: ScrubResult) => void;
   /** The disk had no room for the check; it will be repeated. */
   readonly onPutOff: (error: TableOpenError) => void;
@@ -105,9 +108,11 @@ export class Scrubber {
       sliceAtMs = clock.monotonicMs();
     };
     try {
+      // Taken together with the table, which a snapshot may replace during the pass.
+      const keys = this.#parts.keyScan?.();
       const image = await table().image();
       try {
-        const result = await scrubPass(image, pause);
+        const result = await scrubPass(image, pause, keys);
         if (result !== undefined) onResult(result);
         return result !== undefined;
       } finally {

@@ -167,7 +167,7 @@ function isOf(row: KnownRow, key: Uint8Array, keyHash: number): boolean {
  * Four bytes a step: a multiplication carries each into the higher bits, and a shift brings them down. Most keys are
  * keyed hashes already, so clients cannot choose colliding ones; collisions would only slow down lookups.
  */
-function hashKey(key: Uint8Array): number {
+export function hashKey(key: Uint8Array): number {
   const { length } = key;
   let hash = length;
   let i = 0;

@@ -5,6 +5,7 @@
  */
 import { present } from "@strongroom/runtime";
 import { decodeRow, type Revision, type TableOp } from "@strongroom/storage";
+import type { KeyFilter } from "./key-filter.ts";
 import { type KnownRow, KnownRows } from "./known-rows.ts";
 import { hashRow, RowDigest } from "./row-digest.ts";
 import type { RowReader } from "./types.ts";
@@ -21,13 +22,19 @@ export class RowStore {
   readonly #reader: RowReader;
   readonly #digest: RowDigest;
   readonly #known: KnownRows;
+  readonly #keys: KeyFilter;
   readonly #batches: Batch[] = [];
   #batch = 1;
   /** The rows that the current batch changes, each once, with its last operation pending. */
   #changed: KnownRow[] = [];
 
-  constructor(reader: RowReader, options: { readonly digest: Uint8Array; readonly cacheRows: number }) {
+  constructor(
+    reader: RowReader,
+    keys: KeyFilter,
+    options: { readonly digest: Uint8Array; readonly cacheRows: number },
+  ) {
     this.#reader = reader;
+    this.#keys = keys;
     this.#digest = RowDigest.from(options.digest);
     this.#known = new KnownRows(options.cacheRows);
   }
@@ -48,6 +55,7 @@ export class RowStore {
     const before = this.#read(op.key, row);
     if (before !== undefined) this.#digest.subtract(this.#hashOf(op.key, before));
     else if (op.type === "delete") return;
+    else this.#keys.created(op.key, revision.index);
     if (op.type === "put") {
       row.revision = revision;
       row.rowHash = hashRow(op.key, op.value);
@@ -94,7 +102,7 @@ export class RowStore {
 
   #read(key: Uint8Array, row: KnownRow): PresentRow | undefined {
     if (!row.isRead) {
-      const bytes = this.#value(key, row);
+      const bytes = this.#keys.isAbsent(key) ? undefined : this.#value(key, row);
       row.revision = bytes === undefined ? undefined : decodeRow(bytes).revision;
       row.isRead = true;
     }

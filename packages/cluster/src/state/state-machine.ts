@@ -44,6 +44,7 @@ import {
 } from "./cluster-version.ts";
 import { nextLink } from "./entry-chain.ts";
 import { ReplicaFatalError } from "./errors.ts";
+import { KeyFilter, type KeyScan } from "./key-filter.ts";
 import { MILESTONES_KEY, REPLICA_STATE_KEY } from "./keys.ts";
 import { refuseMembership } from "./membership-change.ts";
 import { decodeMilestones, encodeMilestones, keepMilestones, MILESTONE_EVERY } from "./milestones.ts";
@@ -92,6 +93,8 @@ interface Place {
 }
 
 export class StateMachine {
+  /** For scans of this state's table. */
+  readonly keyScan: KeyScan;
   readonly #authenticator: CommandAuthenticator;
   readonly #rows: RowStore;
   readonly #proposers: ProposerTable;
@@ -107,9 +110,15 @@ export class StateMachine {
   readonly #milestoneEvery: number;
   #clusterVersion: number;
 
-  private constructor(reader: RowReader, state: ReplicaState, options: StateMachineOptions) {
+  private constructor(reader: RowReader, stored: ReplicaState | undefined, options: StateMachineOptions) {
+    const state = stored ?? initialReplicaState(options.initialConfState);
+    const keys = new KeyFilter(stored?.appliedIndex);
+    this.keyScan = keys;
     this.#authenticator = options.authenticator;
-    this.#rows = new RowStore(reader, { digest: state.digest, cacheRows: options.cacheRows ?? DEFAULT_CACHE_ROWS });
+    this.#rows = new RowStore(reader, keys, {
+      digest: state.digest,
+      cacheRows: options.cacheRows ?? DEFAULT_CACHE_ROWS,
+    });
     this.#proposers = ProposerTable.load(reader);
     this.#appliedIndex = state.appliedIndex;
     this.#appliedTerm = state.appliedTerm;
@@ -131,8 +140,7 @@ export class StateMachine {
   /** Opens the state in the table. Throws `ReplicaFatalError` if it is unreadable. */
   static open(reader: RowReader, options: StateMachineOptions): StateMachine {
     const row = reader.getSync(REPLICA_STATE_KEY);
-    const state = row === undefined ? initialReplicaState(options.initialConfState) : decodeReplicaState(row);
-    return new StateMachine(reader, state, options);
+    return new StateMachine(reader, row && decodeReplicaState(row), options);
   }
 
   /** As of the last `apply`, like the getters below; the table may not have it yet. */
