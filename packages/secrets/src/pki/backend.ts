@@ -28,6 +28,7 @@ import { SignedCrls } from "./revocation/signed-crls.ts";
 import { rolePaths } from "./roles/path-roles.ts";
 import { continueTidy, scheduleTidy } from "./tidy/operation.ts";
 import { tidyPaths } from "./tidy/path-tidy.ts";
+import { withLibrary } from "./x509/library.ts";
 
 /** The periodic work of other mounts waits for a run to end. */
 const TIDY_BUDGET_MS = 4000;
@@ -64,7 +65,7 @@ function createBackend(): Backend {
       ...ocspPaths,
       ...tidyPaths,
       ...acmePaths,
-    ],
+    ].map(withLibrary),
     forget: revokeLeased,
     periodic: {
       everyMs: 1000,

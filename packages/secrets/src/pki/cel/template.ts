@@ -6,11 +6,10 @@ import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import {
   altNames,
   caConstraints,
-  EXTENSION,
   type Extension,
+  extendedKeyUsage,
   keyUsage,
-  listExtension,
-  NOT_A_CA,
+  leafConstraints,
 } from "../x509/extensions.ts";
 import { invalid } from "../x509/invalid.ts";
 import { PURPOSE_NAMES, purposesOf, USAGE_NAMES } from "../x509/key-usage.ts";
@@ -107,7 +106,7 @@ export function templateOf(
         value: Value,
       })),
       keyUsage(given.KeyUsage),
-      listExtension(EXTENSION.extendedKeyUsage, purposesOf(purposes, dotted(given.UnknownExtKeyUsage))),
+      extendedKeyUsage(purposesOf(purposes, dotted(given.UnknownExtKeyUsage))),
       basicConstraints(given),
       nameConstraints({
         ...defaultSettings(CONSTRAINT_FIELDS),
@@ -127,7 +126,7 @@ function basicConstraints({
   MaxPathLenZero,
 }: CertTemplate): Extension | undefined {
   if (!BasicConstraintsValid) return undefined;
-  return IsCA ? caConstraints(MaxPathLen === 0 && !MaxPathLenZero ? -1 : MaxPathLen) : NOT_A_CA;
+  return IsCA ? caConstraints(MaxPathLen === 0 && !MaxPathLenZero ? -1 : MaxPathLen) : leafConstraints();
 }
 
 function dotted(ids: Oids): string[] {

@@ -21,10 +21,22 @@ export interface Issued extends StoredCertificate, GrantedValidity {
 
 /** Throws `LogicalError` if the issuer cannot sign. */
 export function certify(
-  { storage, entropy }: SigningContext,
+  context: SigningContext,
   issuer: Issuer,
   template: Template,
   options: SignatureOptions & { readonly no_store?: boolean },
+): Issued {
+  const issued = signTemplate(context, issuer, template, options);
+  if (options.no_store !== true) storeCertificate(context.storage, issued);
+  return issued;
+}
+
+/** As `certify`, but stores nothing. */
+export function signTemplate(
+  { storage, entropy }: SigningContext,
+  issuer: Issuer,
+  template: Template,
+  options: SignatureOptions,
 ): Issued {
   const signer = signerOf(storage, issuer, "issuing-certificates", options);
   const serial = newSerial(entropy);
@@ -34,8 +46,8 @@ export function certify(
     signer,
   );
   const { notBeforeMs, notAfterMs, warnings } = template.validity;
-  // All reads come first: a transaction that has written bypasses the cache of decoded rows.
-  const issued = {
+  // The chain is read before the certificate is stored: a transaction that has written bypasses the cache of decoded rows.
+  return {
     serial,
     der,
     authority: issuer.authority,
@@ -44,6 +56,4 @@ export function certify(
     warnings,
     chain: chainOf(storage, issuer),
   };
-  if (options.no_store !== true) storeCertificate(storage, issued);
-  return issued;
 }

@@ -27,6 +27,18 @@ describe("issue", () => {
     expect(verdict(certificate, await trust())).toBe("certificate revoked");
   });
 
+  it("uses a role's new usages at once, and refuses more than a certificate can hold", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const text = async () => certificateText((await mount.issue()).certificate);
+    expect(await text()).not.toContain("Code Signing");
+    await mount.ok("PATCH roles/any", { code_signing_flag: true });
+    expect(await text()).toContain("Code Signing");
+    const ids = Array.from({ length: 4097 }, (_, i) => `1.2.${i}`);
+    for (const field of ["ext_key_usage_oids", "policy_identifiers", "ou"]) {
+      await expect(mount.ok("PATCH roles/any", { [field]: ids })).rejects.toThrow("at most 4096");
+    }
+  });
+
   it("writes the subject, names, usages, policies and URLs", async () => {
     const { mount, root } = await PkiMount.withRoot();
     await mount.ok("PATCH roles/any", {

@@ -3,7 +3,7 @@ import { refused } from "../../common/refused.ts";
 import type { Issuer } from "../issuers/issuer-row.ts";
 import { checkAltNames, checkSubject, withIdentity } from "../roles/allowed-names.ts";
 import { DEFAULT_ROLE, type Role } from "../roles/role-row.ts";
-import { altNames, EXTENSION, type ExtensionList, keyUsage, listExtension, NOT_A_CA } from "../x509/extensions.ts";
+import { altNames, type ExtensionList, extendedKeyUsage, keyUsage, leafConstraints } from "../x509/extensions.ts";
 import type { KeySpec, KeyType } from "../x509/key-pair.ts";
 import { KEY_USAGE, purposesOf, usageMask } from "../x509/key-usage.ts";
 import type { ParsedCsr } from "../x509/parse.ts";
@@ -30,6 +30,9 @@ const USAGE_OF: Readonly<Record<KeyType, number>> = {
   ec: KEY_USAGE.digitalSignature | KEY_USAGE.keyAgreement,
   ed25519: KEY_USAGE.digitalSignature,
 };
+
+/** The cache of decoded rows keeps a role as one object until it changes. */
+const extensionsByRole = new WeakMap<Role, Partial<Record<KeyType, ExtensionList>>>();
 
 /** Throws `LogicalError` if the role forbids the key, a name or the lifetime. */
 export function signCsr(context: SigningContext, order: LeafOrder & { readonly csr: ParsedCsr }): Issued {
@@ -58,11 +61,21 @@ export function leafTemplate(context: SigningContext, order: LeafOrder, keyType:
   checkAltNames(role, names);
   const subject = encodeSubject(chosen, role);
   const validity = withinIssuer(context, validityOf(context, role, request), order);
-  return { subject, validity, extensions: [...roleExtensions(role, keyType), altNames(names, subject)] };
+  return { subject, validity, extensions: [...roleExtensions(order.role, keyType), altNames(names, subject)] };
 }
 
 /** The extensions that do not depend on the request. Throws `LogicalError`. */
 export function roleExtensions(role: Role, keyType: KeyType): ExtensionList {
+  let known = extensionsByRole.get(role);
+  if (known === undefined) {
+    known = {};
+    extensionsByRole.set(role, known);
+  }
+  known[keyType] ??= buildRoleExtensions(role, keyType);
+  return known[keyType];
+}
+
+function buildRoleExtensions(role: Role, keyType: KeyType): ExtensionList {
   const usage = usageMask(role.key_usage);
   const purposes = [
     ...(role.server_flag ? ["ServerAuth"] : []),
@@ -73,8 +86,8 @@ export function roleExtensions(role: Role, keyType: KeyType): ExtensionList {
   ];
   return [
     keyUsage(usage === DEFAULT_USAGE ? USAGE_OF[keyType] : usage),
-    listExtension(EXTENSION.extendedKeyUsage, purposesOf(purposes, role.ext_key_usage_oids)),
-    role.basic_constraints_valid_for_non_ca ? NOT_A_CA : undefined,
+    extendedKeyUsage(purposesOf(purposes, role.ext_key_usage_oids)),
+    role.basic_constraints_valid_for_non_ca ? leafConstraints() : undefined,
     certificatePolicies(role.policy_identifiers),
   ];
 }

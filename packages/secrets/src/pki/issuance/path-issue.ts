@@ -1,9 +1,11 @@
 /** `issue/:role`: a new key with its certificate. */
 import { definePath, type Fields, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { NEXT_STAGE } from "@strongroom/runtime";
 import { refused } from "../../common/refused.ts";
+import { storeCertificate } from "../certificates/certificate-row.ts";
 import { type Role, requireRole } from "../roles/role-row.ts";
 import { type KeySpec, keySpecOf } from "../x509/key-pair.ts";
-import { certify } from "./certify.ts";
+import { signTemplate } from "./certify.ts";
 import { leafTemplate } from "./leaf.ts";
 import { LEAF_FIELDS, orderOf, replyOptionsOf, withIssuerPattern } from "./leaf-fields.ts";
 import { newKey, prepareKey } from "./new-key.ts";
@@ -26,14 +28,19 @@ export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:r
         preparesOnDemand: true,
         prepare: ({ storage }, _request, fields) =>
           prepareKey(specOf(requireRole(storage, fields.get("role")), fields)),
-        handler(context, request, fields) {
+        async handler(context, request, fields) {
           const role = requireRole(context.storage, fields.get("role"));
           const options = replyOptionsOf(fields, role);
           const order = orderOf(context, request, fields, role);
           const spec = specOf(role, fields);
           const { subject, validity, extensions } = leafTemplate(context, order, spec.type);
+          await NEXT_STAGE;
           const key = newKey(context, spec);
-          const issued = certify(context, order.issuer, { subject, validity, extensions, spki: key.spki }, role);
+          await NEXT_STAGE;
+          const issued = signTemplate(context, order.issuer, { subject, validity, extensions, spki: key.spki }, role);
+          await NEXT_STAGE;
+          if (!role.no_store) storeCertificate(context.storage, issued);
+          await NEXT_STAGE;
           const isIgnored = role.key_type !== "any" && (fields.has("key_type") || fields.has("key_bits"));
           const warnings = isIgnored ? ["key_type and key_bits are ignored, because the role sets them."] : [];
           return withWarnings(issuedReply(context, issued, { key, ...options }), warnings);

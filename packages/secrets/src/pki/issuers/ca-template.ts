@@ -3,7 +3,7 @@ import { defaultSettings, type Fields, type SettingsOf } from "@strongroom/logic
 import { FORMAT_FIELDS } from "../issuance/output.ts";
 import { REQUEST_FIELDS, requestedNames, withCommonName } from "../issuance/request.ts";
 import { withGiven } from "../settings.ts";
-import { altNames, caConstraints, EXTENSION, type ExtensionList, keyUsage, listExtension } from "../x509/extensions.ts";
+import { altNames, caConstraints, type ExtensionList, extendedKeyUsage, keyUsage } from "../x509/extensions.ts";
 import { KEY_USAGE, purposesOf, USAGE_FIELDS, usageMask } from "../x509/key-usage.ts";
 import { CONSTRAINT_FIELDS, nameConstraints } from "../x509/name-constraints.ts";
 import { SIGNATURE_FIELDS } from "../x509/signature.ts";
@@ -51,7 +51,7 @@ export function caExtensions(request: CaRequest, moreUsages = 0): ExtensionList 
   return [
     keyUsage(KEY_USAGE.certSign | KEY_USAGE.crlSign | usageMask(request.key_usage) | moreUsages),
     caConstraints(request.max_path_length),
-    listExtension(EXTENSION.extendedKeyUsage, purposesOf(request.ext_key_usage, request.ext_key_usage_oids)),
+    extendedKeyUsage(purposesOf(request.ext_key_usage, request.ext_key_usage_oids)),
     nameConstraints(request),
   ];
 }

@@ -1,9 +1,10 @@
 /** Subject alternative names, and their encoding as GeneralName (RFC 5280 §4.2.1.6). */
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
-import { DER_TAG } from "../../common/der.ts";
-import { checkOid, explicit, implicit, oid, text } from "./asn1.ts";
+import { toHex } from "@strongroom/runtime";
+import { checkOid } from "./asn1.ts";
 import { invalid } from "./invalid.ts";
+import { Stencil, textOf } from "./stencil.ts";
 
 export interface OtherName {
   readonly oid: string;
@@ -18,27 +19,42 @@ export interface AltNames {
   readonly others: readonly OtherName[];
 }
 
-export const NAME_TAG = { other: 0, email: 1, dns: 2, uri: 6, ip: 7 } as const;
-
 const ASCII = /^[\x20-\x7e]*$/;
 const HOSTNAME = /^(?:(?!-)[a-z0-9-]{1,63}(?<!-)(?:\.|$))+$/i;
+
+const TEXT_NAME = new Stencil<[Uint8Array]>((x509, [name], type) => new x509.GeneralName({ [type]: textOf(name) }));
+const ADDRESS = new Stencil<[Uint8Array]>((x509, [bytes]) => new x509.GeneralName({ iPAddress: addressText(bytes) }));
+const OTHER_NAME = new Stencil<[Uint8Array]>((x509, [name], typeId) => {
+  const value = x509.bufferOf(x509.serialize(new x509.DirectoryString({ utf8String: textOf(name) })));
+  return new x509.GeneralName({ otherName: new x509.OtherName({ typeId: checkOid(typeId), value }) });
+});
 
 /** Throws `LogicalError` for a name that its type cannot hold. */
 export function generalNames({ dns, emails, ips, uris, others }: AltNames): Uint8Array[] {
   return [
-    ...others.map((name) => explicit(NAME_TAG.other, oid(name.oid), explicit(0, text(DER_TAG.utf8String, name.value)))),
-    ...dns.map((name) => textName(NAME_TAG.dns, name)),
-    ...emails.map((name) => textName(NAME_TAG.email, name)),
-    ...ips.map((address) => implicit(NAME_TAG.ip, addressBytes(address))),
-    ...uris.map((name) => textName(NAME_TAG.uri, name)),
+    ...others.map((name) => OTHER_NAME.fill([Buffer.from(name.value)], name.oid)),
+    ...dns.map((name) => textName("dNSName", name)),
+    ...emails.map((name) => textName("rfc822Name", name)),
+    ...ips.map((address) => ADDRESS.fill([addressBytes(address)])),
+    ...uris.map(uriName),
   ];
 }
 
 /** Throws `LogicalError`. */
-export function textName(tag: number, name: string): Uint8Array {
+export function textName(type: "dNSName" | "rfc822Name" | "uniformResourceIdentifier", name: string): Uint8Array {
   if (name === "" || !ASCII.test(name))
     throw invalid(`the name ${JSON.stringify(name)} must consist of printable ASCII characters`);
-  return implicit(tag, Buffer.from(name, "latin1"));
+  return TEXT_NAME.fill([Buffer.from(name, "latin1")], type);
+}
+
+/** Throws `LogicalError`. */
+export function uriName(uri: string): Uint8Array {
+  return textName("uniformResourceIdentifier", uri);
+}
+
+/** Without abbreviations: the library does not understand all of them. */
+export function addressText(bytes: Uint8Array): string {
+  return bytes.length === 4 ? bytes.join(".") : toHex(bytes).replaceAll(/.{4}(?!$)/g, "$&:");
 }
 
 /** 4 or 16 bytes; IPv4 that is mapped into IPv6 becomes IPv4. Throws `LogicalError`. */

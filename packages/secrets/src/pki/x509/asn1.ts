@@ -1,10 +1,12 @@
-/** The ASN.1 values of certificates, CRLs and OCSP in DER. They are allocated from slabs, so none may be a secret. */
+/**
+ * ASN.1 values in DER, for what the library does not build (ADR 19): times, keys, algorithms, the entries of CRLs and OCSP.
+ * They are allocated from slabs, so none may be a secret.
+ */
 import { slabBytes } from "@strongroom/runtime";
 import { DER_TAG, type DerElement, elementIn, elementsOf } from "../../common/der.ts";
 import { invalid } from "./invalid.ts";
 
 export const NULL: Uint8Array = Uint8Array.of(0x05, 0);
-export const TRUE: Uint8Array = Uint8Array.of(DER_TAG.boolean, 1, 0xff);
 /** An optional member that is left out. */
 export const ABSENT: Uint8Array = new Uint8Array(0);
 
@@ -44,15 +46,19 @@ export function bits(bytes: Uint8Array): Uint8Array {
   return tagged(DER_TAG.bitString, ZERO, bytes);
 }
 
-export function text(tag: number, value: string): Uint8Array {
+function text(tag: number, value: string): Uint8Array {
   return tagged(tag, Buffer.from(value));
 }
 
 /** A non-negative integer, from a number or from hexadecimal digits without leading zero bytes. */
 export function integer(value: number | string): Uint8Array {
+  return tagged(DER_TAG.integer, integerContents(value));
+}
+
+export function integerContents(value: number | string): Uint8Array {
   const digits = typeof value === "string" ? value : value.toString(16);
-  const bytes = Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, "hex");
-  return tagged(DER_TAG.integer, (bytes[0] ?? 0) < 0x80 ? ABSENT : ZERO, bytes);
+  const whole = digits.length % 2 === 0 ? digits : `0${digits}`;
+  return Buffer.from(whole < "8" ? whole : `00${whole}`, "hex");
 }
 
 /** Throws `LogicalError` unless `dotted` is an object identifier such as 2.5.4.3. */

@@ -2,11 +2,13 @@
 import { equalBytes } from "@strongroom/runtime";
 import { DER_TAG } from "../../common/der.ts";
 import { toPem } from "../../common/pem.ts";
-import { ABSENT, explicit, integer, memberOf, oid, sequence, tagged, time } from "./asn1.ts";
+import { integerContents, memberOf, time } from "./asn1.ts";
 import { authorityKeyId, type ExtensionList, encodeExtensions, subjectKeyId } from "./extensions.ts";
 import { invalid } from "./invalid.ts";
 import { keyHashOf, publicObjectOf } from "./key-pair.ts";
+import { build } from "./library.ts";
 import { isSignedBy, type Signer, signed } from "./signature.ts";
+import { Stencil } from "./stencil.ts";
 
 export const EXTENSION_REQUEST = "1.2.840.113549.1.9.14";
 /** Of a certificate or CSR in DER. */
@@ -37,27 +39,44 @@ export interface CaSigner extends Signer {
   readonly keyIdentifier: Uint8Array;
 }
 
-const VERSION_3 = explicit(0, integer(2));
+type Der = Uint8Array;
+
+const BODY = new Stencil<[Der, Der, Der, Der, Der, Der, Der, Der]>(
+  (x509, [serial, algorithm, issuer, notBefore, notAfter, subject, spki, extensions]) => {
+    const validity = new x509.Validity();
+    validity.notBefore = x509.encoded(notBefore);
+    validity.notAfter = x509.encoded(notAfter);
+    return new x509.TBSCertificate({
+      version: x509.Version.v3,
+      serialNumber: x509.bufferOf(serial),
+      signature: x509.encoded(algorithm),
+      issuer: x509.encoded(issuer),
+      validity,
+      subject: x509.encoded(subject),
+      subjectPublicKeyInfo: x509.encoded(spki),
+      extensions: x509.encoded(extensions),
+    });
+  },
+);
 
 /** Adds both key identifiers, which the template's extensions cannot replace. Throws `LogicalError`. */
 export function writeCertificate(serial: string, template: CertificateTemplate, ca: CaSigner): Uint8Array {
   const { subject, spki, validity, keyIdentifier = keyHashOf(spki) } = template;
-  const period = sequence(time(validity.notBeforeMs), time(validity.notAfterMs));
   const extensions = encodeExtensions([
     subjectKeyId(keyIdentifier),
     authorityKeyId(ca.keyIdentifier),
     ...template.extensions,
   ]);
-  const body = sequence(
-    VERSION_3,
-    integer(serial),
+  const body = BODY.fill([
+    integerContents(serial),
     ca.algorithm.identifier,
     ca.subject,
-    period,
+    time(validity.notBeforeMs),
+    time(validity.notAfterMs),
     subject,
     spki,
-    explicit(3, extensions),
-  );
+    extensions,
+  ]);
   const der = signed(body, ca);
   if (der.length > MAX_CERTIFICATE_BYTES) throw invalid("the certificate would be larger than 64 KiB");
   return der;
@@ -65,8 +84,15 @@ export function writeCertificate(serial: string, template: CertificateTemplate, 
 
 export function writeCsr({ subject, spki, extensions }: CsrTemplate, signer: Signer): Uint8Array {
   const encoded = encodeExtensions(extensions);
-  const attribute = encoded.length === 0 ? ABSENT : sequence(oid(EXTENSION_REQUEST), tagged(DER_TAG.set, encoded));
-  return signed(sequence(integer(0), subject, spki, explicit(0, attribute)), signer);
+  const body = build((x509) => {
+    const requested = new x509.Attribute({ type: EXTENSION_REQUEST, values: [x509.bufferOf(encoded)] });
+    return new x509.CertificationRequestInfo({
+      subject: x509.encoded(subject),
+      subjectPKInfo: x509.encoded(spki),
+      attributes: new x509.Attributes(encoded.length === 0 ? [] : [requested]),
+    });
+  });
+  return signed(body, signer);
 }
 
 /** Without a final line feed, as in most responses. */

@@ -1,8 +1,11 @@
 /** Certificate revocation lists (RFC 5280 §5). Entries stay encoded, so that a list is assembled by copying bytes. */
+
+import { concatBytes } from "@strongroom/runtime";
 import { DER_TAG } from "../../common/der.ts";
-import { ABSENT, explicit, integer, memberOf, membersOf, sequence, sequenceOf, time } from "./asn1.ts";
+import { integer, memberOf, membersOf, sequence, time } from "./asn1.ts";
 import type { CaSigner } from "./certificate.ts";
-import { authorityKeyId, EXTENSION, type ExtensionList, encodeExtensions } from "./extensions.ts";
+import { authorityKeyId, EXTENSION, type ExtensionList, encodeEach, encodeExtensions } from "./extensions.ts";
+import { build } from "./library.ts";
 import { serialOf } from "./serial.ts";
 import { signedInPool } from "./signature.ts";
 
@@ -26,28 +29,33 @@ export interface CrlEntry {
   readonly der: Uint8Array;
 }
 
+/** Without extensions it needs no library: a lease can end in a thread that has not loaded it. */
 export function crlEntry(serial: string, revokedMs: number, extensions: ExtensionList = []): Uint8Array {
   return sequence(integer(serial), time(revokedMs), encodeExtensions(extensions));
 }
 
 export function writeCrl(template: CrlTemplate, ca: CaSigner): Promise<Uint8Array> {
-  const { number, baseNumber, entries } = template;
-  const extensions = encodeExtensions([
+  const { number, baseNumber } = template;
+  const entries = concatBytes(template.entries);
+  const extensions = encodeEach([
     authorityKeyId(ca.keyIdentifier),
-    { id: EXTENSION.crlNumber, critical: false, value: integer(number) },
+    { id: EXTENSION.crlNumber, critical: false, value: build((x509) => new x509.CRLNumber(number)) },
     baseNumber === undefined
       ? undefined
-      : { id: EXTENSION.deltaCrlIndicator, critical: true, value: integer(baseNumber) },
+      : { id: EXTENSION.deltaCrlIndicator, critical: true, value: build((x509) => new x509.BaseCRLNumber(baseNumber)) },
     ...template.extensions,
   ]);
-  const body = sequence(
-    integer(1),
-    ca.algorithm.identifier,
-    ca.subject,
-    time(template.thisUpdateMs),
-    time(template.nextUpdateMs),
-    entries.some(({ length }) => length > 0) ? sequenceOf(entries) : ABSENT,
-    explicit(0, extensions),
+  const body = build(
+    (x509) =>
+      new x509.TBSCertList({
+        version: x509.Version.v2,
+        signature: x509.encoded(ca.algorithm.identifier),
+        issuer: x509.encoded(ca.subject),
+        thisUpdate: x509.encoded(time(template.thisUpdateMs)),
+        nextUpdate: x509.encoded(time(template.nextUpdateMs)),
+        ...(entries.length > 0 && { revokedCertificates: [x509.encoded(entries)] }),
+        crlExtensions: x509.allEncoded(extensions),
+      }),
   );
   return signedInPool(body, ca);
 }

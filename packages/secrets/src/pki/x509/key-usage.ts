@@ -1,5 +1,6 @@
 /** The names of key usages and extended key usages, as Vault's API spells them, in any case. */
-import { oid } from "./asn1.ts";
+import { checkOid } from "./asn1.ts";
+import { checkCount } from "./library.ts";
 
 /** In the order of their bits (RFC 5280 §4.2.1.3). */
 export const USAGE_NAMES: readonly string[] = [
@@ -62,10 +63,11 @@ export function usageMask(names: readonly string[]): number {
   }, 0);
 }
 
-/** The encoded identifiers of extended key usages. Unknown names are ignored. Throws `LogicalError`. */
-export function purposesOf(names: readonly string[], ids: readonly string[]): Uint8Array[] {
+/** The identifiers of extended key usages. Unknown names are ignored. Throws `LogicalError`. */
+export function purposesOf(names: readonly string[], ids: readonly string[]): string[] {
+  checkCount("extended key usages", ids);
   const named = names.map((name) => PURPOSES.get(name.toLowerCase())).filter((id) => id !== undefined);
-  return [...new Set([...named, ...ids])].map(oid);
+  return [...new Set([...named, ...ids])].map(checkOid);
 }
 
 export function unknownUsages(usages: readonly string[], purposes: readonly string[]): string[] {

@@ -1,9 +1,8 @@
 /** The names for which a CA may issue (RFC 5280 §4.2.1.10). */
-import { concatBytes } from "@strongroom/runtime";
-import { addressBytes, asciiName, NAME_TAG, textName } from "./alt-names.ts";
-import { explicit, implicit, sequence } from "./asn1.ts";
-import { EXTENSION, type Extension, listExtension } from "./extensions.ts";
+import { addressBytes, addressText, asciiName, textName, uriName } from "./alt-names.ts";
+import { EXTENSION, type Extension } from "./extensions.ts";
 import { invalid } from "./invalid.ts";
+import { build, checkCount } from "./library.ts";
 
 export const CONSTRAINT_FIELDS = {
   permitted_dns_domains: { type: "comma-string-slice", description: "Domains to which the CA is limited." },
@@ -20,22 +19,35 @@ export const CONSTRAINT_FIELDS = {
 export function nameConstraints(
   given: Readonly<Record<keyof typeof CONSTRAINT_FIELDS, readonly string[]>>,
 ): Extension | undefined {
-  const subtrees = (["permitted", "excluded"] as const).flatMap((kind, tag) => {
+  checkCount(
+    "name constraints",
+    Object.keys(CONSTRAINT_FIELDS).flatMap((name) => given[name as keyof typeof given]),
+  );
+  const subtrees = (["permitted", "excluded"] as const).flatMap((kind) => {
     const names = [
-      ...given[`${kind}_dns_domains`].map((name) => textName(NAME_TAG.dns, asciiName(name))),
+      ...given[`${kind}_dns_domains`].map((name) => textName("dNSName", asciiName(name))),
       ...given[`${kind}_ip_ranges`].map(addressRange),
-      ...given[`${kind}_email_addresses`].map((name) => textName(NAME_TAG.email, name)),
-      ...given[`${kind}_uri_domains`].map((name) => textName(NAME_TAG.uri, name)),
+      ...given[`${kind}_email_addresses`].map((name) => textName("rfc822Name", name)),
+      ...given[`${kind}_uri_domains`].map(uriName),
     ];
-    return names.length === 0 ? [] : [explicit(tag, ...names.map((name) => sequence(name)))];
+    return names.length === 0 ? [] : [{ kind, names }];
   });
-  return listExtension(EXTENSION.nameConstraints, subtrees, true);
+  if (subtrees.length === 0) return undefined;
+  const value = build((x509) => {
+    const constraints = new x509.NameConstraints();
+    for (const { kind, names } of subtrees) {
+      const bases = names.map((name) => new x509.GeneralSubtree({ base: x509.encoded(name) }));
+      constraints[`${kind}Subtrees`] = new x509.GeneralSubtrees(bases);
+    }
+    return constraints;
+  });
+  return { id: EXTENSION.nameConstraints, critical: true, value };
 }
 
 function addressRange(block: string): Uint8Array {
   const [, address, prefix] = /^([^/]+)\/(\d{1,3})$/.exec(block) ?? [];
   const bytes = address === undefined ? undefined : addressBytes(address);
   if (bytes === undefined || Number(prefix) > bytes.length * 8) throw invalid(`"${block}" is not a CIDR block`);
-  const mask = bytes.map((_, i) => 0xff00 >> Math.min(8, Math.max(0, Number(prefix) - 8 * i)));
-  return implicit(NAME_TAG.ip, concatBytes([bytes.map((byte, i) => byte & (mask[i] ?? 0)), mask]));
+  const network = bytes.map((byte, i) => byte & (0xff00 >> Math.min(8, Math.max(0, Number(prefix) - 8 * i))));
+  return build((x509) => new x509.GeneralName({ iPAddress: `${addressText(network)}/${prefix}` }));
 }

@@ -1,10 +1,12 @@
 /** Certificate policies (RFC 5280 §4.2.1.4). A policy is an object identifier, or JSON with `oid`, `cps` and `notice`. */
+
+import type { PolicyInformation, PolicyQualifierInfo } from "@peculiar/asn1-x509";
 import { type JsonNode, objectFields, parseJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { DER_TAG } from "../../common/der.ts";
-import { ABSENT, checkOid, oid, sequence, sequenceOf, text } from "./asn1.ts";
-import { EXTENSION, type Extension, listExtension } from "./extensions.ts";
+import { checkOid } from "./asn1.ts";
+import { EXTENSION, type Extension } from "./extensions.ts";
 import { invalid } from "./invalid.ts";
+import { build, checkCount, type Schemas } from "./library.ts";
 
 interface Policy {
   readonly oid: string;
@@ -29,10 +31,13 @@ export function splitPolicies(given: readonly string[]): string[] {
 
 /** From the result of `splitPolicies`. Throws `LogicalError`. */
 export function certificatePolicies(policies: readonly string[]): Extension | undefined {
-  return listExtension(
-    EXTENSION.policies,
-    policies.map((policy) => encode(policy.startsWith('{"oid":') ? (JSON.parse(policy) as Policy) : { oid: policy })),
+  if (policies.length === 0) return undefined;
+  checkCount("policies", policies);
+  const parsed = policies.map((policy) =>
+    policy.startsWith('{"oid":') ? (JSON.parse(policy) as Policy) : { oid: policy },
   );
+  const value = build((x509) => new x509.CertificatePolicies(parsed.map((policy) => informationOf(x509, policy))));
+  return { id: EXTENSION.policies, critical: false, value };
 }
 
 function policyText(node: JsonNode): string {
@@ -41,10 +46,20 @@ function policyText(node: JsonNode): string {
   return JSON.stringify({ oid: fields.get("oid"), cps: fields.get("cps"), notice: fields.get("notice") });
 }
 
-function encode({ oid: id, cps = "", notice = "" }: Policy): Uint8Array {
+function informationOf(x509: Schemas, { oid: id, cps = "", notice = "" }: Policy): PolicyInformation {
   if (!/^[!-~]*$/.test(cps)) throw invalid("the cps of a policy must be a URL in ASCII");
-  const qualifiers: Uint8Array[] = [];
-  if (cps !== "") qualifiers.push(sequence(oid("1.3.6.1.5.5.7.2.1"), text(DER_TAG.ia5String, cps)));
-  if (notice !== "") qualifiers.push(sequence(oid("1.3.6.1.5.5.7.2.2"), sequence(text(DER_TAG.utf8String, notice))));
-  return sequence(oid(id), qualifiers.length === 0 ? ABSENT : sequenceOf(qualifiers));
+  const policyQualifiers: PolicyQualifierInfo[] = [];
+  const qualify = (policyQualifierId: string, value: object): void => {
+    const qualifier = x509.bufferOf(x509.serialize(value));
+    policyQualifiers.push(new x509.PolicyQualifierInfo({ policyQualifierId, qualifier }));
+  };
+  if (cps !== "") qualify("1.3.6.1.5.5.7.2.1", new x509.Qualifier({ cPSuri: cps }));
+  if (notice !== "") {
+    const explicitText = new x509.DisplayText({ utf8String: notice.toWellFormed() });
+    qualify("1.3.6.1.5.5.7.2.2", new x509.UserNotice({ explicitText }));
+  }
+  return new x509.PolicyInformation({
+    policyIdentifier: checkOid(id),
+    ...(policyQualifiers.length > 0 && { policyQualifiers }),
+  });
 }

@@ -2,9 +2,10 @@
 import { constants, type KeyObject, type SignKeyObjectInput, sign, verify } from "node:crypto";
 import { promisify } from "node:util";
 import { equalBytes, present } from "@strongroom/runtime";
-import { bits, explicit, integer, memberOf, membersOf, NULL, oid, sequence } from "./asn1.ts";
+import { explicit, integer, memberOf, membersOf, NULL, oid, sequence } from "./asn1.ts";
 import { invalid } from "./invalid.ts";
 import type { KeySpec, KeyType } from "./key-pair.ts";
+import { Stencil } from "./stencil.ts";
 
 export interface SignatureAlgorithm {
   /** As in `revocation_signature_algorithm`. */
@@ -44,8 +45,18 @@ const ALGORITHMS: readonly SignatureAlgorithm[] = [
   ...HASH_BITS.flatMap((size, i) => [rsa(size, 11 + i), rsaPss(size), ecdsa(size, `3.${2 + i}`)]),
   { name: "Ed25519", keyType: "ed25519", hash: null, pss: false, identifier: sequence(oid("1.3.101.112")) },
 ];
+const BY_NAME = new Map(ALGORITHMS.map((algorithm) => [algorithm.name.toLowerCase(), algorithm]));
 /** Old roots and CSRs use SHA-1. Nothing is signed with it. */
 const VERIFIED: readonly SignatureAlgorithm[] = [...ALGORITHMS, rsa(1, 5), ecdsa(1, "1")];
+
+const ENVELOPE = new Stencil<[Uint8Array, Uint8Array, Uint8Array]>(
+  (x509, [body, algorithm, signature]) =>
+    new x509.Certificate({
+      tbsCertificate: x509.encoded(body),
+      signatureAlgorithm: x509.encoded(algorithm),
+      signatureValue: x509.bufferOf(signature),
+    }),
+);
 
 /** The options apply to RSA only: a curve determines its hash. Throws `LogicalError`. */
 export function algorithmFor(
@@ -71,7 +82,7 @@ export function checkSignatureBits(size: number): void {
 /** Throws `LogicalError`. */
 export function algorithmNamed(given: string): SignatureAlgorithm {
   const wanted = given.toLowerCase().replace(/^pure/, "");
-  const found = ALGORITHMS.find(({ name }) => name.toLowerCase() === wanted);
+  const found = BY_NAME.get(wanted);
   if (found !== undefined) return found;
   throw invalid(`unknown signature algorithm ${given}; use one of ${ALGORITHMS.map(({ name }) => name).join(", ")}`);
 }
@@ -85,13 +96,13 @@ export function hashNamedBy(identifier: Uint8Array): string | undefined {
 /** `body` with its algorithm and signature. */
 export function signed(body: Uint8Array, signer: Signer): Uint8Array {
   const { hash, identifier } = signer.algorithm;
-  return sequence(body, identifier, bits(sign(hash, body, signingInput(signer))));
+  return ENVELOPE.fill([body, identifier, sign(hash, body, signingInput(signer))]);
 }
 
 /** As `signed`, in the thread pool: for a body of megabytes. */
 export async function signedInPool(body: Uint8Array, signer: Signer): Promise<Uint8Array> {
   const { hash, identifier } = signer.algorithm;
-  return sequence(body, identifier, bits(await promisify(sign)(hash, body, signingInput(signer))));
+  return ENVELOPE.fill([body, identifier, await promisify(sign)(hash, body, signingInput(signer))]);
 }
 
 /** Whether `key` signed the certificate, request or CRL. Throws `LogicalError` if `der` is none of these. */

@@ -1,8 +1,8 @@
 /** Distinguished names. */
 import { compareBytes } from "@strongroom/runtime";
-import { DER_TAG } from "../../common/der.ts";
-import { oid, sequence, sequenceOf, tagged, text } from "./asn1.ts";
 import { invalid } from "./invalid.ts";
+import { checkCount } from "./library.ts";
+import { Stencil, textOf } from "./stencil.ts";
 
 /** In the order in which Vault writes them, so that a root that is generated again has the same name. */
 export const ATTRIBUTES = [
@@ -33,6 +33,11 @@ export const SUBJECT_FIELDS = {
 
 const PRINTABLE = /^[A-Za-z0-9 '()+,./:=?-]*$/;
 
+const PRINTABLE_ATTRIBUTE = attributeStencil("printableString");
+const UTF8_ATTRIBUTE = attributeStencil("utf8String");
+const RELATIVE_NAME = new Stencil((x509, parts) => new x509.RelativeDistinguishedName(x509.allEncoded(parts)));
+const NAME = new Stencil((x509, parts) => new x509.Name(x509.allEncoded(parts)));
+
 /** Takes the attributes that `subject` lacks from `rest`. Throws `LogicalError`. */
 export function encodeSubject(subject: Subject, rest: Subject = {}): Uint8Array {
   const parts: Uint8Array[] = [];
@@ -40,19 +45,27 @@ export function encodeSubject(subject: Subject, rest: Subject = {}): Uint8Array 
     const given = subject[field] ?? rest[field] ?? "";
     if (given.length === 0) continue;
     const values = typeof given === "string" ? [given] : [...new Set(given)].filter((value) => value !== "");
-    const attributes = values.map((value) => sequence(oid(id), directoryString(value)));
-    if (field === "user_ids") parts.push(...attributes.map((attribute) => tagged(DER_TAG.set, attribute)));
-    else if (attributes.length > 0) parts.push(tagged(DER_TAG.set, ...attributes.sort(compareBytes)));
+    checkCount("values of a subject's attribute", values);
+    const attributes = values.map((value) => encodeAttribute(id, value));
+    if (field === "user_ids") parts.push(...attributes.map((attribute) => RELATIVE_NAME.fill([attribute])));
+    else if (attributes.length > 0) parts.push(RELATIVE_NAME.fill(attributes.sort(compareBytes)));
   }
-  return sequenceOf(parts);
+  return NAME.fill(parts);
 }
 
 export function isEmptySubject(der: Uint8Array): boolean {
   return der.length === 2;
 }
 
-function directoryString(value: string): Uint8Array {
-  if (PRINTABLE.test(value)) return text(DER_TAG.printableString, value);
+function encodeAttribute(id: string, value: string): Uint8Array {
+  if (PRINTABLE.test(value)) return PRINTABLE_ATTRIBUTE.fill([Buffer.from(value)], id);
   if (/\p{Cc}/u.test(value)) throw invalid("the subject contains a control character");
-  return text(DER_TAG.utf8String, value);
+  return UTF8_ATTRIBUTE.fill([Buffer.from(value)], id);
+}
+
+function attributeStencil(kind: "printableString" | "utf8String"): Stencil<[Uint8Array]> {
+  return new Stencil(
+    (x509, [text], type) =>
+      new x509.AttributeTypeAndValue({ type, value: new x509.AttributeValue({ [kind]: textOf(text) }) }),
+  );
 }
