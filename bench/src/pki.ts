@@ -43,8 +43,18 @@ export async function pkiBench(args: readonly string[]): Promise<void> {
       inCluster(place, 3, (cluster) => massRevocation(cluster, { count: values.revocations, clients })).then(print),
     full(place) {
       process.stdout.write(`${HEADER}\n`);
-      const options = { ...load, ...place, warmUpSeconds: Math.ceil(warmUpSeconds / 3), count: values.certificates };
-      return inCluster(place, 1, (cluster) => fullMount(cluster, options));
+      const options = {
+        ...load,
+        ...place,
+        rounds: 3 * rounds,
+        seconds: Math.ceil(seconds / 2),
+        count: values.certificates,
+      };
+      const at = (i: number): Place => ({
+        directory: join(place.directory, String(i)),
+        basePort: place.basePort + 40 * i,
+      });
+      return inCluster(at(0), 1, (empty) => inCluster(at(1), 1, (full) => fullMount({ empty, full }, options)));
     },
   };
   for (const name of values.parts.split(",")) {
