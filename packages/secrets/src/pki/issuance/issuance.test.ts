@@ -39,6 +39,13 @@ describe("issue", () => {
     }
   });
 
+  it.each(["uri_sans", "user_ids"])("refuses %s that no certificate can hold before it encodes them", async (field) => {
+    const { mount } = await PkiMount.withRoot();
+    await mount.ok("PATCH roles/any", { [`allowed_${field}`]: "*" });
+    const names = Array.from({ length: 100 }, (_, i) => `spiffe://example.com/${"a".repeat(1000 + i)}`);
+    await expect(mount.ok("POST issue/any", { ...NAME, [field]: names })).rejects.toThrow("the names would make");
+  });
+
   it("writes the subject, names, usages, policies and URLs", async () => {
     const { mount, root } = await PkiMount.withRoot();
     await mount.ok("PATCH roles/any", {

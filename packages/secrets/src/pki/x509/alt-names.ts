@@ -4,6 +4,7 @@ import { domainToASCII } from "node:url";
 import { toHex } from "@strongroom/runtime";
 import { checkOid } from "./asn1.ts";
 import { invalid } from "./invalid.ts";
+import { checkNames } from "./library.ts";
 import { Stencil, textOf } from "./stencil.ts";
 
 export interface OtherName {
@@ -31,6 +32,7 @@ const OTHER_NAME = new Stencil<[Uint8Array]>((x509, [name], typeId) => {
 
 /** Throws `LogicalError` for a name that its type cannot hold. */
 export function generalNames({ dns, emails, ips, uris, others }: AltNames): Uint8Array[] {
+  checkNames([...dns, ...emails, ...uris, ...others.map(({ value }) => value)]);
   return [
     ...others.map((name) => OTHER_NAME.fill([Buffer.from(name.value)], name.oid)),
     ...dns.map((name) => textName("dNSName", name)),

@@ -6,13 +6,11 @@ import { integerContents, memberOf, time } from "./asn1.ts";
 import { authorityKeyId, type ExtensionList, encodeExtensions, subjectKeyId } from "./extensions.ts";
 import { invalid } from "./invalid.ts";
 import { keyHashOf, publicObjectOf } from "./key-pair.ts";
-import { build } from "./library.ts";
+import { build, MAX_CERTIFICATE_BYTES } from "./library.ts";
 import { isSignedBy, type Signer, signed } from "./signature.ts";
 import { Stencil } from "./stencil.ts";
 
 export const EXTENSION_REQUEST = "1.2.840.113549.1.9.14";
-/** Of a certificate or CSR in DER. */
-export const MAX_CERTIFICATE_BYTES = 65_536;
 
 export interface CsrTemplate {
   /** Name in DER. */

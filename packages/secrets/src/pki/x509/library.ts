@@ -5,6 +5,8 @@ import { invalid } from "./invalid.ts";
 
 export type Schemas = typeof import("./schemas.ts");
 
+/** Of a certificate or CSR in DER. */
+export const MAX_CERTIFICATE_BYTES = 65_536;
 /** The library takes about 20 µs for an item. */
 const MAX_ITEMS = 4096;
 
@@ -23,6 +25,13 @@ export function build(describe: (x509: Schemas) => object): Uint8Array {
 /** For a client's list, before it is built. Throws `LogicalError`. */
 export function checkCount(noun: string, { length }: readonly unknown[]): void {
   if (length > MAX_ITEMS) throw invalid(`a certificate has at most ${MAX_ITEMS} ${noun}`);
+}
+
+/** For a client's names, before they are built: each new length costs a layout. Throws `LogicalError`. */
+export function checkNames(names: readonly string[]): void {
+  let characters = 0;
+  for (const { length } of names) characters += length;
+  if (characters > MAX_CERTIFICATE_BYTES) throw invalid("the names would make the certificate larger than 64 KiB");
 }
 
 /** The path with handlers that wait for the library. */

@@ -2,7 +2,7 @@
 import { addressBytes, addressText, asciiName, textName, uriName } from "./alt-names.ts";
 import { EXTENSION, type Extension } from "./extensions.ts";
 import { invalid } from "./invalid.ts";
-import { build, checkCount } from "./library.ts";
+import { build, checkCount, checkNames } from "./library.ts";
 
 export const CONSTRAINT_FIELDS = {
   permitted_dns_domains: { type: "comma-string-slice", description: "Domains to which the CA is limited." },
@@ -19,10 +19,9 @@ export const CONSTRAINT_FIELDS = {
 export function nameConstraints(
   given: Readonly<Record<keyof typeof CONSTRAINT_FIELDS, readonly string[]>>,
 ): Extension | undefined {
-  checkCount(
-    "name constraints",
-    Object.keys(CONSTRAINT_FIELDS).flatMap((name) => given[name as keyof typeof given]),
-  );
+  const all = Object.keys(CONSTRAINT_FIELDS).flatMap((name) => given[name as keyof typeof given]);
+  checkCount("name constraints", all);
+  checkNames(all);
   const subtrees = (["permitted", "excluded"] as const).flatMap((kind) => {
     const names = [
       ...given[`${kind}_dns_domains`].map((name) => textName("dNSName", asciiName(name))),

@@ -1,8 +1,8 @@
-/** Parses the certificates and CSRs of clients. The library is loaded with the first of them. */
+/** Parses the certificates and CSRs of clients. The parser imports the library, so it is loaded on demand. */
 import { LogicalError } from "@strongroom/logical";
 import { pemBlocks } from "../../common/pem.ts";
-import { MAX_CERTIFICATE_BYTES } from "./certificate.ts";
 import { invalid } from "./invalid.ts";
+import { MAX_CERTIFICATE_BYTES } from "./library.ts";
 import type { ParsedCertificate, ParsedCsr } from "./parser.ts";
 
 export type { ParsedCertificate, ParsedCsr };

@@ -1,7 +1,7 @@
 /** Distinguished names. */
 import { compareBytes } from "@strongroom/runtime";
 import { invalid } from "./invalid.ts";
-import { checkCount } from "./library.ts";
+import { checkCount, checkNames } from "./library.ts";
 import { Stencil, textOf } from "./stencil.ts";
 
 /** In the order in which Vault writes them, so that a root that is generated again has the same name. */
@@ -46,6 +46,7 @@ export function encodeSubject(subject: Subject, rest: Subject = {}): Uint8Array 
     if (given.length === 0) continue;
     const values = typeof given === "string" ? [given] : [...new Set(given)].filter((value) => value !== "");
     checkCount("values of a subject's attribute", values);
+    checkNames(values);
     const attributes = values.map((value) => encodeAttribute(id, value));
     if (field === "user_ids") parts.push(...attributes.map((attribute) => RELATIVE_NAME.fill([attribute])));
     else if (attributes.length > 0) parts.push(RELATIVE_NAME.fill(attributes.sort(compareBytes)));
