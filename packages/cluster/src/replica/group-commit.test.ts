@@ -1,5 +1,7 @@
+import { toIndex, toTerm } from "@strongroom/raft";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { ManualReplica, PEER, peerCommand, SELF } from "../testing/manual-replica.ts";
 import { GroupCommit } from "./group-commit.ts";
 
 /** After an entry at time 0 with so many commands of each node. */
@@ -62,5 +64,35 @@ describe("GroupCommit", () => {
         }
       }),
     );
+  });
+});
+
+describe("a leader that waits for a group", () => {
+  function waiting() {
+    const one = new ManualReplica({ voters: [SELF] });
+    one.lead();
+    one.hear([{ type: "propose", batch: 1, commands: Array.from({ length: 10 }, (_, i) => peerCommand(1 + i)) }]);
+    const entries = one.appended.length;
+    one.monotonicMs += 4;
+    one.hear([{ type: "propose", batch: 2, commands: [peerCommand(11)] }]);
+    expect(one.appended).toHaveLength(entries);
+    expect(one.replica.deadlineMs).toBe(one.monotonicMs + 4);
+    return { one, entries };
+  }
+
+  it("appends at its deadline without further input", () => {
+    const { one, entries } = waiting();
+    one.monotonicMs += 4;
+    one.settle();
+    expect(one.appended).toHaveLength(entries + 1);
+    expect(one.replica.deadlineMs).toBeUndefined();
+  });
+
+  it("drops the commands when it loses its leadership, and notifies their node", () => {
+    const { one, entries } = waiting();
+    one.hear([{ type: "MsgHeartbeat", from: PEER, to: SELF, term: toTerm(9), commit: toIndex(1), readPosition: 0 }]);
+    expect(one.said("proposal-dropped")).toMatchObject([{ batch: 2, reason: "not-leader" }]);
+    expect(one.appended).toHaveLength(entries);
+    expect(one.replica.deadlineMs).toBeUndefined();
   });
 });

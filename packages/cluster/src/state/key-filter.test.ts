@@ -1,9 +1,11 @@
 import { utf8 } from "@strongroom/runtime";
-import { KEY_KIND, makeKey } from "@strongroom/storage";
+import { encodeRow, KEY_KIND, MemoryTable, makeKey } from "@strongroom/storage";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { KeyFilter } from "./key-filter.ts";
 import { REPLICA_STATE_KEY } from "./keys.ts";
+import { RowDigest } from "./row-digest.ts";
+import { RowStore } from "./row-store.ts";
 
 const key = (i: number) => makeKey(KEY_KIND.barrier, utf8(`row ${i}`));
 
@@ -57,4 +59,19 @@ describe("KeyFilter", () => {
   it("leaves private rows to the table", () => {
     expect(new KeyFilter(undefined).isAbsent(REPLICA_STATE_KEY)).toBe(false);
   });
+});
+
+it("spares new rows the table, and finds them there after the cache has dropped them", () => {
+  const table = new MemoryTable();
+  const reads = vi.spyOn(table, "getSync");
+  const rows = new RowStore(table, new KeyFilter(undefined), { digest: new RowDigest().bytes(), cacheRows: 2 });
+  for (let index = 1; index <= 20; index++) {
+    const revision = { index, position: 0 };
+    rows.change({ type: "put", key: key(index), value: encodeRow({ revision, term: 1, value: utf8("x") }) }, revision);
+    table.writeSync(rows.takeBatch());
+    rows.written();
+  }
+  expect(reads).not.toHaveBeenCalled();
+  expect(rows.get(key(1))?.revision.index).toBe(1);
+  expect(reads).toHaveBeenCalledOnce();
 });
