@@ -25,8 +25,8 @@ interface Place {
 export async function pkiBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
     parts: ["issue,revoke,full", "to run"],
-    seconds: [6, "of load in each round"],
-    rounds: [5, "for each row, which shows the median"],
+    seconds: [6, "of load in each round; half as many in the part full"],
+    rounds: [5, "for each row, which shows the median; three times as many in the part full"],
     "warm-up": [60, "seconds of load before"],
     clients: [16, "connections"],
     revocations: [10_000, "in the part revoke"],
