@@ -42,7 +42,7 @@ export class TestMount {
   readonly storage: MemoryLogicalStorage = new MemoryLogicalStorage();
   readonly entropy: Entropy = new SeededRandom(1);
   nowMs: number = START_MS;
-  clusterVersion = 7;
+  clusterVersion = 8;
   config: MountConfig = testContext().mount.config;
   /** Stands for the stored password policies. */
   generatePassword: (policy: string) => string = (policy) => `by-policy-${policy}`;
