@@ -33,6 +33,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   secrets: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap"],
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
+  delivery: ["runtime", "client", "cloud"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit"],
   api: ["runtime", "x509", "proto", "logical", "audit", "core"],
   cli: ["runtime", "x509", "network", "seal", "client", "logical", "cloud", "policy", "audit", "cluster", "server"],

@@ -1,0 +1,34 @@
+/** The settings and messages of the HTTP transport. */
+import type { IncomingHttpHeaders } from "node:http";
+
+/** The way to a cluster's HTTP API. Nothing is taken from the environment. */
+export interface HttpConnection {
+  /** The URLs of the nodes or of a load balancer, at least one. Requests fail over between them. */
+  readonly addresses: readonly string[];
+  readonly namespace?: string | undefined;
+  /** The trusted CAs in PEM. Default: those of the system. */
+  readonly caCert?: string | undefined;
+  /** The client certificate in PEM. A function is called for each request, so that the certificate can change. */
+  readonly clientCert?: string | (() => string) | undefined;
+  readonly clientKey?: string | (() => string) | undefined;
+  /** The name that the server's certificate must have. Default: the host of the address. */
+  readonly serverName?: string | undefined;
+  readonly skipVerify?: boolean | undefined;
+  /** The time limit of a request, including its retries. Default: 10 s. */
+  readonly deadlineMs?: number | undefined;
+}
+
+export interface RawRequest {
+  readonly method: string;
+  /** The encoded path and query, such as `/v1/secret/data/app?version=2`. */
+  readonly target: string;
+  /** The names are in lower case. The connection's namespace is added unless `x-vault-namespace` is given. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  readonly body?: Uint8Array | string | undefined;
+}
+
+export interface RawReply {
+  readonly status: number;
+  readonly headers: Readonly<IncomingHttpHeaders>;
+  readonly body: Uint8Array;
+}

@@ -1,0 +1,28 @@
+/** Keeps secrets, leases and certificates current for the agent, `run` and the Kubernetes parts. Start with `Delivery`. */
+export {
+  auth,
+  CallError,
+  ClientOptionsError,
+  type HttpConnection,
+  type JsonObject,
+  type LoginMethod,
+  PermissionDeniedError,
+  type RawReply,
+  type RawRequest,
+  ResponseError,
+  type SecretSource,
+} from "@strongroom/client/http";
+export { Delivery } from "./delivery.ts";
+export type {
+  Activity,
+  Certificate,
+  Consumer,
+  DeliveryOptions,
+  DeliveryParts,
+  DeliveryStatus,
+  Reader,
+  Secret,
+  SecretOptions,
+  Subscription,
+  SubscriptionStatus,
+} from "./types.ts";

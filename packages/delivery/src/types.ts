@@ -1,0 +1,137 @@
+/** What consumers of a delivery give and receive. */
+import type { HttpConnection, JsonObject, LoginMethod } from "@strongroom/client/http";
+import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
+
+export interface DeliveryOptions {
+  readonly connection: HttpConnection;
+  /** A method of `auth`. Without one, only `send` works. */
+  readonly login?: LoginMethod | undefined;
+  /** The namespace of the login, if it differs from the connection's. */
+  readonly loginNamespace?: string | undefined;
+  /** The last text that `save` received. A state of another connection or format is ignored. */
+  readonly state?: string | undefined;
+  /**
+   * Stores the state, which contains the token and credentials in the clear. Calls never overlap. A new credential is
+   * saved before it is delivered.
+   */
+  readonly save?: ((state: string) => Promise<void> | void) | undefined;
+  /** Receives the first token and each later one. It is called again, after a pause, if it throws. */
+  readonly onToken?: ((token: string) => Promise<void> | void) | undefined;
+  /** Receives failures that belong to no subscription: of logins, renewals, watches and `save`. */
+  readonly onError?: ((error: Error) => void) | undefined;
+  /** Counts what the delivery does, for metrics and logs. */
+  readonly onActivity?: ((activity: Activity) => void) | undefined;
+  /** How long a replaced credential stays valid after its last consumer has moved on. Default: 30 s. */
+  readonly overlapMs?: number | undefined;
+  /** How often a secret is read that no watch covers. Default: 5 minutes. */
+  readonly pollMs?: number | undefined;
+  /** The bounds of the pause between failed logins. Default: 100 ms and 10 s. */
+  readonly loginBackoff?: { readonly minMs: number; readonly maxMs: number } | undefined;
+}
+
+export interface Activity {
+  readonly kind: "login" | "read" | "issue" | "renew" | "revoke";
+  /** The path of the request. It contains no secret. */
+  readonly path: string;
+}
+
+/** The outside world, which tests replace. */
+export interface DeliveryParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly entropy: Entropy;
+}
+
+export interface Consumer<Value> {
+  /**
+   * Computes the value. It runs again whenever something that it read has changed, so it must have no other effect. It
+   * never runs twice at once, nor during `deliver`.
+   */
+  render(reader: Reader): Promise<Value> | Value;
+  /** Writes the value to its target. The value may equal the previous one. Replaced credentials end after this. */
+  deliver(value: Value): Promise<void> | void;
+  /** Receives each failure of `render` or `deliver`. Both are tried again after a growing pause. */
+  failed?(error: Error): void;
+  /** Consumers with different scopes share no credential or certificate. */
+  readonly scope?: string | undefined;
+}
+
+/** Reads for one `render`. The methods throw `CallError` if the server refuses, or is away and nothing is known. */
+export interface Reader {
+  /**
+   * Reads a secret, or returns undefined if it does not exist. A path of KV version 2 may omit `data/`, and may end in
+   * `?version=N`. With `parameters` the request is a write, except on KV, where they are the query.
+   */
+  secret(path: string, parameters?: JsonObject, options?: SecretOptions): Promise<Secret | undefined>;
+  /** Lists the names in a folder, sorted. A path of KV version 2 may omit `metadata/`. A missing folder is empty. */
+  list(path: string): Promise<readonly string[]>;
+  /**
+   * Issues a certificate, and the next one before it expires. A new login does not replace it. `existing` is used in
+   * place of the first one if it has enough time left.
+   */
+  certificate(path: string, parameters: JsonObject, existing?: Certificate): Promise<Certificate>;
+}
+
+export interface SecretOptions {
+  /** With GET, `parameters` are the query. */
+  readonly method?: "GET" | "POST" | "PUT" | undefined;
+  /** Reads the path as it is given, without adding `data/`. */
+  readonly exact?: boolean | undefined;
+}
+
+/** A response of the API. It is shared between consumers, which must not change it. */
+export interface Secret {
+  /** The response's `data`. For KV version 2 that has the members `data` and `metadata`. */
+  readonly data: JsonObject;
+  /** The version of the KV engine that holds the secret, or undefined for another engine. */
+  readonly kvVersion: 1 | 2 | undefined;
+  /** Empty if the secret has no lease. */
+  readonly leaseId: string;
+  readonly leaseDurationSeconds: number;
+  readonly renewable: boolean;
+  /** The whole response as it was sent, with `auth`, `warnings` and the exact digits of numbers. */
+  readonly json: string;
+}
+
+/** All members are in PEM. */
+export interface Certificate {
+  readonly certificate: string;
+  /** Undefined if a request was signed. */
+  readonly privateKey?: string | undefined;
+  readonly issuingCa?: string | undefined;
+  readonly caChain?: readonly string[] | undefined;
+  /** The response that issued the certificate. An `existing` one has none. */
+  readonly secret?: Secret | undefined;
+}
+
+export interface Subscription {
+  readonly status: SubscriptionStatus;
+  /** Resolves when the running or due delivery has succeeded, or at once if there is none. Rejects if it fails. */
+  settled(): Promise<void>;
+  /** Renders and delivers again. `reread` reads unleased secrets again; `reissue` also replaces the credentials. */
+  refresh(options?: { readonly reread?: boolean; readonly reissue?: boolean }): void;
+  /** Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Idempotent. */
+  close(): Promise<void>;
+}
+
+export interface SubscriptionStatus {
+  /** `pending` lasts until the first delivery or failure. */
+  readonly state: "pending" | "current" | "failing" | "closed";
+  readonly error: Error | undefined;
+  /** The number of failures since the last delivery. */
+  readonly failures: number;
+  /** The time of the last delivery in milliseconds since 1970. */
+  readonly deliveredAtMs: number | undefined;
+}
+
+export interface DeliveryStatus {
+  /** True while the delivery holds a token that has not expired. */
+  readonly authenticated: boolean;
+  /** The failure of the last login, until one succeeds. */
+  readonly loginError: Error | undefined;
+  /** The number of connected watches. */
+  readonly watches: number;
+  /** The number of leases that are held. */
+  readonly leases: number;
+}
