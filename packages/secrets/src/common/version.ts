@@ -5,3 +5,8 @@ import type { RequestContext } from "@strongroom/logical";
 export function hasVersion7({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
   return clusterVersion === undefined || clusterVersion() >= 7;
 }
+
+/** Whether all members know static roles with two users, and the rotations of key-value secrets. */
+export function hasVersion8({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
+  return clusterVersion === undefined || clusterVersion() >= 8;
+}

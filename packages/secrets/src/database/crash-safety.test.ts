@@ -106,4 +106,31 @@ describe("a node that dies between any two steps", () => {
     );
     expect(steps).toBe(7);
   });
+
+  it("leaves the credential of a static role with two users valid", async () => {
+    for (const name of ["blue", "green"]) await postgres.query(`CREATE ROLE ${name} LOGIN`);
+    const role = { db_name: "main", username: "blue", alternate_username: "green", rotation_period: "24h" };
+    await mount.ask("POST static-roles/pair", role);
+    const read = async () => (await mount.data("GET static-creds/pair")) as { username: string; password: string };
+    let held = await read();
+    const logIn = async (): Promise<void> => {
+      for (const { username: user, password } of [held, await read()]) {
+        expect(await postgres.query("SELECT current_user", { user, password })).toEqual([user]);
+      }
+    };
+    let failure: unknown;
+    const steps = await dieAtEachStep(
+      async () => {
+        held = await read();
+        await mount.ask("POST rotate-role/pair").catch(() => undefined);
+        failure = await logIn().catch((error: unknown) => error);
+      },
+      async () => {
+        expect(failure).toBeUndefined();
+        await logIn();
+      },
+    );
+    expect(steps).toBe(7);
+    expect((await read()).username).not.toBe(held.username);
+  });
 });

@@ -14,6 +14,7 @@ import {
 } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { hasVersion7 } from "../common/version.ts";
+import { usersOf } from "./alternate-user.ts";
 import { accountOf, isSameAccount } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow } from "./connection-row.ts";
 import type { Account } from "./driver.ts";
@@ -35,9 +36,9 @@ const OWNER = new JsonRow<{ readonly revision: string }>("the row of a password'
 export async function checkOwners(
   storage: PrepareContext["storage"],
   wanted: Wanted,
-  username: string,
+  usernames: readonly string[],
 ): Promise<string> {
-  const revision = revisionOf(storage, username);
+  const revision = revisionOf(storage, usernames);
   const connections = new Map(await CONNECTIONS.all(storage));
   const roles = new Map(await STATIC_ROLES.all(storage));
   // A conflict that an earlier release has stored does not prevent other changes.
@@ -51,13 +52,14 @@ export async function checkOwners(
 }
 
 /**
- * Records a new owner of a username's password. Throws `PreparedStaleError` if the username has got another owner since
+ * Records a new owner of the usernames' passwords. Throws `PreparedStaleError` if one of them has got another owner since
  * `checkOwners` returned `revision`.
  */
-export function addOwner(context: RequestContext, username: string, revision: string | undefined): void {
+export function addOwner(context: RequestContext, usernames: readonly string[], revision: string | undefined): void {
   const { storage, entropy } = context;
-  if (revision !== revisionOf(storage, username)) throw new PreparedStaleError();
-  if (hasVersion7(context)) OWNER.write(storage, pathOf(username), { revision: toHex(entropy.bytes(8)) });
+  if (revision !== revisionOf(storage, usernames)) throw new PreparedStaleError();
+  if (!hasVersion7(context)) return;
+  for (const username of usernames) OWNER.write(storage, pathOf(username), { revision: toHex(entropy.bytes(8)) });
 }
 
 export function removeOwner(storage: LogicalStorage, username: string): void {
@@ -69,9 +71,10 @@ function conflictsOf(
   roles: ReadonlyMap<string, StaticRoleRow>,
 ): readonly { readonly pair: string; readonly message: string }[] {
   const owners: Owner[] = [...connections].map(([name, row]) => ({ name, account: accountOf(row) }));
-  for (const [name, { connection, username, credential }] of roles) {
-    const row = connections.get(connection);
-    if (row !== undefined) owners.push({ name, type: credential.type, account: accountOf(row, username) });
+  for (const [name, role] of roles) {
+    const row = connections.get(role.connection);
+    if (row === undefined) continue;
+    for (const user of usersOf(role)) owners.push({ name, type: role.credential.type, account: accountOf(row, user) });
   }
   return [...Map.groupBy(owners, ({ account }) => account.username).values()].flatMap((namesakes) =>
     namesakes.flatMap((role, i) => {
@@ -81,20 +84,25 @@ function conflictsOf(
       return namesakes
         .slice(0, i)
         .filter(isRival)
-        .map((other) => ({ pair: [other.name, role.name].toSorted().join("/"), message: describe(role, other) }));
+        .map((other) => ({
+          pair: [...[other.name, role.name].toSorted(), role.account.username].join("/"),
+          message: describe(role, other),
+        }));
     }),
   );
 }
 
 function describe({ name, account }: Owner, other: Owner): string {
   const start = `the static role ${JSON.stringify(name)} cannot rotate the user ${JSON.stringify(account.username)}`;
+  if (other.type !== undefined && other.name === name)
+    return `${start} twice: the database reads both names as that one`;
   return other.type === undefined
     ? `${start}, which the connection ${JSON.stringify(other.name)} logs in as: use rotate-root/${other.name}, or another user`
     : `${start}, which the static role ${JSON.stringify(other.name)} rotates: a password has one owner`;
 }
 
-function revisionOf(storage: Pick<LogicalStorage, "get">, username: string): string {
-  return OWNER.read(storage, pathOf(username))?.revision ?? "";
+function revisionOf(storage: Pick<LogicalStorage, "get">, usernames: readonly string[]): string {
+  return usernames.map((username) => OWNER.read(storage, pathOf(username))?.revision ?? "").join();
 }
 
 function pathOf(username: string): string {

@@ -130,7 +130,7 @@ async function verify(context: PrepareContext, fields: Given, connections: Conne
   const row = merge(context, fields);
   const account = accountOf(row);
   const keepsAccount = before !== undefined && isDeepStrictEqual(accountOf(before), account);
-  const owners = !keepsAccount && { owners: await checkOwners(storage, { name, connection: row }, account.username) };
+  const owners = !keepsAccount && { owners: await checkOwners(storage, { name, connection: row }, [account.username]) };
   if (fields.get("verify_connection")) {
     try {
       await connections.findPassword(context, { name, row }, boundedWait(context.signal));
@@ -152,7 +152,7 @@ function configure(context: RequestContext, fields: Given): LogicalResponse {
   }
   const prepared = context.prepared as Prepared | undefined;
   if (prepared?.revision !== row.revision) throw new PreparedStaleError();
-  if (prepared.owners !== undefined) addOwner(context, accountOf(row).username, prepared.owners);
+  if (prepared.owners !== undefined) addOwner(context, [accountOf(row).username], prepared.owners);
   const response = RETIRED.replace(context, () => writeConnection(context, name, row), name);
   return shownUrl(row) === (row.details["connection_url"] ?? "") ? response : withWarnings(response, [PASSWORD_IN_URL]);
 }

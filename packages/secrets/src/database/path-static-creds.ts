@@ -1,5 +1,6 @@
 /** `static-creds/:name` and `rotate-role/:name`: the password of a static role, and its rotation on request. */
 import { definePath, type LogicalError, type PathDefinition, refused } from "@strongroom/logical";
+import { activeUser } from "./alternate-user.ts";
 import type { Connections } from "./connections.ts";
 import { shownSecret } from "./credentials.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
@@ -22,11 +23,11 @@ export const pathStaticCreds: PathDefinition = definePath({
         const role = STATIC_ROLES.read(storage, name);
         const refuse = (message: string): LogicalError => refused(message);
         if (role === undefined) throw refuse(`unknown role: ${name}`);
-        const { username, password, credential, rotation } = role;
+        const { password, credential, rotation, alternate } = role;
         if (password === "") throw refuse("the password of the role is not known yet: rotate it with rotate-role");
         const ttl = rotation ? ROTATING_TTL_S : Math.max(0, Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000));
-        const data = { username, ...shownSecret(credential, password), ttl, ...shownTimes(role) };
-        return { kind: "data", data, ...(rotation && { warnings: [ROTATING] }) };
+        const data = { username: activeUser(role), ...shownSecret(credential, password), ttl, ...shownTimes(role) };
+        return { kind: "data", data, ...(rotation && !alternate && { warnings: [ROTATING] }) };
       },
     },
   },
@@ -52,6 +53,8 @@ export function pathRotateRole(connections: Connections): PathDefinition {
       },
     },
     synopsis: "Rotates the password of a static role.",
-    description: "The next rotation follows a whole period later, or at the next time of the schedule.",
+    description:
+      "The next rotation follows a whole period later, or at the next time of the schedule. A role with two users " +
+      "changes the idle one, so it takes two rotations to replace both passwords.",
   });
 }

@@ -16,6 +16,8 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { hasVersion8 } from "../common/version.ts";
+import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow, requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
@@ -38,6 +40,12 @@ import { staticPassword } from "./static-rotation.ts";
 const FIELDS = {
   name: ROLE_NAME,
   username: { type: "string", description: "The user of the database. It cannot be changed later." },
+  alternate_username: {
+    type: "string",
+    description:
+      "A second user with the same privileges. Each rotation changes the idle user and then hands that one out, " +
+      "so the previous credential stays valid for another period.",
+  },
   db_name: { type: "string", description: "The name of the connection." },
   rotation_period: { type: "duration", description: "The time between two rotations, 5 seconds or more." },
   rotation_schedule: {
@@ -66,7 +74,7 @@ const FIELDS = {
 
 type Given = Fields<typeof FIELDS>;
 
-/** What a request needs that creates a role, or moves it to another connection. */
+/** What a request needs that creates a role, or gives it another connection or user. */
 interface Prepared {
   readonly owners: string;
   readonly key: string | undefined;
@@ -113,7 +121,7 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
           const role = STATIC_ROLES.read(storage, name);
           if (role === undefined) return { kind: "empty" };
           const row = CONNECTIONS.read(storage, role.connection);
-          if (row !== undefined) removeOwner(storage, accountOf(row, role.username).username);
+          for (const username of row ? accountNames(row, role) : []) removeOwner(storage, username);
           STATIC_ROLES.delete(storage, name);
           storage.announce?.([{ name, kind: "delete", operation: "static-role-delete" }], nowMs);
           return { kind: "empty" };
@@ -122,7 +130,7 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
     },
     synopsis: "Manages users whose passwords are rotated.",
     description:
-      "Each role stands for one user that exists in the database. Clients read its password at static-creds/.",
+      "Each role stands for one or two users that exist in the database. Clients read the password at static-creds/.",
   });
 }
 
@@ -131,8 +139,13 @@ export const pathStaticRoleList: PathDefinition = STATIC_ROLES.listPath("static-
 async function prepare({ storage }: PrepareContext, fields: Given): Promise<Prepared> {
   const name = nameOf(fields);
   const role = merge(STATIC_ROLES.read(storage, name) ?? NEW, fields);
-  const { username } = accountOf(requireConnection(storage, role.connection), role.username);
-  return { owners: await checkOwners(storage, { name, role }, username), key: await prepareSecret(role.credential) };
+  const usernames = accountNames(requireConnection(storage, role.connection), role);
+  return { owners: await checkOwners(storage, { name, role }, usernames), key: await prepareSecret(role.credential) };
+}
+
+/** The role's users, as the database spells them. */
+function accountNames(row: ConnectionRow, role: StaticRoleRow): readonly string[] {
+  return usersOf(role).map((username) => accountOf(row, username).username);
 }
 
 function save(context: RequestContext, fields: Given, connections: Connections): LogicalResponse {
@@ -145,8 +158,12 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   requireSupported(row, role.credential);
   if (ROLES.read(storage, name) !== undefined) throw namesAreUnique();
   const prepared = context.prepared as Prepared | undefined;
-  if (before?.connection !== role.connection)
-    addOwner(context, accountOf(row, role.username).username, prepared?.owners);
+  if (role.alternate !== undefined && !hasVersion8(context)) {
+    throw refused("alternate_username needs cluster version 8: upgrade all members first");
+  }
+  if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {
+    addOwner(context, accountNames(row, role), prepared?.owners);
+  }
   if (before !== undefined) {
     STATIC_ROLES.write(storage, name, role);
     return { kind: "empty" };
@@ -208,7 +225,10 @@ function merge(before: StaticRoleRow, fields: Given): StaticRoleRow {
   if (connection === "") throw invalidField("database name is a required field");
   const username = fields.get("username") ?? before.username;
   if (username === "") throw invalidField("username is a required field to create a static account");
-  if (username.length > MAX_USERNAME) throw invalidField(`username is longer than ${MAX_USERNAME} characters`);
+  for (const field of ["username", "alternate_username"] as const) {
+    const { length } = fields.get(field) ?? "";
+    if (length > MAX_USERNAME) throw invalidField(`${field} is longer than ${MAX_USERNAME} characters`);
+  }
   if (before.username !== "" && username !== before.username)
     throw invalidField("cannot update static account username");
   const credential = mergeCredential(before.credential, fields);
@@ -218,7 +238,7 @@ function merge(before: StaticRoleRow, fields: Given): StaticRoleRow {
   if (before.username !== "" && credential.type !== before.credential.type) {
     throw invalidField("cannot update static account credential_type");
   }
-  return {
+  const role = {
     ...before,
     username,
     connection,
@@ -226,6 +246,7 @@ function merge(before: StaticRoleRow, fields: Given): StaticRoleRow {
     statements: fields.get("rotation_statements") ?? before.statements,
     credential,
   };
+  return withAlternate(role, fields.get("alternate_username"));
 }
 
 function mergeTimes(
@@ -256,6 +277,7 @@ function mergeTimes(
 function shown(role: StaticRoleRow): { readonly [name: string]: JsonValue } {
   return {
     username: role.username,
+    ...(role.alternate && { alternate_username: role.alternate.username, active_username: activeUser(role) }),
     db_name: role.connection,
     rotation_statements: role.statements,
     ...shownCredential(role.credential),

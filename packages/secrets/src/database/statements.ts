@@ -29,6 +29,13 @@ export function unpackTexts(texts: readonly string[]): string[] {
   });
 }
 
+/** True if a statement has a placeholder for the user's name. */
+export function namesUser(texts: readonly string[]): boolean {
+  return unpackTexts(texts).some((text) =>
+    [...text.matchAll(PLACEHOLDER)].some(([, name = ""]) => IDENTIFIERS.has(name)),
+  );
+}
+
 /** The values of `{{name}}`, `{{username}}`, `{{password}}`, `{{public_key}}` and `{{expiration}}`, as far as the user has them. */
 export function statementValues(user: DatabaseUser & { readonly credential?: Credential }): StatementValues {
   const values = new Map<string, string | undefined>([

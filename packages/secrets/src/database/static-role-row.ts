@@ -1,4 +1,4 @@
-/** A stored static role: `static-roles/NAME`. It holds the password of one existing user, which the engine rotates. */
+/** A stored static role: `static-roles/NAME`. It holds the password of an existing user, which the engine rotates. */
 import { NamedRows, type Rotatable } from "@strongroom/logical";
 import { nextTime, parseSchedule } from "./cron.ts";
 import type { CredentialConfig } from "./role-row.ts";
@@ -7,6 +7,8 @@ export interface StaticRoleRow {
   /** The name of the connection. */
   readonly connection: string;
   readonly username: string;
+  /** The second user. While it is active, `password` is its password. */
+  readonly alternate?: { readonly username: string; readonly isActive: boolean };
   /** 0 if there is a schedule. */
   readonly periodSeconds: number;
   /** "" if there is a period. */
@@ -40,7 +42,9 @@ interface StaticRotation {
 export const STATIC_ROLES: NamedRows<StaticRoleRow> = new NamedRows({
   folder: "static-roles/",
   noun: "static role",
-  format: 1,
+  format: 2,
+  older: { 1: (stored) => stored as StaticRoleRow },
+  versionOf: ({ alternate }) => (alternate === undefined ? 1 : 2),
   cached: true,
 });
 
@@ -70,7 +74,8 @@ export function staticRow(
     },
     confirm: (storage, { rotation: _ended, ...role }, { password, busyUntilMs, nowMs }) => {
       const busy = busyUntilMs > nowMs ? { requests: 1, busyUntilMs } : { requests: 0, busyUntilMs: 0 };
-      STATIC_ROLES.write(storage, name, { ...role, ...busy, password, rotatedMs: nowMs, imported: false });
+      const turned = role.alternate && { alternate: { ...role.alternate, isActive: !role.alternate.isActive } };
+      STATIC_ROLES.write(storage, name, { ...role, ...busy, ...turned, password, rotatedMs: nowMs, imported: false });
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
     },
   };

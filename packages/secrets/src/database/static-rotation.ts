@@ -7,6 +7,7 @@ import {
   rotatePassword,
   rotationFreeMs,
 } from "@strongroom/logical";
+import { rotatedUser } from "./alternate-user.ts";
 import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
@@ -26,9 +27,10 @@ export function staticPassword(
   return {
     ...staticRow(name),
     isUncertain,
-    set: async ({ connection, username, statements, credential }, password, wait) => {
+    set: async (role, password, wait) => {
+      const { connection, statements, credential } = role;
       const row = await context.read((storage) => requireConnection(storage, connection));
-      const user = { username, credential: credentialFor(credential, password) };
+      const user = { username: rotatedUser(role), credential: credentialFor(credential, password) };
       await connections.useCurrent(context, { name: connection, row }, (database) =>
         database.changeCredential(user, statements, { ...wait, warn }),
       );
