@@ -19,7 +19,7 @@ export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
 export type { Call } from "./dispatch.ts";
 export { callOf, dispatch, resolveOperation, runCall } from "./dispatch.ts";
-export { formatDuration, parseDuration, parseDurationMs } from "./duration.ts";
+export { formatDuration, parseDuration } from "./duration.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
 export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";

@@ -23,10 +23,12 @@ export {
 } from "./bytes.ts";
 export type { Clock } from "./clock.ts";
 export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
+export { parseDurationMs, parseNanoseconds } from "./duration.ts";
 export type { Entropy } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
 export type { LogLevel } from "./log-level.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";
+export { type LogSink, plainLogLine, SinkLogger } from "./log-line.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";
 export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from "./metrics.ts";

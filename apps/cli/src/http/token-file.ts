@@ -6,9 +6,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { asError, decodeText } from "@strongroom/runtime";
+import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
-import { replaceFile, writeTarget } from "../write-target.ts";
 
 export function storedToken(environment: Context["environment"]): string | undefined {
   try {

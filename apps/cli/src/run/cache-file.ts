@@ -2,8 +2,8 @@
 import { createCipheriv, createDecipheriv, scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { asError, type Clock, type Entropy } from "@strongroom/runtime";
+import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
-import { replaceFile, writeTarget } from "../write-target.ts";
 import type { Variables } from "./sources.ts";
 
 interface CacheOptions {

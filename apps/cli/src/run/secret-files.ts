@@ -4,9 +4,9 @@ import { mkdtempSync, readdirSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
+import { replaceFile } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
-import { replaceFile } from "../write-target.ts";
 
 const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994 /* tmpfs */, 0x858458f6 /* ramfs */]);
 /** Removes the directory when its standard input ends, which happens even if this process is killed. */

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { BlockList } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { ConfigError } from "./config-error.ts";
+import { ConfigError } from "@strongroom/hcl/config";
 
 /** The network data that templates select from. */
 export interface LocalNetwork {

@@ -2,8 +2,7 @@
 import { DeviceOptionError, parseDevice } from "@strongroom/audit";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
-import { ConfigError } from "./config-error.ts";
-import { ObjectReader } from "./reader.ts";
+import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 /** Reads the `audit` blocks. Throws `ConfigError` for a mistake, also for options that the device's type rejects. */
 export function readAuditDevices(reader: ObjectReader, warnings: string[]): readonly ConfiguredAuditDevice[] {

@@ -1,5 +1,5 @@
 /** Parses a server's configuration file (HCL 1 or JSON, with Vault's names) into a `ServerConfig`. */
-export { readConfigFiles } from "./config-files.ts";
+export { readConfigFiles } from "@strongroom/hcl/config";
 export type { InitialObject, InitialRequest, InitialValue } from "./initialize-config.ts";
 export type { ListenerConfig, TlsFilesConfig } from "./listener-config.ts";
 export type { LockoutDefaults } from "./lockout-config.ts";

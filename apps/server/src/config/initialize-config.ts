@@ -3,8 +3,7 @@
  * An object with `eval_source` stands for a value from the environment, a file, or an earlier request or response.
  */
 import type { HclNode } from "@strongroom/hcl";
-import { ConfigError } from "./config-error.ts";
-import { type Block, ObjectReader } from "./reader.ts";
+import { type Block, ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 export type InitialValue = string | number | boolean | readonly InitialValue[] | InitialObject;
 export interface InitialObject {

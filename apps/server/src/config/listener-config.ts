@@ -2,17 +2,16 @@
 
 import type { CoreRequest } from "@strongroom/core";
 import type { HclObject } from "@strongroom/hcl";
+import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import { DEFAULT_JSON_LIMITS } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { expandAddress } from "./address-template.ts";
-import { ConfigError } from "./config-error.ts";
 import {
   IGNORED_LISTENER_KEYS,
   IGNORED_LISTENER_TELEMETRY_KEYS,
   REFUSED_LISTENER_KEYS,
   REFUSED_LISTENER_TELEMETRY_KEYS,
 } from "./other-keys.ts";
-import { ObjectReader } from "./reader.ts";
 
 type TlsVersion = "TLSv1.2" | "TLSv1.3";
 

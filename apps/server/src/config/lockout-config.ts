@@ -1,7 +1,7 @@
 /** The `user_lockout` blocks of a configuration. */
+
+import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import type { UserLockout } from "@strongroom/logical";
-import { ConfigError } from "./config-error.ts";
-import { ObjectReader } from "./reader.ts";
 
 /** The default lockout settings, by the type of the auth mount. */
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;

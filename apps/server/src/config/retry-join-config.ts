@@ -1,9 +1,8 @@
 /** The `retry_join` blocks of the storage: members that a node without a cluster asks whether it may join. */
 
 import type { HclObject } from "@strongroom/hcl";
+import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import { trimEnd } from "@strongroom/runtime";
-import { ConfigError } from "./config-error.ts";
-import { ObjectReader } from "./reader.ts";
 
 /** PEM, or the path of a file with it. */
 export type PemSource = { readonly pem: string } | { readonly file: string };

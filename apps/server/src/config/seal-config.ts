@@ -1,7 +1,7 @@
 /** The `seal` blocks of a configuration: the key services that unseal the node, in the order in which they are tried. */
+
+import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import { KEY_SERVICE_KINDS } from "@strongroom/seal";
-import { ConfigError } from "./config-error.ts";
-import { ObjectReader } from "./reader.ts";
 
 export interface KeyServiceConfig {
   readonly type: string;

@@ -1,5 +1,5 @@
+import { ConfigError } from "@strongroom/hcl/config";
 import { describe, expect, it } from "vitest";
-import { ConfigError } from "./config-error.ts";
 import { parseServerConfig, parseServerConfigs } from "./server-config.ts";
 
 const HCL = `

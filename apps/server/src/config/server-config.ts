@@ -7,9 +7,9 @@ import { isAbsolute } from "node:path";
 import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
+import { ConfigError, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
 import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
-import { ConfigError, parseConfigSource } from "./config-error.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
 import { type ListenerConfig, readAddress, readListeners } from "./listener-config.ts";
 import { type LockoutDefaults, readUserLockout } from "./lockout-config.ts";
@@ -20,7 +20,6 @@ import {
   REFUSED_KEYS,
   REFUSED_STORAGE_KEYS,
 } from "./other-keys.ts";
-import { ObjectReader } from "./reader.ts";
 import { type RetryJoinConfig, readRetryJoin } from "./retry-join-config.ts";
 import { type NodeSealConfig, readSeal } from "./seal-config.ts";
 

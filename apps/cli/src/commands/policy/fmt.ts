@@ -1,9 +1,9 @@
 import { formatPolicy, parsePolicy } from "@strongroom/policy";
 import { asError } from "@strongroom/runtime";
+import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
-import { replaceFile, writeTarget } from "../../write-target.ts";
 
 export const policyFmt: Command = defineCommand({
   usage: "FILE | -",

@@ -1,5 +1,7 @@
 /** The options of a tidy operation, and those of automatic ones. */
-import { invalid, parseDurationMs, type SettingsOf } from "@strongroom/logical";
+
+import { invalid, type SettingsOf } from "@strongroom/logical";
+import { parseDurationMs } from "@strongroom/runtime";
 import { SettingsRow } from "../settings.ts";
 
 export const TIDY_FIELDS = {

@@ -5,9 +5,9 @@ import { open, rename, rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
 import { asError, StrongroomError, toHex } from "@strongroom/runtime";
+import { type WriteTarget, writeTarget } from "@strongroom/runtime/files";
 import { decodeSealRecord, SealRecordError } from "@strongroom/seal";
 import { LocalError } from "../../../errors.ts";
-import { type WriteTarget, writeTarget } from "../../../write-target.ts";
 
 type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
 

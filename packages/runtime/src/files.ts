@@ -1,8 +1,11 @@
 /** Writes to paths that the user gave, which may be links, pipes or devices. Only regular files are replaced. */
 import {
-  chmodSync,
+  closeSync,
+  fchmodSync,
+  fchownSync,
   fstatSync,
   lstatSync,
+  openSync,
   readlinkSync,
   realpathSync,
   renameSync,
@@ -37,19 +40,32 @@ export function writeTarget(given: string): WriteTarget {
   return { kind: "file", path: realpathSync(given), mode: found.mode & 0o777 };
 }
 
-/** Replaces a file atomically; with `flush`, also across a power failure. Throws errors of the file system. */
+interface ReplaceOptions {
+  /** Makes the new contents survive a power failure. */
+  readonly flush?: boolean;
+  /** An id of -1 leaves the owner or group that a new file gets. */
+  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+}
+
+/** Replaces a file atomically: no reader sees it with other contents, mode or owner. Throws errors of the file system. */
 export function replaceFile(
   path: string,
-  text: string,
+  contents: string | Uint8Array,
   mode: number,
-  { flush = false }: { readonly flush?: boolean } = {},
+  { flush = false, owner }: ReplaceOptions = {},
 ): void {
   const part = `${path}.${process.pid}`;
   // A process that died may have left this file under the same process id, above all in a container.
   rmSync(part, { force: true });
   try {
-    writeFileSync(part, text, { mode, flag: "wx", flush });
-    chmodSync(part, mode);
+    const file = openSync(part, "wx", 0o600);
+    try {
+      writeFileSync(file, contents, { flush });
+      if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
+      fchmodSync(file, mode);
+    } finally {
+      closeSync(file);
+    }
     renameSync(part, path);
   } catch (error) {
     rmSync(part, { force: true });

@@ -1,6 +1,7 @@
-/** Errors in the configuration, which keep a server from starting. */
-import { HclError, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
+/** Errors in the configuration, which keep a server or an agent from starting. */
 import { StrongroomError } from "@strongroom/runtime";
+import { parseHcl } from "../parse.ts";
+import { HclError, type HclObject, type Position } from "../tree.ts";
 
 /** The message includes the position, if there is one. */
 export class ConfigError extends StrongroomError {

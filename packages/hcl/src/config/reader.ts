@@ -2,8 +2,8 @@
  * Reads one object of a configuration tree: the caller reads each known key with its type, and `finish` then rejects
  * the rest. A misspelt key prevents the start instead of being ignored.
  */
-import type { HclEntry, HclNode, HclObject, Position } from "@strongroom/hcl";
-import { parseDurationMs } from "@strongroom/logical";
+import { parseDurationMs } from "@strongroom/runtime";
+import type { HclEntry, HclNode, HclObject, Position } from "../tree.ts";
 import { ConfigError } from "./config-error.ts";
 
 export interface Block {
@@ -112,7 +112,7 @@ export class ObjectReader {
     return map;
   }
 
-  /** Any value, for keys whose contents the server does not interpret at the start. */
+  /** Any value, for keys whose contents the caller interprets by itself. */
   node(key: string): HclNode | undefined {
     return this.#scalar(key);
   }
@@ -150,7 +150,7 @@ export class ObjectReader {
   }
 
   /**
-   * Ignores keys of Vault and OpenBao that have no effect, each with a warning that says what the server does instead.
+   * Ignores keys of Vault and OpenBao that have no effect, each with a warning that says what the program does instead.
    */
   ignore(keys: Readonly<Record<string, string>>): void {
     for (const [key, instead] of Object.entries(keys)) {
@@ -160,7 +160,7 @@ export class ObjectReader {
   }
 
   /**
-   * Rejects keys of Vault and OpenBao that operators rely on and the server does not support, each with the reason.
+   * Rejects keys of Vault and OpenBao that operators rely on and the program does not support, each with the reason.
    * Throws `ConfigError`.
    */
   refuse(keys: Readonly<Record<string, string>>): void {
