@@ -15,7 +15,7 @@ import { parseDn } from "../../packages/ldap/src/names.ts";
 import { decodeResponse } from "../../packages/ldap/src/responses.ts";
 import { fromBase32 } from "../../packages/logical/src/totp/base32.ts";
 import { parseTemplate as parsePolicyTemplate } from "../../packages/policy/src/template.ts";
-import { parseTemplate } from "../../packages/secrets/src/common/template-parser.ts";
+import { parseUsernameTemplate } from "../../packages/secrets/src/common/username-template.ts";
 import { parseSchedule } from "../../packages/secrets/src/database/cron.ts";
 import { readConnectionUrl as readMysqlUrl } from "../../packages/secrets/src/database/drivers/mysql/connection-url.ts";
 import { readConnectionUrl as readPostgresqlUrl } from "../../packages/secrets/src/database/drivers/postgresql/connection-url.ts";
@@ -113,7 +113,7 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
   cron: parser(parseSchedule, ["", "5,", "5 * * * *"], ["", " ", "x"]),
   cidr: parser((text) => Networks.parse(text.split(",")), ["", "10.0.0.0/8,", "::1"], ["", "%", "\nx"]),
   template: parser(
-    (text) => parseTemplate(text, text.length),
+    (text) => parseUsernameTemplate(text, text.length),
     ["", "a{{ random 8 }}"],
     ["", "{"],
     ["{{", " ", "x}}"],

@@ -26,6 +26,7 @@ describe("makeUsername", () => {
     ['{{ "a" | sha256 | truncate 8 }}', "ca978112"],
     ["{{ base64 `a}}b` }}", "YX19Yg=="],
     ['{{ truncate_sha256 12 "0123456789abcdef" }}', "0123d48c9adc"],
+    ["{{ $role := .RoleName }}{{ range 2 }}{{ slice $role 0 2 }}{{ . }}{{ end }}", "re0re1"],
     ["a {{- /* comment */ -}} b", "ab"],
     ['{{ if (eq .RoleName "readonly") }}r{{ if "" }}x{{ end }}{{ else }}w{{ end }}!', "r!"],
     ['{{ if ne .RoleName "readonly" }}w{{ else if .DisplayName }}d{{ else }}e{{ end }}', "d"],
@@ -45,7 +46,7 @@ describe("makeUsername", () => {
   });
 
   it.each([
-    ["{{ range .DisplayName }}x{{ end }}", '"range" is not supported'],
+    ["{{ range .DisplayName }}x{{ end }}", "cannot range over a value of type string"],
     ["{{ if .DisplayName }}x", 'an "if" has no "end"'],
     ["x{{ end }}", 'an "end" has no "if"'],
     ["{{ if 1 }}x{{ else }}y{{ else }}z{{ end }}", 'an "else" has no "if"'],

@@ -3,7 +3,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { type JsonValue, LogicalError, readPemField } from "@strongroom/logical";
 import { plainPem } from "@strongroom/x509/pem";
-import { parseTemplate } from "../common/template-parser.ts";
+import { parseUsernameTemplate } from "../common/username-template.ts";
 import type { CredentialType } from "./driver.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
@@ -44,7 +44,7 @@ const KINDS: Readonly<Record<CredentialType, (given: Settings) => Settings>> = {
     refuseUnknown("client_certificate", others);
     const sizes = Object.hasOwn(KEY_BITS, key_type) ? KEY_BITS[key_type] : undefined;
     if (sizes === undefined) throw invalid("invalid key_type: it must be rsa, ec or ed25519");
-    parseTemplate(common_name_template);
+    parseUsernameTemplate(common_name_template);
     return {
       ...(common_name_template === "" ? {} : { common_name_template }),
       ...authorityOf(ca_cert, ca_private_key),

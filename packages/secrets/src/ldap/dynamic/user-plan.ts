@@ -1,8 +1,12 @@
 /** Fills in the templates of a role for one user. */
 import { parseLdif } from "@strongroom/ldap";
 import { formatTimestamp, LogicalError, type RequestContext, refused } from "@strongroom/logical";
-import { TemplateError } from "../../common/template-parser.ts";
-import { makeUsername, renderTemplate, type UsernameInput } from "../../common/username-template.ts";
+import {
+  makeUsername,
+  renderTemplate,
+  type UsernameInput,
+  UsernameTemplateError,
+} from "../../common/username-template.ts";
 import type { RoleRow } from "./role-row.ts";
 
 const DEFAULT_USERNAME = "v_{{.DisplayName}}_{{.RoleName}}_{{random 10}}_{{unix_time}}";
@@ -60,7 +64,7 @@ function renderLdif(role: RoleRow, name: keyof RoleRow & `${string}_ldif`, input
     if (parseLdif(ldif).length > 0) return ldif;
   } catch (error) {
     if (!(error instanceof LogicalError)) throw error;
-    throw refused(`invalid ${name}: ${error instanceof TemplateError ? error.reason : error.message}`);
+    throw refused(`invalid ${name}: ${error instanceof UsernameTemplateError ? error.reason : error.message}`);
   }
   throw refused(`missing ${name}`);
 }
