@@ -2,7 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { type JsonNode, LogicalError, parseJson } from "@strongroom/logical";
-import { sendHttp } from "@strongroom/logical/http";
+import { type HttpClientTls, type HttpRequest, sendHttp } from "@strongroom/logical/http";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 import { serverUrl } from "../server-url.ts";
 
@@ -12,13 +12,19 @@ export interface ApiServer {
   readonly caCert: string;
   /** The bearer token; "" for none. */
   readonly token: string;
+  /** A client certificate, and other settings of TLS besides the authority. */
+  readonly tls?: HttpClientTls;
 }
 
-interface ApiCall {
-  readonly method: "GET" | "POST" | "DELETE";
+export interface ApiCall {
+  readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Segments, not escaped. */
   readonly path: readonly string[];
+  readonly query?: Readonly<Record<string, string>>;
+  /** The body of a PATCH is a merge patch (RFC 7386). */
   readonly body?: object;
+  /** The media type of the response. Default: JSON. */
+  readonly accept?: string;
   /** True for a POST that changes nothing. */
   readonly isRepeatable?: boolean;
 }
@@ -26,10 +32,13 @@ interface ApiCall {
 /** An answer other than success. The message never contains the bearer token. */
 export class KubernetesError extends LogicalError {
   readonly responseStatus: number;
+  /** The fields that made an object invalid. */
+  readonly invalidFields: readonly string[];
 
-  constructor(responseStatus: number, reason: string) {
+  constructor(responseStatus: number, reason: string, invalidFields: readonly string[] = []) {
     super("external_error", `the Kubernetes API server answered ${responseStatus}: ${reason}`);
     this.responseStatus = responseStatus;
+    this.invalidFields = invalidFields;
   }
 }
 
@@ -54,30 +63,41 @@ export function checkedCaCert(pem: string): string {
 }
 
 /** Returns the object of a successful answer. Throws `KubernetesError`, and the errors of `sendHttp`. */
-export async function callApi(
-  { host, caCert, token }: ApiServer,
-  { method, path, body, isRepeatable }: ApiCall,
-  signal: AbortSignal,
-): Promise<JsonNode> {
-  const response = await sendHttp({
+export async function callApi(server: ApiServer, call: ApiCall, signal: AbortSignal): Promise<JsonNode> {
+  const { status, body } = await sendHttp(apiRequest(server, call, signal));
+  const answer = status >= 200 && status < 300 ? objectOf(body) : undefined;
+  if (answer === undefined) throw apiFailure(server, status, body);
+  return answer;
+}
+
+/** Returns the HTTP request of a call, for a caller that reads the response itself. */
+export function apiRequest({ host, caCert, token, tls }: ApiServer, call: ApiCall, signal: AbortSignal): HttpRequest {
+  const { method, path, query, body, accept = "application/json", isRepeatable } = call;
+  const url = [hostUrl(host).href.replace(/\/$/, ""), ...path.map(encodeURIComponent)].join("/");
+  return {
     method,
-    url: [hostUrl(host).href.replace(/\/$/, ""), ...path.map(encodeURIComponent)].join("/"),
+    url: query === undefined ? url : `${url}?${new URLSearchParams(query)}`,
     headers: {
-      accept: "application/json",
-      "content-type": "application/json",
+      accept,
+      "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
       ...(token !== "" && { authorization: `Bearer ${token}` }),
     },
     body: body && JSON.stringify(body),
-    tls: { ca: caCert },
+    tls: { ...tls, ca: caCert },
     isRepeatable,
     signal,
-  });
-  const answer = objectOf(response.body);
-  if (answer === undefined) throw new KubernetesError(response.status, "the answer is not a JSON object");
-  if (response.status >= 200 && response.status < 300) return answer;
+  };
+}
+
+/** Returns the error for an answer that is not a success. */
+export function apiFailure({ token }: ApiServer, status: number, body: Uint8Array): KubernetesError {
+  const answer = objectOf(body);
+  if (answer === undefined) return new KubernetesError(status, "the answer is not a JSON object");
   const message = answer.get("message")?.asString() ?? "no reason given";
   const reason = token === "" ? message : message.replaceAll(token, "<token>");
-  throw new KubernetesError(response.status, reason.slice(0, MAX_REASON_LENGTH));
+  const causes = answer.at("details", "causes")?.elements() ?? [];
+  const fields = causes.flatMap((cause) => cause.at("field")?.asString() ?? []);
+  return new KubernetesError(status, reason.slice(0, MAX_REASON_LENGTH), fields);
 }
 
 function objectOf(body: Uint8Array): JsonNode | undefined {

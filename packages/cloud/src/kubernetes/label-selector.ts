@@ -24,12 +24,8 @@ export const NO_SELECTOR: LabelSelector = { text: "", requirements: [] };
  */
 export async function parseSelector(text: string, { field }: { readonly field: string }): Promise<LabelSelector> {
   if (text === "") return NO_SELECTOR;
-  const { matchLabels = {}, matchExpressions = [], ...unknown } = await parseManifest(text, { field });
-  if (isRecord(matchLabels) && Array.isArray(matchExpressions) && Object.keys(unknown).length === 0) {
-    const labels = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: "In", values: [value] }));
-    const requirements = [...labels, ...matchExpressions].map(requirementOf);
-    if (requirements.length > 0 && requirements.every((parsed) => parsed !== undefined)) return { text, requirements };
-  }
+  const requirements = requirementsOf(await parseManifest(text, { field }));
+  if (requirements !== undefined && requirements.length > 0) return { text, requirements };
   throw new LogicalError(
     "invalid_field",
     `invalid ${field}: give matchLabels or matchExpressions, such as {"matchLabels": {"team": "shop"}}`,
@@ -46,6 +42,20 @@ export async function selectsNamespace(
   const found = await callApi(server, { method: "GET", path: ["api", "v1", "namespaces", namespace] }, signal);
   const labels = found.at("metadata", "labels");
   return selector.requirements.every((requirement) => holds(requirement, labels?.at(requirement.key)?.asString()));
+}
+
+/** Applies the selector of a Kubernetes object. There an empty selector matches everything. An invalid one never matches. */
+export function matchesLabels(selector: object, labels: Readonly<Record<string, string>>): boolean {
+  const byKey = new Map(Object.entries(labels));
+  return requirementsOf({ ...selector })?.every((one) => holds(one, byKey.get(one.key))) ?? false;
+}
+
+function requirementsOf(selector: Readonly<Record<string, unknown>>): Requirement[] | undefined {
+  const { matchLabels = {}, matchExpressions = [], ...unknown } = selector;
+  if (!isRecord(matchLabels) || !Array.isArray(matchExpressions) || Object.keys(unknown).length > 0) return undefined;
+  const labels = Object.entries(matchLabels).map(([key, value]) => ({ key, operator: "In", values: [value] }));
+  const requirements = [...labels, ...matchExpressions].map(requirementOf);
+  return requirements.every((parsed) => parsed !== undefined) ? requirements : undefined;
 }
 
 function requirementOf(given: unknown): Requirement | undefined {
