@@ -8,6 +8,7 @@ const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "test/**/
 /** These start a real service, or call a program that a machine may lack, such as openssl. */
 const WITH_SERVICES = [
   "apps/cli/src/http/trust.test.ts",
+  "apps/kubernetes/src/cluster/control-plane.test.ts",
   "packages/api/src/grpc/grpcurl.test.ts",
   "packages/audit/src/consumer/devices.test.ts",
   "packages/core/src/system/rekey/pgp-keys.test.ts",

@@ -38,7 +38,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit"],
   api: ["runtime", "x509", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
+  kubernetes: ["runtime", "x509", "network", "cloud", "template", "delivery"],
   cli: [
+    "kubernetes",
     "runtime",
     "x509",
     "network",
@@ -145,6 +147,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "command.ts",
     "commands",
   ],
+  "apps/kubernetes": ["cluster", "external-secrets", "controller"],
   "apps/server": [
     "backends.ts",
     "logger.ts",

@@ -127,6 +127,14 @@ export const COMMANDS: Commands = {
     summary: "Show a ceremony live",
     load: async () => (await import("./commands/ceremony/watch.ts")).ceremonyWatch,
   },
+  "kubernetes controller": {
+    summary: "Keep Kubernetes Secrets current",
+    load: async () => (await import("./commands/kubernetes/controller.ts")).kubernetesController,
+  },
+  "kubernetes crds": {
+    summary: "Print the controller's definitions",
+    load: async () => (await import("./commands/kubernetes/crds.ts")).kubernetesCrds,
+  },
   "kv copy": {
     summary: "Copy secrets with all their versions",
     load: async () => (await import("./commands/kv/transfer-command.ts")).kvTransferCommand("copy"),

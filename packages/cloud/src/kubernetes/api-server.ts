@@ -76,7 +76,7 @@ export function apiRequest({ host, caCert, token, tls }: ApiServer, call: ApiCal
   const url = [hostUrl(host).href.replace(/\/$/, ""), ...path.map(encodeURIComponent)].join("/");
   return {
     method,
-    url: query === undefined ? url : `${url}?${new URLSearchParams(query)}`,
+    url: query === undefined ? url : `${url}?${new URLSearchParams(query).toString()}`,
     headers: {
       accept,
       "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",

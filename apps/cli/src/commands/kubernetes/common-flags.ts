@@ -1,0 +1,49 @@
+/** The flags that the long-running commands of this group share. */
+import { LOG_LEVELS, type Logger, logLevelOf, plainLogLine, SinkLogger } from "@strongroom/runtime";
+import { LocalError } from "../../errors.ts";
+import type { Context } from "../../input/context.ts";
+import { fromEnvironment } from "../../input/environment.ts";
+import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
+
+type TextFlags<Name extends string> = Readonly<Record<Name, FlagDeclaration & { readonly kind: "string" }>>;
+
+export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level"> = {
+  "health-address": {
+    kind: "string",
+    value: "HOST:PORT",
+    help: "Serve /healthz, /readyz and /metrics over plain HTTP. :8080 listens on all addresses.",
+  },
+  "log-level": {
+    kind: "string",
+    value: "LEVEL",
+    values: LOG_LEVELS,
+    help: "Log level: debug, info, warn or error.",
+    default: "info",
+    variable: "VAULT_LOG_LEVEL",
+  },
+};
+
+export const ACCESS_FLAGS: TextFlags<"kubeconfig" | "context"> = {
+  kubeconfig: {
+    kind: "string",
+    value: "FILE",
+    help: "The kubeconfig to use.",
+    default: "the pod's service account, or else ~/.kube/config",
+    variable: "KUBECONFIG",
+  },
+  context: { kind: "string", value: "NAME", help: "The context of the kubeconfig.", default: "its current one" },
+};
+
+/** Returns the options of `runProgram`. Throws `LocalError`. */
+export function programOptions(
+  { terminal, environment }: Context,
+  flags: FlagValues<typeof PROGRAM_FLAGS>,
+): { readonly logger: Logger; readonly healthAddress: string | undefined } {
+  const level = logLevelOf(flags["log-level"] ?? fromEnvironment(environment, "LOG_LEVEL") ?? "info");
+  if (level === undefined) throw new LocalError("Invalid log level: use debug, info, warn or error.");
+  const logger = new SinkLogger((lineLevel, message, fields) => {
+    if (LOG_LEVELS.indexOf(lineLevel) < LOG_LEVELS.indexOf(level)) return;
+    terminal.error(`${plainLogLine(lineLevel, message, fields)}\n`);
+  }, {});
+  return { logger, healthAddress: flags["health-address"] };
+}

@@ -1,0 +1,56 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT, LocalError } from "../../errors.ts";
+import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
+
+export const kubernetesController: Command = defineCommand({
+  usage: "[options]",
+  description: `Keeps Kubernetes Secrets equal to secrets in Strongroom, as ExternalSecret objects describe them. Runs until it gets SIGINT or SIGTERM. Of several replicas, one works and the others stand by.
+
+  strongroom kubernetes crds | kubectl apply --server-side -f -
+  strongroom kubernetes controller -namespace=strongroom
+
+The address and the login come from each SecretStore, never from this command's environment.`,
+  flags: {
+    ...ACCESS_FLAGS,
+    namespace: {
+      kind: "string",
+      value: "NAME",
+      help: "The controller's own Kubernetes namespace, which holds its Lease and its saved tokens.",
+      default: "that of the pod or the context",
+    },
+    "watch-namespace": {
+      kind: "string",
+      value: "NAME",
+      help: "Serve only this namespace, and no ClusterSecretStore. A Role is then enough.",
+    },
+    name: {
+      kind: "string",
+      value: "NAME",
+      help: "The name of the Lease. Each separate controller in one namespace needs its own.",
+      default: "strongroom-controller",
+    },
+    "lease-seconds": {
+      kind: "integer",
+      help: "How long the leader must be silent before another replica takes over.",
+      default: 15,
+    },
+    ...PROGRAM_FLAGS,
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const leaseSeconds = flags["lease-seconds"] ?? 15;
+    if (leaseSeconds < 2 || leaseSeconds > 600) throw new LocalError("-lease-seconds must be between 2 and 600.");
+    const { runController } = await import("@strongroom/kubernetes/controller");
+    await runController({
+      ...programOptions(context, flags),
+      environment: context.environment,
+      kubeconfig: flags.kubeconfig,
+      context: flags.context,
+      namespace: flags.namespace || undefined,
+      watchNamespace: flags["watch-namespace"] || undefined,
+      name: flags.name || "strongroom-controller",
+      leaseSeconds,
+    });
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,166 @@
+/** The client of the API server: calls on objects, paged lists and watches. */
+import { type ApiCall, apiFailure, apiRequest, KubernetesError } from "@strongroom/cloud/kubernetes";
+import { WAIT_LIMIT_MS } from "@strongroom/network";
+import { HttpClient } from "@strongroom/network/http";
+import { fromUtf8 } from "@strongroom/runtime";
+import type { Access } from "./access.ts";
+import { SetupError, statusOf } from "./errors.ts";
+import type { KubeObject, ObjectName, Resource } from "./objects.ts";
+
+export interface Selection {
+  /** All namespaces if absent. */
+  readonly namespace?: string | undefined;
+  readonly labelSelector?: string | undefined;
+  /** Leaves out everything but `metadata`. */
+  readonly metadataOnly?: boolean | undefined;
+}
+
+export interface Page<Item> {
+  readonly items: readonly Item[];
+  /** The position at which a watch continues the list. */
+  readonly resourceVersion: string;
+}
+
+export interface WatchEvent<Item> {
+  readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK";
+  readonly object: Item;
+}
+
+/** An object, or a part of it such as `status`. */
+export type Target = ObjectName & { readonly subresource?: string };
+
+const PAGE_ITEMS = 250;
+/** A page of the largest objects that etcd accepts. */
+const MAX_RESPONSE_BYTES = PAGE_ITEMS * 1536 * 1024;
+/** The server ends a watch after this time. One that lasts longer has lost its connection. */
+const WATCH_SECONDS = 120;
+
+/** The methods throw `KubernetesError` for a refusal, and `NetworkError` if there is no answer. */
+export class KubeApi {
+  readonly #access: Access;
+  readonly #checkWrite: () => void;
+  readonly #http = new HttpClient();
+
+  /** `checkWrite` runs before each request other than GET, and prevents it by throwing. */
+  constructor(access: Access, checkWrite: () => void = () => {}) {
+    this.#access = access;
+    this.#checkWrite = checkWrite;
+  }
+
+  /** Returns undefined if the object does not exist. */
+  get<Item = KubeObject>(resource: Resource, target: Target): Promise<Item | undefined> {
+    return this.call<Item>({ method: "GET", path: pathOf(resource, target) }).catch(absent);
+  }
+
+  /** `place` is a namespace, or the subresource of an object. */
+  create<Item = KubeObject>(resource: Resource, place: Partial<Target>, body: object): Promise<Item> {
+    return this.call({ method: "POST", path: pathOf(resource, place), body });
+  }
+
+  /** Fails with status 409 if the body has a `resourceVersion` that is no longer the current one. */
+  replace<Item = KubeObject>(resource: Resource, target: Target, body: object): Promise<Item> {
+    return this.call({ method: "PUT", path: pathOf(resource, target), body });
+  }
+
+  /** Applies a merge patch, in which null removes a member. */
+  patch<Item = KubeObject>(resource: Resource, target: Target, body: object): Promise<Item> {
+    return this.call({ method: "PATCH", path: pathOf(resource, target), body, isRepeatable: true });
+  }
+
+  /** Succeeds if the object is gone. With a `uid` or `resourceVersion`, only that object is deleted. */
+  async delete(
+    resource: Resource,
+    { uid, resourceVersion, ...target }: Target & { readonly uid?: string; readonly resourceVersion?: string },
+  ): Promise<void> {
+    const body = { preconditions: { uid, resourceVersion } };
+    await this.call({ method: "DELETE", path: pathOf(resource, target), body }).catch(absent);
+  }
+
+  /** Yields the pages of one consistent list. */
+  async *pages<Item = KubeObject>(resource: Resource, selection: Selection = {}): AsyncGenerator<Page<Item>> {
+    let next = "";
+    do {
+      const { items, metadata } = await this.call<{
+        readonly items: readonly Item[] | null;
+        readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
+      }>(listCall(resource, selection, { limit: String(PAGE_ITEMS), continue: next }));
+      yield { items: items ?? [], resourceVersion: metadata.resourceVersion };
+      next = metadata.continue ?? "";
+    } while (next !== "");
+  }
+
+  /** Yields the changes after `resourceVersion` until the server ends the watch. An ERROR event is thrown. */
+  async *watch<Item = KubeObject>(
+    resource: Resource,
+    { resourceVersion, ...selection }: Selection & { readonly resourceVersion: string },
+    stop: AbortSignal,
+  ): AsyncGenerator<WatchEvent<Item>> {
+    const query = { watch: "true", allowWatchBookmarks: "true", timeoutSeconds: `${WATCH_SECONDS}`, resourceVersion };
+    const signal = AbortSignal.any([stop, AbortSignal.timeout(WATCH_SECONDS * 1000 + WAIT_LIMIT_MS)]);
+    const server = await this.#access.server();
+    const response = await this.#http.open(apiRequest(server, listCall(resource, selection, query), signal));
+    const { statusCode = 0 } = response;
+    if (statusCode === 401) this.#access.forget();
+    if (statusCode !== 200) throw apiFailure(server, statusCode, Buffer.concat(await response.toArray()));
+    let rest = "";
+    for await (const chunk of response.setEncoding("utf8") as AsyncIterable<string>) {
+      const lines = chunk.split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? "";
+      for (const line of lines) {
+        const event = parsed<WatchEvent<Item> | { type: "ERROR"; object: { code: number; message: string } }>(line);
+        if (event.type === "ERROR") throw new KubernetesError(event.object.code, event.object.message);
+        yield event;
+      }
+    }
+  }
+
+  /** Sends any request, and returns the JSON of a successful answer. */
+  async call<Answer>(call: ApiCall): Promise<Answer> {
+    const server = await this.#access.server();
+    if (call.method !== "GET") this.#checkWrite();
+    const request = apiRequest(server, call, AbortSignal.timeout(WAIT_LIMIT_MS));
+    const { status, body } = await this.#http.send({ ...request, maxResponseBytes: MAX_RESPONSE_BYTES });
+    if (status === 401) this.#access.forget();
+    if (status < 200 || status >= 300) throw apiFailure(server, status, body);
+    return parsed(fromUtf8(body));
+  }
+}
+
+function listCall(resource: Resource, selection: Selection, query: Readonly<Record<string, string>>): ApiCall {
+  const { namespace, labelSelector = "", metadataOnly } = selection;
+  const as = "watch" in query ? "PartialObjectMetadata" : "PartialObjectMetadataList";
+  return {
+    method: "GET",
+    path: pathOf(resource, { namespace }),
+    query: { ...query, labelSelector },
+    ...(metadataOnly && { accept: `application/json;as=${as};g=meta.k8s.io;v=v1` }),
+  };
+}
+
+function pathOf({ apiVersion, kind, plural }: Resource, { namespace, name, subresource }: Partial<Target>): string[] {
+  // Tenants write names, and these would address the collection or its parent.
+  if ([namespace, name].some((part) => part !== undefined && (/^\.{0,2}$/.test(part) || part.includes("/")))) {
+    throw new SetupError(`"${name}" in the namespace "${namespace}" is not a valid name of a ${kind}`);
+  }
+  return [
+    apiVersion.includes("/") ? "apis" : "api",
+    ...apiVersion.split("/"),
+    ...(namespace === undefined ? [] : ["namespaces", namespace]),
+    ...[plural, name, subresource].filter((part) => part !== undefined),
+  ];
+}
+
+function parsed<Answer>(json: string): Answer {
+  try {
+    return JSON.parse(json) as Answer;
+  } catch {
+    // The parser's message would quote the answer, which may be a Secret.
+    throw new KubernetesError(200, "the answer is not JSON");
+  }
+}
+
+function absent(error: unknown): undefined {
+  if (statusOf(error) !== 404) throw error;
+  return undefined;
+}

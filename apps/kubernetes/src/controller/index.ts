@@ -1,0 +1,3 @@
+/** The controller, and the definitions of its kinds. */
+export { runController } from "./controller.ts";
+export { customResourceDefinitions } from "./definitions.ts";

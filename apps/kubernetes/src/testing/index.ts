@@ -1,0 +1,2 @@
+/** The helpers and internals that the tests under `test/` and the benchmarks use. */
+export { ControlPlane } from "./control-plane.ts";
