@@ -11,6 +11,7 @@ const WITH_SERVICES = [
   "apps/kubernetes/src/cluster/control-plane.test.ts",
   "packages/api/src/grpc/grpcurl.test.ts",
   "packages/audit/src/consumer/devices.test.ts",
+  "packages/backup/src/store/bucket-store.test.ts",
   "packages/core/src/system/rekey/pgp-keys.test.ts",
   "packages/network/src/{client-tls,http,pool}.test.ts",
   "packages/seal/src/**/{azure-credentials,key-service-transport,pgp,root-token}.test.ts",

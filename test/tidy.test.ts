@@ -25,6 +25,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   seal: ["runtime", "network", "storage"],
   logical: ["runtime", "x509", "network", "storage"],
   cloud: ["runtime", "x509", "network", "logical"],
+  backup: ["runtime", "network", "cloud"],
   hcl: ["runtime"],
   template: ["runtime"],
   policy: ["runtime", "logical", "hcl"],

@@ -13,6 +13,13 @@ export type Iam = IAM;
 export type Sts = STS;
 type Provider = STS["config"]["credentials"];
 
+interface ClientSettings {
+  readonly region: string;
+  readonly credentials: Provider | Awaited<ReturnType<Provider>>;
+  readonly endpoint?: string;
+  readonly maxAttempts?: number;
+}
+
 /** The message never contains a credential. */
 export class AwsError extends LogicalError {
   /** Whether the last call certainly has not changed anything. */
@@ -81,7 +88,8 @@ export function keysOf(
   return { accessKey, secretKey, ...(sessionToken && { sessionToken }) };
 }
 
-function clientSettings(Client: typeof STS, connection: AwsConnection, endpoint: string) {
+/** The region, credentials and endpoint of a client. Throws `AwsError` if the connection may use no credentials. */
+export function clientSettings(Client: typeof STS, connection: AwsConnection, endpoint: string): ClientSettings {
   const { accessKey, secretKey, sessionToken, maxRetries } = connection;
   const region = connection.region || process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || "us-east-1";
   if (accessKey === "" && connection.mayUseLocalCredentials !== true) {

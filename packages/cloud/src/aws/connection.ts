@@ -130,8 +130,13 @@ const PARTITION_DOMAINS = [
 /** The public address of STS in a region, or the global one for "". */
 export function stsUrl(region: string): URL {
   if (region === "") return new URL("https://sts.amazonaws.com");
+  return serviceUrl("sts", region);
+}
+
+/** The public address of a service in a region. */
+export function serviceUrl(service: "s3" | "sts", region: string): URL {
   const domain = PARTITION_DOMAINS.find(([prefix]) => region.startsWith(prefix))?.[1] ?? "amazonaws.com";
-  return new URL(`https://sts.${region}.${domain}`);
+  return new URL(`https://${service}.${region}.${domain}`);
 }
 
 /** An endpoint without a scheme uses HTTPS. Throws `LogicalError`. */

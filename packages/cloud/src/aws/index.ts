@@ -1,4 +1,4 @@
-/** IAM and STS of AWS. */
+/** IAM, STS and S3 of AWS. */
 export type { Iam, Sts } from "./clients.ts";
 export { AwsError, ignoreMissing, keysOf, withIam, withSts } from "./clients.ts";
 export type { AwsConnection, ConnectionRows } from "./connection.ts";
@@ -14,3 +14,4 @@ export {
 } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
 export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";
+export { bucketUrl, type S3Bucket, type S3Call, S3Client, S3Error, xmlList, xmlText } from "./s3-client.ts";

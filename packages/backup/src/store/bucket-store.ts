@@ -1,0 +1,184 @@
+/** Backups in a folder of a bucket of S3 or of a compatible store. A large file is uploaded in parts, one at a time. */
+import { bucketUrl, type S3Bucket, type S3Call, S3Client, S3Error, xmlList, xmlText } from "@strongroom/cloud/aws";
+import { asError, utf8 } from "@strongroom/runtime";
+import { type BackupStore, BackupStoreError, type StoredFile } from "./backup-store.ts";
+
+export interface BucketLocation extends S3Bucket {
+  /** The folder in the bucket. Slashes at its ends are ignored, and "" is the top. */
+  readonly pathPrefix: string;
+  /** The store's own encryption of new files. */
+  readonly encryption?: "AES256" | "aws:kms" | undefined;
+  readonly kmsKey?: string | undefined;
+}
+
+/** S3 takes 10,000 parts of at least 5 MiB, so a file can have 78 GiB. */
+const PART_BYTES = 8 * 1024 * 1024;
+const ABORT_WAIT_MS = 5000;
+
+export class BucketStore implements BackupStore {
+  readonly #location: BucketLocation;
+  readonly #client: S3Client;
+  /** Empty, or ends with a slash. */
+  readonly #folder: string;
+
+  /** Throws a `StrongroomError` for settings that give no address. A call fails after a silence of `silenceMs`. */
+  constructor(location: BucketLocation, silenceMs?: number) {
+    const segments = location.pathPrefix.split("/").filter((segment) => segment !== "");
+    if (segments.some((segment) => segment === "." || segment === "..") || !location.pathPrefix.isWellFormed()) {
+      throw new BackupStoreError('the folder in a bucket must be valid text without the segments "." and ".."');
+    }
+    this.#location = location;
+    this.#client = new S3Client(location, silenceMs);
+    this.#folder = segments.map((segment) => `${segment}/`).join("");
+  }
+
+  url(name: string): string {
+    return bucketUrl(this.#location).href + (this.#folder + name).split("/").map(encodeURIComponent).join("/");
+  }
+
+  async write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+    const key = this.#folder + name;
+    const send = (call: Omit<S3Call, "signal">) => this.#send(`write ${name}`, { ...call, key, signal });
+    const headers = this.#headersOfNewFile();
+    const tags: string[] = [];
+    let uploadId = "";
+    let bytes = 0;
+    try {
+      for await (const { body, isLast } of parts(chunks)) {
+        bytes += body.length;
+        if (isLast && uploadId === "") {
+          await send({ method: "PUT", headers, body });
+          return bytes;
+        }
+        uploadId ||= xmlText((await send({ method: "POST", query: { uploads: "" }, headers })).document, "UploadId");
+        if (uploadId === "") throw new BackupStoreError(`cannot write ${name}: the S3 store opened no upload`);
+        const sent = await send({ method: "PUT", query: { partNumber: String(tags.length + 1), uploadId }, body });
+        tags.push(sent.headers.etag ?? "");
+      }
+      await send({ method: "POST", query: { uploadId }, headers: XML, body: completion(tags) });
+      return bytes;
+    } catch (error) {
+      // If this fails too, `removeUnfinished` finds the upload later.
+      if (uploadId !== "") await this.#abort(key, uploadId, AbortSignal.timeout(ABORT_WAIT_MS)).catch(() => {});
+      throw error;
+    }
+  }
+
+  async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    try {
+      yield* this.#client.read(this.#folder + name, signal);
+    } catch (cause) {
+      throw this.#failure(`read ${name}`, cause);
+    }
+  }
+
+  async list(prefix: string, signal: AbortSignal): Promise<StoredFile[]> {
+    const query = { "list-type": "2", prefix: this.#folder + prefix, delimiter: "/" };
+    const markers = { "continuation-token": "NextContinuationToken" };
+    const files: StoredFile[] = [];
+    for await (const page of this.#pages("list the files", { query, markers, signal })) {
+      for (const file of xmlList(page, "Contents")) {
+        const name = this.#nameOf(file);
+        if (name?.startsWith(prefix)) files.push({ name, bytes: Number(xmlText(file, "Size")) });
+      }
+    }
+    return files;
+  }
+
+  async remove(name: string, signal: AbortSignal): Promise<void> {
+    await this.#send(`remove ${name}`, { method: "DELETE", key: this.#folder + name, signal }).catch(ignoreMissing);
+  }
+
+  async removeUnfinished(isOurs: (name: string) => boolean, signal: AbortSignal): Promise<void> {
+    const query = { uploads: "", prefix: this.#folder };
+    const markers = { "key-marker": "NextKeyMarker", "upload-id-marker": "NextUploadIdMarker" };
+    for await (const page of this.#pages("list the open uploads", { query, markers, signal })) {
+      for (const upload of xmlList(page, "Upload")) {
+        const name = this.#nameOf(upload);
+        if (name !== undefined && isOurs(name))
+          await this.#abort(this.#folder + name, xmlText(upload, "UploadId"), signal);
+      }
+    }
+  }
+
+  /** `markers` maps the parameters that continue a listing to the elements that have their values. */
+  async *#pages(
+    action: string,
+    { query, markers, signal }: Record<"query" | "markers", Record<string, string>> & { signal: AbortSignal },
+  ): AsyncGenerator<unknown> {
+    let position = {};
+    for (;;) {
+      const { document } = await this.#send(action, { method: "GET", query: { ...query, ...position }, signal });
+      yield document;
+      if (xmlText(document, "IsTruncated") !== "true") return;
+      const next = Object.fromEntries(Object.entries(markers).map(([name, tag]) => [name, xmlText(document, tag)]));
+      if (JSON.stringify(next) === JSON.stringify(position)) {
+        throw new BackupStoreError(`cannot ${action}: the S3 store repeats a page`);
+      }
+      position = next;
+    }
+  }
+
+  /** Undefined for an object that is not directly in the folder. */
+  #nameOf(element: unknown): string | undefined {
+    const key = xmlText(element, "Key");
+    const name = key.slice(this.#folder.length);
+    return key.startsWith(this.#folder) && name !== "" && !name.includes("/") ? name : undefined;
+  }
+
+  async #abort(key: string, uploadId: string, signal: AbortSignal): Promise<void> {
+    await this.#send("abort an upload", { method: "DELETE", key, query: { uploadId }, signal }).catch(ignoreMissing);
+  }
+
+  #headersOfNewFile(): Record<string, string> {
+    const { encryption, kmsKey } = this.#location;
+    return {
+      "content-type": "application/octet-stream",
+      ...(encryption && { "x-amz-server-side-encryption": encryption }),
+      ...(encryption === "aws:kms" && kmsKey && { "x-amz-server-side-encryption-aws-kms-key-id": kmsKey }),
+    };
+  }
+
+  #send(action: string, call: S3Call): ReturnType<S3Client["send"]> {
+    return this.#client.send(call).catch((cause: unknown) => {
+      throw this.#failure(action, cause);
+    });
+  }
+
+  #failure(action: string, cause: unknown): BackupStoreError {
+    const place = `the bucket ${this.#location.bucket}`;
+    return new BackupStoreError(`cannot ${action} in ${place}: ${asError(cause).message}`, { cause });
+  }
+}
+
+const XML = { "content-type": "application/xml" };
+
+/** Cuts a stream into parts. All parts share one buffer, so a part is valid until the next one is requested. */
+async function* parts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<{ body: Uint8Array; isLast: boolean }> {
+  const buffer = Buffer.allocUnsafe(PART_BYTES);
+  let length = 0;
+  for await (let chunk of chunks) {
+    while (chunk.length > 0) {
+      if (length === PART_BYTES) {
+        yield { body: buffer, isLast: false };
+        length = 0;
+      }
+      const piece = chunk.subarray(0, PART_BYTES - length);
+      buffer.set(piece, length);
+      length += piece.length;
+      chunk = chunk.subarray(piece.length);
+    }
+  }
+  yield { body: buffer.subarray(0, length), isLast: true };
+}
+
+function completion(tags: readonly string[]): Uint8Array {
+  const escaped = (tag: string): string => tag.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+  const list = tags.map((tag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${escaped(tag)}</ETag></Part>`);
+  return utf8(`<CompleteMultipartUpload>${list.join("")}</CompleteMultipartUpload>`);
+}
+
+function ignoreMissing(error: BackupStoreError): void {
+  const { cause } = error;
+  if (!(cause instanceof S3Error && ["NoSuchKey", "NoSuchUpload"].includes(cause.reason))) throw error;
+}

@@ -1,0 +1,134 @@
+/** Backups in a folder of this machine. Files are private to the server's user, and links are never followed. */
+import { constants } from "node:fs";
+import { lstat, mkdir, open, readdir, realpath, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { asError } from "@strongroom/runtime";
+import { type BackupStore, BackupStoreError, type StoredFile } from "./backup-store.ts";
+
+/** A file is hidden, and has this ending, until it is complete. */
+const UNFINISHED = ".part";
+const READ_BYTES = 256 * 1024;
+
+export class FolderStore implements BackupStore {
+  readonly #folder: string;
+  readonly #check: (path: string) => void;
+
+  /** `check` throws for a file that this node must not write or remove. It gets the path with links resolved. */
+  constructor(folder: string, check: (path: string) => void = () => {}) {
+    this.#folder = folder;
+    this.#check = check;
+  }
+
+  url(name: string): string {
+    return pathToFileURL(join(this.#folder, name)).href;
+  }
+
+  async write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+    const disk = <T>(work: Promise<T>): Promise<T> => this.#explained(`write ${name}`, work);
+    const path = await this.#allowed(name);
+    const folder = dirname(path);
+    await disk(mkdir(folder, { recursive: true, mode: 0o700 }));
+    const part = join(folder, `.${name}${UNFINISHED}`);
+    const file = await disk(open(part, "wx", 0o600));
+    let bytes = 0;
+    try {
+      for await (const chunk of chunks) {
+        signal.throwIfAborted();
+        await disk(file.writeFile(chunk));
+        bytes += chunk.length;
+      }
+      await disk(file.sync());
+      if (await lstat(path).catch(() => undefined)) throw new BackupStoreError(`${path} exists already`);
+      await disk(rename(part, path));
+    } catch (error) {
+      await rm(part, { force: true }).catch(() => {});
+      throw error;
+    } finally {
+      await file.close();
+    }
+    const directory = await disk(open(folder, "r"));
+    try {
+      await disk(directory.sync());
+    } finally {
+      await directory.close();
+    }
+    return bytes;
+  }
+
+  async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const disk = <T>(work: Promise<T>): Promise<T> => this.#explained(`read ${name}`, work);
+    const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+    const file = await disk(open(join(this.#folder, name), flags));
+    try {
+      for (;;) {
+        signal.throwIfAborted();
+        const { buffer, bytesRead } = await disk(file.read(Buffer.allocUnsafe(READ_BYTES), 0, READ_BYTES));
+        if (bytesRead === 0) return;
+        yield buffer.subarray(0, bytesRead);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  async list(prefix: string): Promise<StoredFile[]> {
+    const files: StoredFile[] = [];
+    for (const name of await this.#names()) {
+      if (!name.startsWith(prefix) || unfinishedName(name) !== undefined) continue;
+      const found = await lstat(join(this.#folder, name)).catch(() => undefined);
+      if (found?.isFile()) files.push({ name, bytes: found.size });
+    }
+    return files;
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#explained(`remove ${name}`, rm(await this.#allowed(name), { force: true }));
+  }
+
+  async removeUnfinished(isOurs: (name: string) => boolean): Promise<void> {
+    for (const name of await this.#names()) {
+      const intended = unfinishedName(name);
+      if (intended !== undefined && isOurs(intended)) await this.remove(name);
+    }
+  }
+
+  #names(): Promise<string[]> {
+    return this.#explained(
+      "list the files",
+      readdir(this.#folder).catch((error: unknown) => (isMissing(error) ? [] : Promise.reject(error))),
+    );
+  }
+
+  async #allowed(name: string): Promise<string> {
+    const path = join(await this.#explained("resolve the path", resolved(this.#folder)), name);
+    this.#check(path);
+    return path;
+  }
+
+  #explained<T>(action: string, work: Promise<T>): Promise<T> {
+    return work.catch((cause: unknown) => {
+      const [reason] = asError(cause).message.split(",");
+      throw new BackupStoreError(`cannot ${action} in ${this.#folder}: ${reason}`, { cause });
+    });
+  }
+}
+
+/** The name that an unfinished file was going to have. */
+function unfinishedName(name: string): string | undefined {
+  return name.startsWith(".") && name.endsWith(UNFINISHED) ? name.slice(1, -UNFINISHED.length) : undefined;
+}
+
+/** Resolves the links in the part of a path that exists. */
+async function resolved(path: string): Promise<string> {
+  try {
+    return await realpath(path);
+  } catch (error) {
+    if (!isMissing(error)) throw error;
+    return join(await resolved(dirname(path)), basename(path));
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === "ENOENT";
+}

@@ -1,0 +1,1 @@
+export { SEAWEED_KEYS, seaweedBucket, seaweedIsReady } from "./seaweed.ts";

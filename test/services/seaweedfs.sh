@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# SeaweedFS with its S3 server on http://127.0.0.1:PORT, access key admin, secret key $PASSWORD (parts). It starts
+# without buckets. A file FOLDER/options holds more options for `weed server`.
+. "$(dirname "$0")/lib.sh"
+forge weed seaweedfs
+cat >"$dir/s3.json" <<JSON
+{"identities": [{"name": "admin", "credentials": [{"accessKey": "admin", "secretKey": "$password"}], "actions": ["Admin"]}]}
+JSON
+# The master, the volume server and the filer each listen for HTTP and for gRPC. Their ports are below the range that
+# the kernel hands out, and stay the same when the folder is used again.
+if [ ! -f "$dir/ports" ]; then
+  ports=()
+  while [ ${#ports[@]} -lt 7 ]; do
+    next=$((10000 + RANDOM % 10000))
+    if ! (: <"/dev/tcp/127.0.0.1/$next") 2>/dev/null; then ports+=("$next"); fi
+  done
+  echo "${ports[*]}" >"$dir/ports"
+fi
+read -r -a ports <"$dir/ports"
+options=()
+if [ -f "$dir/options" ]; then read -r -a options <"$dir/options" || true; fi
+mkdir -p "$dir/data"
+own nobody
+cd "$dir"
+become nobody "$bin/weed" server -dir="$dir/data" -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false \
+  -master.port="${ports[0]}" -master.port.grpc="${ports[1]}" -master.volumeSizeLimitMB=1024 \
+  -volume.port="${ports[2]}" -volume.port.grpc="${ports[3]}" -volume.max=200 -volume.preStopSeconds=0 \
+  -volume.minFreeSpace=0 -filer.port="${ports[4]}" -filer.port.grpc="${ports[5]}" -filer.localSocket="$dir/filer.sock" \
+  -s3 -s3.config="$dir/s3.json" -s3.port="$port" -s3.port.grpc="${ports[6]}" -s3.port.iceberg=0 \
+  -s3.localSocket="$dir/s3.sock" "${options[@]}"
