@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { EMPTY_CONF_STATE, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { concatBytes } from "@strongroom/runtime";
+import { decodeTarHeader, encodeTarHeader } from "@strongroom/runtime/tar";
 import { encodeRow, KEY_KIND, MemoryTable, type TableSnapshot } from "@strongroom/storage";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -15,7 +16,6 @@ import { hashRow, RowDigest } from "../state/row-digest.ts";
 import { archiveSnapshot } from "./archive.ts";
 import { SnapshotDamagedError, SnapshotRefusedError } from "./errors.ts";
 import { SnapshotSource } from "./source.ts";
-import { decodeTarHeader, encodeTarHeader } from "./tar.ts";
 
 const FILES = ["meta.json", "state.bin", "SHA256SUMS", "SHA256SUMS.sealed"];
 const NOW_MS = 1_700_000_000_000;

@@ -4,9 +4,9 @@
  */
 import { createHash } from "node:crypto";
 import { concatBytes, toHex, utf8 } from "@strongroom/runtime";
+import { encodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "@strongroom/runtime/tar";
 import { storedGzip } from "./gzip.ts";
 import type { SnapshotSource } from "./source.ts";
-import { encodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "./tar.ts";
 import type { SnapshotHeader } from "./types.ts";
 
 /** The files of a snapshot archive, in order. The last one shows a client that the snapshot is complete. */

@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { concatBytes } from "@strongroom/runtime";
+import { decodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "@strongroom/runtime/tar";
 import { ARCHIVE_FILE } from "./archive.ts";
 import { SnapshotDamagedError, SnapshotRefusedError } from "./errors.ts";
-import { decodeTarHeader, TAR_BLOCK_BYTES, tarPadding } from "./tar.ts";
 
 const GZIP_MAGIC = [0x1f, 0x8b] as const;
 /** Limit for every file but the state; the files that Strongroom writes have a few hundred bytes. */

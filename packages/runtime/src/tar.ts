@@ -1,5 +1,6 @@
 /** File headers of a tar archive (POSIX.1-2024, pax, "ustar interchange format"). */
-import { assert, utf8 } from "@strongroom/runtime";
+import { assert } from "./assert.ts";
+import { utf8 } from "./bytes.ts";
 
 export const TAR_BLOCK_BYTES = 512;
 
