@@ -87,6 +87,19 @@ groups:
 
   - name: strongroom-service
     rules:
+      - alert: StrongroomRequestsFail
+        expr: |
+          sum by (job, instance) (rate(strongroom_responses_total{status=~"5..|INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN"}[5m]))
+            / sum by (job, instance) (rate(strongroom_responses_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests: strongroom operator diagnose"
+      - alert: StrongroomLoginsFail
+        expr: sum by (job, method) (increase(strongroom_login_failures_total[10m])) > 100
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanize }} {{ $labels.method }} logins failed in 10 minutes: the audit records name the clients"
       - alert: StrongroomAuditRefusesRequests
         expr: increase(vault_audit_log_request_failure[5m]) > 0
         labels: { severity: critical }

@@ -28,7 +28,7 @@ export async function openServers(parts: WorkerHostParts, core: Core): Promise<r
 }
 
 function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings): Promise<ListeningServer> {
-  const { clock, timers, entropy, logger, bodies, loopbackHostsOnly } = parts;
+  const { clock, timers, entropy, logger, metrics, bodies, loopbackHostsOnly } = parts;
   return startHttpServer(
     {
       ...listenerOptions(parts, listener),
@@ -46,6 +46,7 @@ function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings
       timers,
       entropy,
       logger,
+      metrics,
       bodies,
       upgrades: new WebSockets({ core, clock, timers, entropy, logger }),
     },
@@ -53,8 +54,8 @@ function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings
 }
 
 function openGrpc(parts: WorkerHostParts, core: Core, listener: ListenerSettings): Promise<ListeningServer> {
-  const { clock, timers, entropy, logger, bodies } = parts;
-  return startGrpcServer(listenerOptions(parts, listener), { core, clock, timers, entropy, logger, bodies });
+  const { clock, timers, entropy, logger, metrics, bodies } = parts;
+  return startGrpcServer(listenerOptions(parts, listener), { core, clock, timers, entropy, logger, metrics, bodies });
 }
 
 /** The options that the HTTP and the gRPC listener share. */

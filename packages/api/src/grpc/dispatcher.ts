@@ -1,12 +1,13 @@
 /** Connects typed handlers to grpc-js: creates each call's context, and turns errors into statuses. */
 import { type EventEmitter, once } from "node:events";
-import type {
-  Server,
-  ServerDuplexStream,
-  ServerUnaryCall,
-  ServerWritableStream,
-  sendUnaryData,
-  UntypedHandleCall,
+import {
+  type Server,
+  type ServerDuplexStream,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+  type sendUnaryData,
+  status,
+  type UntypedHandleCall,
 } from "@grpc/grpc-js";
 import {
   create,
@@ -19,6 +20,7 @@ import {
 } from "@strongroom/proto";
 import { asError, type Logger, present } from "@strongroom/runtime";
 import { clientAddress } from "../client-address.ts";
+import type { CountResponse } from "../response-metrics.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
 import { GrpcRefusal } from "./errors.ts";
 import { type RefusalStatus, refusalStatus, requestIdMetadata } from "./refusal.ts";
@@ -48,13 +50,15 @@ export class Dispatcher {
   readonly #server: Server;
   readonly #core: CoreCaller;
   readonly #logger: Logger;
+  readonly #count: CountResponse;
   /** For each open stream, the function that ends it. */
   readonly #streams = new Set<() => void>();
 
-  constructor(server: Server, core: CoreCaller, logger: Logger) {
+  constructor(server: Server, core: CoreCaller, logger: Logger, count: CountResponse) {
     this.#server = server;
     this.#core = core;
     this.#logger = logger;
+    this.#count = count;
   }
 
   /** Registers a service under its own name, or under `name`. */
@@ -94,6 +98,7 @@ export class Dispatcher {
     try {
       this.#core.identifyClient(call);
       reply(null, create(output, await run(grpcCall.request, call)), requestIdMetadata(call.id));
+      this.#count("OK");
     } catch (thrown) {
       reply(await this.#refusal(call, thrown));
     }
@@ -118,7 +123,9 @@ export class Dispatcher {
         signal.throwIfAborted();
         if (!grpcCall.write(create(output, response))) await once(grpcCall, "drain", { signal });
       }
-      if (!signal.aborted) grpcCall.end(requestIdMetadata(call.id));
+      if (signal.aborted) return;
+      grpcCall.end(requestIdMetadata(call.id));
+      this.#count("OK");
     } catch (thrown) {
       if (!signal.aborted) grpcCall.emit("error", await this.#refusal(call, thrown));
     } finally {
@@ -127,7 +134,9 @@ export class Dispatcher {
   }
 
   async #refusal(call: Call, thrown: unknown): Promise<RefusalStatus> {
-    return refusalStatus(asError(await this.#core.refused(call, thrown)), call.id, this.#logger);
+    const refusal = refusalStatus(asError(await this.#core.refused(call, thrown)), call.id, this.#logger);
+    this.#count(status[refusal.code]);
+    return refusal;
   }
 
   #callOf(grpcCall: UnaryCall | StreamCall, abort: AbortController): Call {

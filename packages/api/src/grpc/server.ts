@@ -6,13 +6,14 @@ import { createServer, type Server as NetServer, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, Server as TlsServer } from "node:tls";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import type { Core } from "@strongroom/core";
-import type { Logger, Timers } from "@strongroom/runtime";
+import type { Logger, Metrics, Timers } from "@strongroom/runtime";
 import type { BodyMemory } from "../body-memory.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
 import { PeerCertificates } from "../peer-certificates.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
+import { responseCounter } from "../response-metrics.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-options.ts";
 import { CoreCaller, type CoreCallerParts } from "./core-caller.ts";
 import { Dispatcher } from "./dispatcher.ts";
@@ -43,6 +44,7 @@ export interface GrpcServerParts extends CoreCallerParts {
   readonly bodies: BodyMemory;
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly metrics?: Metrics;
 }
 
 export interface GrpcServer {
@@ -91,7 +93,7 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
     peers,
     options.forwardedFor && new ForwardedFor(options.forwardedFor),
   );
-  const dispatcher = new Dispatcher(grpc, core, parts.logger);
+  const dispatcher = new Dispatcher(grpc, core, parts.logger, responseCounter("grpc", parts.metrics));
   addServices(dispatcher, core, parts);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const server = createListener(options, (socket) => injector.injectConnection(socket));

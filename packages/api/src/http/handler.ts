@@ -9,12 +9,22 @@ import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
 import type { Operation } from "@strongroom/logical";
 import { LogicalError } from "@strongroom/logical";
-import { asError, type Clock, Cohort, type Entropy, type Logger, latin1, type Timers } from "@strongroom/runtime";
+import {
+  asError,
+  type Clock,
+  Cohort,
+  type Entropy,
+  type Logger,
+  latin1,
+  type Metrics,
+  type Timers,
+} from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
 import { deliver } from "../live-delivery.ts";
 import type { PeerCertificates } from "../peer-certificates.ts";
+import { type CountResponse, responseCounter } from "../response-metrics.ts";
 import { wireStatus } from "../status.ts";
 import { checkBodyHeaders, hasBody, readBody } from "./body.ts";
 import { corsHeaders } from "./cors.ts";
@@ -57,6 +67,7 @@ export interface HandlerParts {
   readonly timers: Timers;
   readonly entropy: Entropy;
   readonly logger: Logger;
+  readonly metrics?: Metrics;
 }
 
 const API_PREFIX = "/v1/";
@@ -78,6 +89,7 @@ export class HttpHandler {
   readonly #entropy: Entropy;
   readonly #logger: Logger;
   readonly #cohort: Cohort;
+  readonly #count: CountResponse;
   #closing = false;
 
   constructor(options: HandlerOptions, parts: HandlerParts) {
@@ -91,6 +103,7 @@ export class HttpHandler {
     this.#entropy = parts.entropy;
     this.#logger = parts.logger;
     this.#cohort = new Cohort(parts.timers);
+    this.#count = responseCounter("http", parts.metrics);
   }
 
   /** Closes each connection after its next response. */
@@ -131,6 +144,8 @@ export class HttpHandler {
     if (!request.complete && headers !== undefined && isDropped(method, headers)) await this.#drop(request);
     // Close after a malformed request, which no correct client sends, and if part of the body was not read.
     const close = this.#closing || malformed || !request.complete || reply.stream instanceof LiveStream;
+    // The status of a health check reports a state, not a failed request.
+    if (incoming.path !== "sys/health") this.#count(String(reply.status));
     this.#send(response, reply, id, close, headers?.namespaceHeader);
   }
 
@@ -149,6 +164,7 @@ export class HttpHandler {
     } catch (thrown) {
       reply = this.#refusal(incoming.forwarded ? thrown : await this.#core.refused(incoming, thrown), id);
     }
+    this.#count(String(reply?.status ?? 101));
     if (reply !== undefined) sendRaw(socket, reply, `${REQUEST_ID_HEADER}: ${id}`);
   }
 
@@ -179,7 +195,9 @@ export class HttpHandler {
   async refuse(request: IncomingMessage, response: ServerResponse, text: string): Promise<void> {
     const incoming = incomingOf(randomUuid(this.#entropy), request);
     const error = await this.#core.refused(incoming, new ListenerRefusalError(400, [text]));
-    this.#send(response, this.#refusal(error, incoming.id), incoming.id, true, undefined);
+    const reply = this.#refusal(error, incoming.id);
+    this.#count(String(reply.status));
+    this.#send(response, reply, incoming.id, true, undefined);
   }
 
   /** Records input that is not an HTTP request, of which only the sender is known. Returns the id of the record. */

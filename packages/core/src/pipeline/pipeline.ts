@@ -24,6 +24,7 @@ import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { Attempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
 import { runEngineEffect } from "./engine-effect.ts";
+import { countFailedLogin, loginMethodOf } from "./login-metrics.ts";
 import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import { requestCommands } from "./request-commands.ts";
@@ -60,6 +61,8 @@ export class Pipeline {
         quotaViolations(this.#services.dependencies.metrics, error.violation).add();
         if (!error.violation.isAudited) throw error;
       }
+      const { loginMethod } = state;
+      if (loginMethod !== undefined) countFailedLogin(this.#services.dependencies.metrics, loginMethod, error);
       throw await state.trail.refusal(error, state.tookEffect);
     }
     const wrap = result.kind === "data" ? result.wrap : undefined;
@@ -259,7 +262,10 @@ export class Pipeline {
     // Without a target, any new mount could have served the path.
     if (trail.mount === undefined) this.#services.mounts.table(tx, mode);
     else this.#services.mounts.guard(tx, trail.mount.uuid);
-    if (isLogin(target) && request.operation !== "help") return { target, bearer: undefined, nowMs };
+    if (isLogin(target) && request.operation !== "help") {
+      routed.loginMethod = loginMethodOf(target);
+      return { target, bearer: undefined, nowMs };
+    }
     const { remoteAddress } = request;
     const bearer = tokens.authenticator.authenticate(tx, presented, mode, { remoteAddress, nowMs });
     trail.entry = bearer.entry;

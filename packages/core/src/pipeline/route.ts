@@ -59,6 +59,8 @@ export interface RoutedRequest extends Route {
   readonly presented: Presented | undefined;
   readonly body: RequestBody;
   readonly trail: AuditTrail;
+  /** The type of the auth method, once the request is known to be a login. */
+  loginMethod?: string | undefined;
 }
 
 /** Binds the transaction to the request's namespace. Throws `Rerouted`, and the refusals of a namespace. */
