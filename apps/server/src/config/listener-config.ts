@@ -1,5 +1,6 @@
 /** The `listener` and `grpc_listener` blocks of a configuration. */
 
+import { isIP } from "node:net";
 import type { CoreRequest } from "@strongroom/core";
 import type { HclObject } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
@@ -51,6 +52,8 @@ export interface ListenerConfig {
   readonly port: number;
   /** `"disabled"` is plain text; `"generated"` is a certificate of the CA that the node creates at its first start. */
   readonly tls: TlsFilesConfig | "disabled" | "generated";
+  /** More host names and addresses for a generated certificate; absent if there are none. */
+  readonly altNames?: readonly string[];
   readonly disableClientCerts: boolean;
   /** The address for the cluster port, as `host:port`, if the listener sets it. */
   readonly clusterAddress: string | undefined;
@@ -77,6 +80,8 @@ export interface ListenerDefaults {
 const MAX_REQUEST_BYTES = 256 * 1024 * 1024;
 const DEFAULT_RELOAD_INTERVAL_MS = 10_000;
 const RELOAD_INTERVAL_MS_MIN = 1_000;
+const ALT_NAMES_MAX = 50;
+const HOST_NAME_MAX = 253;
 
 /** Blocks named `key`, in the order of the file. Throws `ConfigError`. */
 export function readListeners(
@@ -112,9 +117,12 @@ interface Place {
 function readListener(reader: ObjectReader, place: Place): ListenerConfig {
   const { body, where, defaults, warnings } = place;
   const address = readAddress(reader, "address") ?? `127.0.0.1:${defaults.port}`;
+  const hostPort = splitAddress(address, defaults.port, body);
+  const tls = readTls(reader, body, where);
   const config: ListenerConfig = {
-    ...splitAddress(address, defaults.port, body),
-    tls: readTls(reader, body, where),
+    ...hostPort,
+    tls,
+    ...readAltNames(reader, tls),
     disableClientCerts: reader.boolean("tls_disable_client_certs") ?? false,
     clusterAddress: readAddress(reader, "cluster_address"),
     maxRequestBytes: readRequestSize(reader),
@@ -243,6 +251,27 @@ function readTls(reader: ObjectReader, body: HclObject, where: string): Listener
     requireClientCert,
     reloadIntervalMs: autoReload ? Math.max(RELOAD_INTERVAL_MS_MIN, reloadIntervalMs) : undefined,
   };
+}
+
+function readAltNames(reader: ObjectReader, tls: ListenerConfig["tls"]): Pick<ListenerConfig, "altNames"> {
+  const at = reader.at("tls_alt_names");
+  const altNames = (reader.texts("tls_alt_names") ?? []).map((name) => name.toLowerCase());
+  if (altNames.length === 0) return {};
+  if (tls !== "generated") {
+    throw new ConfigError("tls_alt_names is for a generated certificate, which this listener does not use", at);
+  }
+  if (altNames.length > ALT_NAMES_MAX) throw new ConfigError(`tls_alt_names has at most ${ALT_NAMES_MAX} names`, at);
+  const bad = altNames.find((name) => !isHost(name));
+  if (bad === undefined) return { altNames };
+  throw new ConfigError(
+    `tls_alt_names must be host names or IP addresses, without a port or a wildcard: ${JSON.stringify(bad)} is neither`,
+    at,
+  );
+}
+
+function isHost(name: string): boolean {
+  if (isIP(name) !== 0) return !name.includes("%");
+  return name.length <= HOST_NAME_MAX && name.split(".").every((label) => /^[a-z\d][a-z\d-]{0,62}$/.test(label));
 }
 
 function readTlsVersions(

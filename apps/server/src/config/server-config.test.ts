@@ -151,6 +151,14 @@ describe("parseServerConfig", () => {
         'line 2, column 16: listener "tcp" needs both tls_cert_file and tls_key_file',
       ],
       [
+        'storage "raft" { path = "/d" }\nlistener "tcp" { tls_alt_names = ["lb:8200"] }',
+        'line 2, column 18: tls_alt_names must be host names or IP addresses, without a port or a wildcard: "lb:8200" is neither',
+      ],
+      [
+        'storage "raft" { path = "/d" }\nlistener "tcp" { tls_alt_names = "lb"\ntls_disable = true }',
+        "line 2, column 18: tls_alt_names is for a generated certificate, which this listener does not use",
+      ],
+      [
         'storage "raft" { path = "/d" }\nlistener "tcp" { address = "::1:8200" }',
         'line 2, column 16: the address "::1:8200" is not host:port',
       ],

@@ -84,15 +84,16 @@ function listenerHosts(config: ServerConfig): readonly string[] {
   const [first] = config.listeners;
   if (first === undefined) throw new SettingsError("the configuration has no listener");
   const { apiHost, clusterAddress } = nodeAddresses(config, first);
-  const listening = [...config.listeners, ...config.grpcListeners].map(({ host }) => host);
+  const listeners = [...config.listeners, ...config.grpcListeners];
   const names = [
     apiHost,
     clusterAddress.replace(/:\d+$/, ""),
-    ...listening,
+    ...listeners.map(({ host }) => host),
     hostname(),
     "localhost",
     "127.0.0.1",
     "::1",
+    ...listeners.flatMap(({ altNames = [] }) => altNames),
   ];
   return [...new Set(names.map((host) => host.replace(/^\[|\]$/g, "")))].filter((host) => !isWildcardHost(host));
 }
