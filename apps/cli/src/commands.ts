@@ -9,6 +9,10 @@ export const COMMANDS: Commands = {
     summary: "Print a script for completion in a shell",
     load: async () => (await import("./commands/completion/completion.ts")).completion(COMMANDS),
   },
+  debug: {
+    summary: "Collect a support bundle",
+    load: async () => (await import("./commands/debug.ts")).debug,
+  },
   delete: { summary: "Delete a path", load: async () => (await import("./commands/delete.ts")).deletePath },
   demo: {
     summary: "Run a demo cluster on this machine",

@@ -14,7 +14,7 @@ export interface FlagDeclaration {
   readonly value?: string;
   /** Possible values, for completion in a shell. */
   readonly values?: readonly string[];
-  /** Value that applies without the flag. Help prints it; the command or the server applies it. */
+  /** Value that applies without the flag. Help prints it. The command or the server applies it, except `true` for a switch. */
   readonly default?: string | number;
   /** Environment variable that sets the same value. */
   readonly variable?: string;
@@ -155,7 +155,7 @@ export function unsupported<const Name extends string>(
 function valueOfFlag(name: string, declaration: FlagDeclaration, given: unknown): unknown {
   switch (declaration.kind) {
     case "switch":
-      return given === true;
+      return given === undefined ? declaration.default === "true" : given === true;
     case "list":
       return Array.isArray(given) ? given.map(String) : [];
     case "string":

@@ -1,0 +1,115 @@
+import { accessSync, constants, existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { asError, VERSION } from "@strongroom/runtime";
+import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { type Command, defineCommand } from "../command.ts";
+import { writeArchive, writeFolder } from "../debug/bundle-file.ts";
+import { type Collected, type CollectOptions, Collector, TARGETS, type Target } from "../debug/collector.ts";
+import { REDACTIONS } from "../debug/redact.ts";
+import { EXIT, LocalError } from "../errors.ts";
+import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import { durationFlagMs } from "../input/duration-flag.ts";
+
+const SECOND_MS = 1000;
+const DAY_MS = 86_400_000;
+
+export const debug: Command = defineCommand({
+  usage: "[options]",
+  description: `Collects a support bundle from all members: their state, configuration, metrics and log over a period, and the findings of "operator diagnose". It reads no secret. index.json in the bundle lists what was redacted and what could not be collected, for instance from a member that is down. Ctrl-C ends the period early and keeps the bundle.
+
+  strongroom debug
+  strongroom debug -duration=10m -output=incident.tar.gz
+  strongroom debug -duration=10s -target=metrics -target=log`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    duration: { kind: "string", value: "DURATION", help: "Length of the period.", default: "2m" },
+    interval: { kind: "string", value: "DURATION", help: "Time between samples of the state.", default: "30s" },
+    "metrics-interval": { kind: "string", value: "DURATION", help: "Time between samples of metrics.", default: "10s" },
+    output: { kind: "string", value: "PATH", help: "The bundle's file (default strongroom-debug-TIME.tar.gz)." },
+    compress: { kind: "switch", help: "Write an archive; with -compress=false, a folder.", default: "true" },
+    target: { kind: "list", value: "NAME", values: TARGETS, help: `Collect only this: ${TARGETS.join(", ")}.` },
+    "log-format": {
+      kind: "string",
+      value: "FORMAT",
+      values: ["standard", "json"],
+      help: "Format of the logs: standard or json.",
+      default: "standard",
+    },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const connection = connectionFrom(context, flags);
+    const range = { minMs: SECOND_MS, maxMs: DAY_MS };
+    const duration = flags.duration ?? "2m";
+    const durationMs = durationFlagMs("duration", duration, range);
+    const options = {
+      targets: targetsOf(flags.target),
+      intervalMs: durationFlagMs("interval", flags.interval ?? "30s", range),
+      metricsIntervalMs: durationFlagMs("metrics-interval", flags["metrics-interval"] ?? "10s", range),
+      logFormat: flags["log-format"] ?? "standard",
+    };
+    const started = new Date(nodeClock.wallMs()).toISOString();
+    const { compress } = flags;
+    const output = outputPath(
+      flags.output ?? `strongroom-debug-${started.slice(0, 19).replaceAll(":", "-")}Z`,
+      compress,
+    );
+
+    context.terminal.error(`Collecting for ${duration}. Ctrl-C ends this early.\n`);
+    const { files, errors } = await collectFor(durationMs, connection, options);
+    const index = {
+      client_version: VERSION,
+      address: connection.address.origin,
+      started,
+      ended: new Date(nodeClock.wallMs()).toISOString(),
+      files: [...files.keys()].sort(),
+      errors: Object.fromEntries(errors),
+      redacted: REDACTIONS,
+    };
+    const bundle = new Map([["index.json", `${JSON.stringify(index, undefined, 2)}\n`], ...files]);
+    try {
+      if (compress) writeArchive(output, bundle, nodeClock.wallMs());
+      else writeFolder(output, bundle);
+    } catch (cause) {
+      throw new LocalError(`Cannot write ${output}: ${asError(cause).message}`, { cause });
+    }
+    for (const [file, reason] of errors) context.terminal.error(`Incomplete: ${file}: ${reason}\n`);
+    context.terminal.out(`Success! The bundle is in ${output}\n`);
+    return EXIT.ok;
+  },
+});
+
+function targetsOf(given: readonly string[]): readonly Target[] {
+  const unknown = given.find((name) => !TARGETS.some((target) => target === name));
+  if (unknown !== undefined) throw new LocalError(`There is no target "${unknown}". Use ${TARGETS.join(", ")}.`);
+  return TARGETS.filter((target) => given.length === 0 || given.includes(target));
+}
+
+/** Checks the path before the period, so that a typing error does not waste it. */
+function outputPath(given: string, compress: boolean): string {
+  const path = compress && !/\.(?:tar\.gz|tgz)$/.test(given) ? `${given}.tar.gz` : given;
+  if (existsSync(path)) throw new LocalError(`${path} exists already. Choose another -output.`);
+  try {
+    accessSync(dirname(path), constants.W_OK);
+  } catch (cause) {
+    throw new LocalError(`Cannot write ${path}: ${asError(cause).message}`, { cause });
+  }
+  return path;
+}
+
+async function collectFor(
+  durationMs: number,
+  connection: Connection,
+  options: Omit<CollectOptions, "signal">,
+): Promise<Collected> {
+  const period = new AbortController();
+  const end = (): void => period.abort();
+  const cancel = nodeTimers.after(durationMs, end);
+  process.once("SIGINT", end);
+  try {
+    return await new Collector(connection, { ...options, signal: period.signal }).collect();
+  } finally {
+    cancel();
+    process.off("SIGINT", end);
+  }
+}
