@@ -7,7 +7,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
-import type { Operation } from "@strongroom/logical";
 import { LogicalError } from "@strongroom/logical";
 import {
   asError,
@@ -34,9 +33,10 @@ import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from 
 import { SMALL_BODY_BYTES } from "./limits.ts";
 import { liveResponse } from "./live-response.ts";
 import { oidcLoginPage } from "./oidc-login-page.ts";
+import { operationOf } from "./operation.ts";
 import { isNoncePath, nonceHeadReply, withUrlSafeOcsp } from "./pki-protocols.ts";
 import { sendRaw } from "./raw-response.ts";
-import { BadTargetError, parseQuery, parseTarget, type Query, queryBoolean } from "./request-target.ts";
+import { BadTargetError, parseQuery, parseTarget } from "./request-target.ts";
 import { errorReply, type Reply, resultReply } from "./response-body.ts";
 import type { Upgrades } from "./upgrades.ts";
 
@@ -460,45 +460,3 @@ const LINGER_MS = 500;
 const MAX_JOINED_BYTES = 64 * 1024;
 
 const NO_BODY = new Uint8Array(0);
-
-/**
- * Removes the parameters that select the operation from `query`. Returns undefined for a method that no path supports.
- */
-function operationOf(method: string, path: string, query: Query): Operation | "help" | undefined {
-  switch (method) {
-    case "GET":
-      return readOperation(query);
-    case "HEAD":
-      return path === "sys/health" || isNoncePath(path) ? "read" : undefined;
-    case "LIST":
-      return "list";
-    case "POST":
-    case "PUT":
-      return "update";
-    case "PATCH":
-      return "patch";
-    case "DELETE":
-      return "delete";
-    case "SCAN":
-      return scanOperation(query);
-    default:
-      return undefined;
-  }
-}
-
-/** A scan is a list with the parameter `scan`. */
-function scanOperation(query: Query): Operation {
-  query.set("scan", ["true"]);
-  return "list";
-}
-
-function readOperation(query: Query): Operation | "help" {
-  if (query.size === 0) return "read";
-  const list = queryBoolean(query, "list");
-  const scan = queryBoolean(query, "scan");
-  if (list && scan) throw new BadTargetError('"list" and "scan" cannot both be true');
-  if (scan) return scanOperation(query);
-  const help = query.has("help");
-  for (const name of ["list", "scan", "help"]) query.delete(name);
-  return help ? "help" : list ? "list" : "read";
-}
