@@ -96,6 +96,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offline",
   ],
   "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "session", "services"],
+  "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [
     "common",
     "background",

@@ -24,7 +24,7 @@ export {
 export type { Clock } from "./clock.ts";
 export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
 export { parseDurationMs, parseNanoseconds } from "./duration.ts";
-export type { Entropy } from "./entropy.ts";
+export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
 export type { LogLevel } from "./log-level.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";

@@ -7,6 +7,7 @@ export { FunctionError, TemplateError } from "./errors.ts";
 export { parseJson, toJson } from "./format/json.ts";
 export { print } from "./format/print.ts";
 export { formatGoLayout } from "./format/time-layout.ts";
+export { Time, type World } from "./helpers/time.ts";
 export { type RenderOptions, renderAsync, renderText } from "./language/interpreter.ts";
 export { type ParseOptions, parseTemplate } from "./language/parser.ts";
 export type { Template } from "./language/tree.ts";

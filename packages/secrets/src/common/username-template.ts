@@ -1,7 +1,7 @@
 /** Names of users in other systems by a template, with the functions of Vault's `username_template`. */
 import { createHash } from "node:crypto";
 import { LogicalError } from "@strongroom/logical";
-import { type Budget, type Entropy, fromUtf8, toUuid, utf8 } from "@strongroom/runtime";
+import { type Budget, type Entropy, fromUtf8, randomUuid, utf8 } from "@strongroom/runtime";
 import {
   type Call,
   FunctionError,
@@ -132,13 +132,6 @@ function cutWithHash(text: string, length: number): string {
 
 function sha256(text: string): string {
   return createHash("sha256").update(text).digest("hex");
-}
-
-function randomUuid(entropy: Entropy): string {
-  const bytes = entropy.bytes(16);
-  bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
-  bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
-  return toUuid(bytes);
 }
 
 /**

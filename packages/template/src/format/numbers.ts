@@ -27,6 +27,12 @@ export function parseFloat64(text: string): number | undefined {
   return Number.isFinite(value) ? value : undefined;
 }
 
+/** Converts a JSON number to `int` if it is one and fits, and otherwise to `float64`. */
+export function numberOfJson(text: string): bigint | number {
+  const integer = parseDecimal(text);
+  return integer !== undefined && fitsInt64(integer) ? integer : Number(text);
+}
+
 /** The value 0.`digits` × 10^`point`. Zero has no digits. */
 interface Decimal {
   readonly digits: string;
@@ -34,7 +40,7 @@ interface Decimal {
 }
 
 /** Prints a number as `%e`, `%f` or `%g`. Without a precision it has the fewest digits that identify it. */
-export function formatFloat(value: number, verb: "e" | "f" | "g", precision?: number, exponentFrom = 6): string {
+export function formatFloat(value: number, verb: "e" | "f" | "g", precision?: number): string {
   if (Number.isNaN(value)) return "NaN";
   if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
   const sign = value < 0 || Object.is(value, -0) ? "-" : "";
@@ -44,7 +50,7 @@ export function formatFloat(value: number, verb: "e" | "f" | "g", precision?: nu
   }
   const { digits, point } = decimal;
   const exponent = digits === "" ? 0 : point - 1;
-  const limit = precision === undefined ? exponentFrom : precision || 1;
+  const limit = precision === undefined ? 6 : precision || 1;
   const decimals = verb === "g" ? undefined : precision;
   if (verb === "e" || (verb === "g" && (exponent < -4 || exponent >= limit))) {
     const mantissa = withFraction(digits[0] ?? "0", digits.slice(1), decimals);

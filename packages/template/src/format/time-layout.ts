@@ -7,10 +7,72 @@ const DAYS = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday".split(" 
 const PARTS =
   /January|Jan|Monday|Mon|MST|2006|-07:00:00|-070000|-07:00|-0700|-07|Z07:00|Z0700|Z07|[.,](?:0+|9+)(?!\d)|002|01|02|03|04|05|06|15|PM|pm|__2|_2|1|2|3|4|5/g;
 
-/** The time in UTC, such as 2030-01-31 for the layout 2006-01-02. */
-export function formatGoLayout(timeMs: number, layout: string): string {
-  const time = new Date(timeMs);
-  return layout.replace(PARTS, (part) => formatPart(time, part));
+/** Prints a time, such as 2030-01-31 for the layout 2006-01-02. The zone is east of UTC by `offsetMinutes`. */
+export function formatGoLayout(timeMs: number, layout: string, offsetMinutes = 0): string {
+  const time = new Date(timeMs + offsetMinutes * 60_000);
+  return layout.replace(PARTS, (part) =>
+    /^[-Z]|MST/.test(part) ? formatZone(offsetMinutes, part) : formatPart(time, part),
+  );
+}
+
+/** Reads a time by a layout. Returns `undefined` if the text does not fit. A time without a zone is in UTC. */
+export function parseGoLayout(text: string, layout: string): { timeMs: number; offsetMinutes: number } | undefined {
+  const found = new Map<string, number>();
+  let rest = text;
+  let from = 0;
+  for (const { 0: part, index } of layout.matchAll(PARTS)) {
+    if (!rest.startsWith(layout.slice(from, index))) return undefined;
+    rest = rest.slice(index - from);
+    from = index + part.length;
+    if (/^[.,]/.test(part)) continue;
+    const [pattern, field] = readerOf(part);
+    const [token] = pattern.exec(rest) ?? [];
+    if (token === undefined) return undefined;
+    rest = rest.slice(token.length);
+    found.set(field, numberOf(field, token.trim()));
+  }
+  if (rest !== layout.slice(from)) return undefined;
+  const { year = 0, month = 1, day = 1, hour = 0, minute = 0, second = 0, zone = 0, half } = Object.fromEntries(found);
+  const time = new Date(0);
+  time.setUTCFullYear(year, month - 1, day);
+  if (time.getUTCMonth() !== month - 1 || hour > 23 || minute > 59 || second >= 60) return undefined;
+  const hours = half === undefined ? hour : (hour % 12) + half;
+  return {
+    timeMs: time.getTime() + Math.round(((hours * 60 + minute - zone) * 60 + second) * 1000),
+    offsetMinutes: zone,
+  };
+}
+
+const NUMBERED_FIELDS = ["", "month", "day", "hour", "minute", "second", "year"];
+
+function readerOf(part: string): readonly [RegExp, string] {
+  if (/^[-Z]/.test(part)) return [/^(?:Z|[+-]\d\d(?::?\d\d)?)/, "zone"];
+  if (part === "2006") return [/^\d{4}/, "year"];
+  if (part.startsWith("Jan")) return [/^[A-Z][a-z]{2,8}/, "month"];
+  if (/^pm/i.test(part)) return [/^[ap]m/i, "half"];
+  if (part.startsWith("M")) return [/^[A-Za-z]{3,9}/, "name"];
+  const field = part === "15" ? "hour" : (NUMBERED_FIELDS[Number(part.at(-1))] ?? "");
+  return [field === "second" ? /^\d\d?(?:\.\d{1,9})?/ : /^ ?\d\d?/, field];
+}
+
+function numberOf(field: string, token: string): number {
+  if (field === "half") return /^p/i.test(token) ? 12 : 0;
+  if (field === "month" && !/^\d/.test(token)) return MONTHS.findIndex((name) => name.startsWith(token)) + 1;
+  if (field === "year" && token.length < 4) return Number(token) + (Number(token) < 69 ? 2000 : 1900);
+  if (field !== "zone") return Number(token);
+  const minutes = Number(token.slice(1, 3)) * 60 + Number(token.slice(3).replace(":", ""));
+  return token.startsWith("-") ? -minutes : minutes;
+}
+
+/** A zone other than UTC has its offset as its name. */
+function formatZone(offsetMinutes: number, part: string): string {
+  if (offsetMinutes === 0 && !part.startsWith("-")) return part === "MST" ? "UTC" : "Z";
+  const minutes = Math.abs(offsetMinutes);
+  const numbers = [Math.floor(minutes / 60), minutes % 60, 0];
+  const digits = (part === "MST" ? "0700" : part.slice(1)).replace(/0[07]/g, () =>
+    String(numbers.shift()).padStart(2, "0"),
+  );
+  return (offsetMinutes < 0 ? "-" : "+") + digits;
 }
 
 function formatPart(time: Date, part: string): string {
@@ -44,15 +106,6 @@ function formatPart(time: Date, part: string): string {
     "06": padded(time.getUTCFullYear() % 100),
     PM: hour < 12 ? "AM" : "PM",
     pm: hour < 12 ? "am" : "pm",
-    MST: "UTC",
-    "-07": "+00",
-    "-0700": "+0000",
-    "-07:00": "+00:00",
-    "-070000": "+000000",
-    "-07:00:00": "+00:00:00",
-    Z07: "Z",
-    Z0700: "Z",
-    "Z07:00": "Z",
   };
   return values[part] ?? fraction(time, part);
 }
