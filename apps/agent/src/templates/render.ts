@@ -1,0 +1,126 @@
+/** Compiles and renders one template. */
+import type { Certificate } from "@strongroom/delivery";
+import { bytesOf, FunctionError, type Functions, parseTemplate, renderAsync, variadic } from "@strongroom/template";
+import { CONSUL_FUNCTIONS } from "@strongroom/template/consul";
+import { findCertificate } from "./existing-certificate.ts";
+import { completeFiles, HOST_FUNCTIONS } from "./host-functions.ts";
+import { SECRET_FUNCTIONS } from "./secret-functions.ts";
+import type { AgentTemplate, CertificateRequest, Rendered, Rendering, RenderParts, TemplateSettings } from "./types.ts";
+
+const FUNCTIONS: Functions<Rendering> = { ...CONSUL_FUNCTIONS, ...SECRET_FUNCTIONS, ...HOST_FUNCTIONS };
+
+const CONSUL_NAMES =
+  /^(?:key(?:Exists|OrDefault)?|ls|safeLs|tree|safeTree|nodes?|services?|datacenters|partitions|peerings|exportedServices|importedServices|connect|caLeaf|caRoots|by(?:Key|Tag|Meta|Port)|explode)$/;
+
+/** Parses a template. Throws `TemplateError` for a syntax error or an unknown function. */
+export function compileTemplate(settings: TemplateSettings): AgentTemplate {
+  const { source, name, leftDelimiter, rightDelimiter, functionDenylist = [] } = settings;
+  const isDenied = (known: string): boolean =>
+    functionDenylist.some((denied) =>
+      denied.endsWith("*") ? known.startsWith(denied.slice(0, -1)) : known === denied,
+    );
+  const denied = variadic([], "any", () => {
+    throw new FunctionError("the function is disabled by function_denylist");
+  });
+  const functions = Object.fromEntries(
+    Object.entries(FUNCTIONS).map(([known, definition]) => [known, isDenied(known) ? denied : definition]),
+  );
+  const parsed = parseTemplate(source, { functions, name, leftDelimiter, rightDelimiter, unknownFunction });
+  return { settings, parsed, answered: new Set() };
+}
+
+function unknownFunction(name: string): string {
+  if (CONSUL_NAMES.test(name)) return `the function "${name}" needs Consul, which the agent does not support`;
+  if (name.startsWith("nomad")) return `the function "${name}" needs Nomad, which the agent does not support`;
+  const hint = Object.hasOwn(FUNCTIONS, `sprig_${name}`) ? `; use "sprig_${name}"` : "";
+  return `there is no function "${name}"${hint}`;
+}
+
+/** Renders a template. Throws `TemplateError`, and the errors of the reader as they are. */
+export async function renderTemplate(template: AgentTemplate, parts: RenderParts): Promise<Rendered> {
+  const rendering = start(template, parts, async (request) => {
+    const key = keyOf(request);
+    const existing = template.answered.has(key) ? undefined : await existingCertificate(request, template, parts);
+    const certificate = await parts.reader.certificate(request.path, request.parameters, existing);
+    template.answered.add(key);
+    return certificate;
+  });
+  const text = await run(template, rendering);
+  return { bytes: bytesOf(text), files: await completeFiles(rendering), inputs: rendering.inputs };
+}
+
+function start({ settings }: AgentTemplate, parts: RenderParts, certificate: Rendering["certificate"]): Rendering {
+  const { clock, entropy, env, reader } = parts;
+  return { clock, entropy, env, reader, settings, certificate, files: new Map(), inputs: new Map() };
+}
+
+function run({ parsed, settings }: AgentTemplate, context: Rendering): Promise<string> {
+  return renderAsync(parsed, null, { context, missingKey: settings.errorOnMissingKey === true ? "error" : "zero" });
+}
+
+function keyOf({ path, parameters }: CertificateRequest): string {
+  return JSON.stringify([
+    path,
+    ...Object.keys(parameters)
+      .sort()
+      .map((name) => [name, parameters[name]]),
+  ]);
+}
+
+/** Stands for the content of every PEM block in a trial. It is one line of base64 that decodes to valid DER. */
+const MARKER = "MApzdHJvbmdyb29t";
+const EMPTY_DER = "MAA=";
+
+/**
+ * Finds the certificate that an earlier run wrote. The paths of `writeToFile` may be computed, so each template with
+ * `pkiCert` is rendered on trial, with a marker in place of this certificate. The marker shows which files hold it.
+ */
+async function existingCertificate(
+  request: CertificateRequest,
+  own: AgentTemplate,
+  parts: RenderParts,
+): Promise<Certificate | undefined> {
+  const paths = new Set<string>();
+  let needsIssuer = false;
+  for (const template of new Set([own, ...(parts.templates ?? [])])) {
+    const { source, destination } = template.settings;
+    if (!source.includes("pkiCert")) continue;
+    const outputs = await trial(template, request, parts);
+    for (const { path, bytes } of outputs ?? []) {
+      if (Buffer.from(bytes).includes(MARKER)) paths.add(path);
+    }
+    if (outputs === undefined && template === own && destination !== undefined) paths.add(destination);
+    const isInvolved = template === own || outputs?.some(({ path }) => paths.has(path)) === true;
+    needsIssuer ||= isInvolved && source.includes(".CA");
+  }
+  return findCertificate([...paths], { parameters: request.parameters, needsIssuer });
+}
+
+/** Returns the files that a template would write, or `undefined` if it fails. A trial writes nothing to the server. */
+async function trial(
+  template: AgentTemplate,
+  request: CertificateRequest,
+  parts: RenderParts,
+): Promise<{ path: string; bytes: Uint8Array }[] | undefined> {
+  const rendering = start(template, parts, async (other) => {
+    const block = (label: string): string =>
+      `-----BEGIN ${label}-----\n${keyOf(other) === keyOf(request) ? MARKER : EMPTY_DER}\n-----END ${label}-----`;
+    const certificate = block("CERTIFICATE");
+    return { certificate, privateKey: block("PRIVATE KEY"), issuingCa: certificate, caChain: [certificate] };
+  });
+  const reader: Rendering["reader"] = {
+    list: (path) => parts.reader.list(path),
+    secret: (path, parameters) =>
+      parameters === undefined
+        ? parts.reader.secret(path)
+        : Promise.reject(new FunctionError("a trial does not write")),
+  };
+  try {
+    const bytes = bytesOf(await run(template, { ...rendering, reader }));
+    const { destination } = template.settings;
+    return [...rendering.files.values(), ...(destination === undefined ? [] : [{ path: destination, bytes }])];
+  } catch {
+    // The template's own rendering reports the failure, if it has one too.
+    return undefined;
+  }
+}

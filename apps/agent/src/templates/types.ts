@@ -1,0 +1,63 @@
+import type { Certificate, JsonObject, Reader } from "@strongroom/delivery";
+import type { Template, World } from "@strongroom/template";
+
+export interface TemplateSettings {
+  readonly source: string;
+  /** The name in error messages. */
+  readonly name: string;
+  /** The file in which `pkiCert` looks for the certificate of an earlier run. */
+  readonly destination?: string | undefined;
+  readonly leftDelimiter?: string | undefined;
+  readonly rightDelimiter?: string | undefined;
+  readonly errorOnMissingKey?: boolean | undefined;
+  /** The folder outside of which `file` and `writeToFile` fail. */
+  readonly sandboxPath?: string | undefined;
+  /** The functions that fail when they are called. A name may end in `*`. */
+  readonly functionDenylist?: readonly string[] | undefined;
+}
+
+export interface AgentTemplate {
+  readonly settings: TemplateSettings;
+  readonly parsed: Template<Rendering>;
+  /** The requests of `pkiCert` that the reader has answered, and for which no file needs to be read again. */
+  readonly answered: Set<string>;
+}
+
+export interface RenderParts extends World {
+  readonly reader: Reader;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** All templates of the agent. One may hold a certificate and another its key. */
+  readonly templates?: readonly AgentTemplate[] | undefined;
+}
+
+export interface CertificateRequest {
+  readonly path: string;
+  readonly parameters: JsonObject;
+}
+
+/** The context of the functions during one rendering. */
+export interface Rendering extends World, Pick<RenderParts, "env"> {
+  readonly settings: TemplateSettings;
+  readonly reader: Pick<Reader, "secret" | "list">;
+  readonly certificate: (request: CertificateRequest) => Promise<Certificate>;
+  /** What `writeToFile` has asked for, by absolute path. With `appends`, the bytes follow the file's present content. */
+  readonly files: Map<string, RenderedFile & { readonly appends: boolean }>;
+  readonly inputs: Map<string, string>;
+}
+
+export interface Rendered {
+  readonly bytes: Uint8Array;
+  readonly files: readonly RenderedFile[];
+  /** The files that `file` has read, each with its `stampOf`. */
+  readonly inputs: ReadonlyMap<string, string>;
+}
+
+/** The whole new content of a file. */
+export interface RenderedFile {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  readonly mode: number;
+  /** A name or a number. */
+  readonly user?: string | undefined;
+  readonly group?: string | undefined;
+}
