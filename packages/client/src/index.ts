@@ -35,6 +35,7 @@ export type {
   Lease,
   Leased,
   LoginMethod,
+  LoginTools,
   NodeStatus,
   PutOptions,
   RetryOptions,

@@ -40,9 +40,9 @@ export interface Settings {
 }
 
 const DEFAULT_GRPC_PORT = 8202;
-const DEFAULT_DEADLINE_MS = 10_000;
+export const DEFAULT_DEADLINE_MS = 10_000;
 const DEFAULT_CACHE: CacheOptions = { maxEntries: 1000, maxAgeMs: 300_000, maxStaleMs: 86_400_000 };
-const DEFAULT_RETRY: RetryOptions = { maxTries: Number.MAX_SAFE_INTEGER, firstDelayMs: 50, maxDelayMs: 500 };
+export const DEFAULT_RETRY: RetryOptions = { maxTries: Number.MAX_SAFE_INTEGER, firstDelayMs: 50, maxDelayMs: 500 };
 
 /** Combines the options with the environment. Throws `ClientOptionsError` for an invalid setting. */
 export function settingsFrom(options: ConnectOptions, environment: Environment): Settings {
@@ -51,7 +51,7 @@ export function settingsFrom(options: ConnectOptions, environment: Environment):
   const token = options.auth === undefined ? (options.token ?? fromEnvironment(environment, "TOKEN")) : undefined;
   if (token !== undefined) checkToken(token);
   const namespace = options.namespace ?? fromEnvironment(environment, "NAMESPACE");
-  if (!/^[\x20-\x7e]*$/.test(namespace ?? "")) throw new ClientOptionsError("the namespace must be printable ASCII");
+  checkNamespace(namespace);
   const deadlineMs = options.deadlineMs ?? DEFAULT_DEADLINE_MS;
   if (!(deadlineMs > 0)) throw new ClientOptionsError("deadlineMs must be more than 0");
   const addresses = addressesFrom(options, environment);
@@ -75,6 +75,11 @@ export function checkToken(token: string): void {
   if (!/^[\x21-\x7e]{1,8192}$/.test(token)) {
     throw new ClientOptionsError("the token contains a character that no token has");
   }
+}
+
+/** Throws `ClientOptionsError` for a namespace that cannot be sent. */
+export function checkNamespace(namespace = ""): void {
+  if (!/^[\x20-\x7e]*$/.test(namespace)) throw new ClientOptionsError("the namespace must be printable ASCII");
 }
 
 function cacheFrom({ cache = false }: ConnectOptions): CacheOptions | undefined {

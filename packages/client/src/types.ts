@@ -40,9 +40,16 @@ export interface ConnectOptions {
 }
 
 /** Called for each login. Returns the request that logs in, or an existing token. `auth` has the usual methods. */
-export type LoginMethod = () => Promise<
-  { readonly path: string; readonly data: JsonObject } | { readonly token: string }
->;
+export interface LoginMethod {
+  (tools?: LoginTools): Promise<{ readonly path: string; readonly data: JsonObject } | { readonly token: string }>;
+  /** The method returns a token from a file, which another program may replace at any time. */
+  readonly followsFile?: boolean;
+}
+
+export interface LoginTools {
+  /** Returns the data in a wrapping token. Throws `ResponseError` unless the token was created at `creationPath`. */
+  unwrap(wrappingToken: string, creationPath: string): Promise<JsonObject>;
+}
 
 export interface CacheOptions {
   /** Secrets for each mount; the least recently used one is dropped. Default: 1,000. */

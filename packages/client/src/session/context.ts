@@ -1,7 +1,8 @@
 /** The surroundings of work that outlives a single call: logins, renewals, watches and the cache. */
-import { status } from "@grpc/grpc-js";
+
 import { type Clock, type Entropy, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { UnavailableError } from "../errors.ts";
+import { status } from "../transport/grpc-status.ts";
 import { linkedController, throwIfAborted } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
 
@@ -25,8 +26,11 @@ export const TIMER_MS_MAX: number = 2 ** 31 - 1;
 const FIRST_BACKOFF_MS = 100;
 
 /** A pause that doubles with each failure. It is random, so that clients do not return all at once after an outage. */
-export function backoffMs({ random }: Context, { failures, maxMs }: { failures: number; maxMs: number }): number {
-  const halfMs = Math.ceil(Math.min(maxMs, FIRST_BACKOFF_MS * 2 ** failures) / 2);
+export function backoffMs(
+  { random }: Context,
+  { failures, minMs = FIRST_BACKOFF_MS, maxMs }: { failures: number; minMs?: number; maxMs: number },
+): number {
+  const halfMs = Math.ceil(Math.min(maxMs, minMs * 2 ** failures) / 2);
   return halfMs + random.below(halfMs);
 }
 

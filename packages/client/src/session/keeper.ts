@@ -1,7 +1,7 @@
 /** Keeps a credential with a limited lifetime, a token or a lease: renews it, and replaces it before it expires. */
 import { asError, sleep } from "@strongroom/runtime";
 import { isRetryable } from "../transport/failure.ts";
-import { linkedController, throwIfAborted } from "../transport/signals.ts";
+import { linkedController, onAbort, throwIfAborted } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
 import { backoffMs, type Context, TIMER_MS_MAX } from "./context.ts";
 
@@ -17,6 +17,16 @@ export interface Grant extends Lifetime {
   renew(options: CallOptions): Promise<Lifetime>;
   /** Aborts if the credential must be replaced early. */
   readonly superseded?: AbortSignal;
+  /** If given, renewals go on after the replacement, until this aborts. */
+  readonly released?: AbortSignal;
+  /** The part of `ttlSeconds` that had passed when the credential was acquired. */
+  readonly ageSeconds?: number;
+}
+
+/** The bounds of the pause between failed replacements. */
+export interface Backoff {
+  readonly minMs?: number;
+  readonly maxMs: number;
 }
 
 /** A credential is renewed or replaced when this share of its TTL is left, or up to the jitter earlier. */
@@ -24,20 +34,27 @@ const RESERVE_SHARE = 1 / 3;
 const JITTER_SHARE = 1 / 10;
 /** Prevents a busy loop if the server grants almost no time. */
 const PAUSE_MS_MIN = 200;
-const BACKOFF_MS_MAX = 10_000;
+const BACKOFF: Backoff = { maxMs: 10_000 };
+/** In an outage, renewals are tried until this time is left, or half of the reserve if that is less. */
+const REPLACEMENT_MS = 30_000;
 
 export class Keeper {
   readonly #context: Context;
   readonly #acquire: (signal: AbortSignal) => Promise<Grant>;
   readonly #stop: AbortController;
+  readonly #backoff: Backoff;
   /** Ends the background work for the current credential. */
-  #term: AbortController | undefined;
+  #term: AbortController;
+  /** The term whose replacement is being retried. */
+  #ended: AbortController | undefined;
   #replacing: Promise<void> | undefined;
 
-  constructor(context: Context, acquire: (signal: AbortSignal) => Promise<Grant>) {
+  constructor(context: Context, acquire: (signal: AbortSignal) => Promise<Grant>, backoff: Backoff = BACKOFF) {
     this.#context = context;
     this.#acquire = acquire;
     this.#stop = linkedController(context.closed);
+    this.#term = linkedController(this.#stop.signal);
+    this.#backoff = backoff;
   }
 
   /** Acquires the first credential or the next one. Simultaneous calls share one replacement. */
@@ -46,6 +63,11 @@ export class Keeper {
       this.#replacing = undefined;
     });
     return this.#replacing;
+  }
+
+  /** Acquires the first credential or the next one in the background, and tries until that succeeds. */
+  insist(): void {
+    void this.#replaceUntilDone(this.#term);
   }
 
   /** Resolves once no replacement is in progress. */
@@ -62,16 +84,21 @@ export class Keeper {
     const grant = await this.#acquire(signal);
     const term = linkedController(signal);
     // Renewals start first: adopting may take long, for example to drain a pool.
-    const due = this.#renewUntilDue(grant, startMs, linkedController(term.signal, grant.superseded).signal);
+    const current = linkedController(term.signal, grant.superseded).signal;
+    const renewing = grant.released === undefined ? current : linkedController(signal, grant.released).signal;
+    const due = Promise.race([
+      this.#renewUntilDue(grant, startMs - (grant.ageSeconds ?? 0) * 1000, renewing),
+      new Promise((resolve) => onAbort(current, () => resolve(undefined))),
+    ]);
     try {
       await grant.adopt();
     } catch (error) {
       term.abort();
       throw error;
     }
-    this.#term?.abort();
+    this.#term.abort();
     this.#term = term;
-    void due.then(() => this.#replaceUntilDone(term.signal));
+    void due.then(() => this.#replaceUntilDone(term));
   }
 
   /** Resolves when the credential must be replaced, or `signal` aborts. */
@@ -84,8 +111,8 @@ export class Keeper {
     for (;;) {
       const reserveMs = fullMs * (RESERVE_SHARE + (JITTER_SHARE * random.below(1000)) / 1000);
       await this.#sleepUntil(Math.max(endMs - reserveMs, clock.monotonicMs() + PAUSE_MS_MIN), signal);
-      // Half of the reserve is kept for the replacement.
-      const renewed = renewable ? await this.#renew(grant, endMs - reserveMs / 2, signal) : undefined;
+      const untilMs = endMs - Math.min(reserveMs / 2, REPLACEMENT_MS);
+      const renewed = renewable ? await this.#renew(grant, untilMs, signal) : undefined;
       if (renewed === undefined) return;
       const ttlMs = renewed.ttlSeconds * 1000;
       endMs = renewed.startMs + ttlMs;
@@ -109,26 +136,29 @@ export class Keeper {
       } catch (error) {
         if (!signal.aborted) report(asError(error));
         if (!isRetryable(error)) break;
-        await this.#sleepUntil(Math.min(untilMs, this.#nextTryMs(failures)), signal);
+        await this.#sleepUntil(Math.min(untilMs, this.#nextTryMs(failures, BACKOFF)), signal);
       }
     }
     return undefined;
   }
 
   /** A successful replacement aborts `term`. */
-  async #replaceUntilDone(term: AbortSignal): Promise<void> {
+  async #replaceUntilDone(ended: AbortController): Promise<void> {
+    const term = ended.signal;
+    if (this.#ended === ended || term.aborted) return;
+    this.#ended = ended;
     for (let failures = 0; !term.aborted; failures++) {
       try {
         await this.replace();
       } catch (error) {
         if (!term.aborted) this.#context.report(asError(error));
-        await this.#sleepUntil(this.#nextTryMs(failures), term);
+        await this.#sleepUntil(this.#nextTryMs(failures, this.#backoff), term);
       }
     }
   }
 
-  #nextTryMs(failures: number): number {
-    return this.#context.clock.monotonicMs() + backoffMs(this.#context, { failures, maxMs: BACKOFF_MS_MAX });
+  #nextTryMs(failures: number, backoff: Backoff): number {
+    return this.#context.clock.monotonicMs() + backoffMs(this.#context, { failures, ...backoff });
   }
 
   async #sleepUntil(atMs: number, signal: AbortSignal): Promise<void> {

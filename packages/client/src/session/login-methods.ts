@@ -1,11 +1,20 @@
 /** The login methods for the option `auth`. */
-import { readFile } from "node:fs/promises";
+import { readFile, realpath, rm } from "node:fs/promises";
 import { asError } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
-import type { JsonObject, LoginMethod } from "../types.ts";
+import type { JsonObject, LoginMethod, LoginTools } from "../types.ts";
 
 /** A credential, a file that contains it, or a function that returns it. Each login reads it again. */
-export type SecretSource = string | { readonly file: string } | (() => string | Promise<string>);
+export type SecretSource = string | SecretFile | (() => string | Promise<string>);
+
+interface SecretFile {
+  readonly file: string;
+  /**
+   * Removes the file after reading it. Later logins use the same credential until the file is there again.
+   * With `target`, a symbolic link stays and the file that it names is removed.
+   */
+  readonly remove?: boolean | "target" | undefined;
+}
 
 interface Mounted {
   /** The method's path below `auth/`. Default: the method's name. */
@@ -17,8 +26,15 @@ interface PasswordOptions extends Mounted {
   readonly password: SecretSource;
 }
 
+interface AppRoleOptions extends Mounted {
+  readonly roleId: SecretSource;
+  readonly secretId?: SecretSource | undefined;
+  /** `secretId` is a wrapping token that was created at this path, such as `auth/approle/role/app/secret-id`. */
+  readonly wrappedBy?: string | undefined;
+}
+
 export interface LoginMethods {
-  approle(options: Mounted & { readonly roleId: SecretSource; readonly secretId?: SecretSource }): LoginMethod;
+  approle(options: AppRoleOptions): LoginMethod;
   /** Logs in as a Kubernetes service account. By default, `jwt` is the token of the pod's service account. */
   kubernetes(options: Mounted & { readonly role: string; readonly jwt?: SecretSource }): LoginMethod;
   jwt(options: Mounted & { readonly role?: string; readonly jwt: SecretSource }): LoginMethod;
@@ -38,10 +54,11 @@ const SERVICE_ACCOUNT_TOKEN = { file: "/var/run/secrets/kubernetes.io/serviceacc
  * ```
  */
 export const auth: LoginMethods = {
-  approle({ mount = "approle", roleId, secretId }) {
-    return post(`${mount}/login`, async () => ({
+  approle({ mount = "approle", roleId, secretId, wrappedBy }) {
+    const unwrapped = wrappedBy === undefined ? undefined : unwrapper(wrappedBy);
+    return post(`${mount}/login`, async (tools) => ({
       role_id: await read(roleId),
-      secret_id: secretId && (await read(secretId)),
+      secret_id: secretId && (await (unwrapped ? unwrapped(await read(secretId), tools) : read(secretId))),
     }));
   },
   kubernetes({ mount = "kubernetes", role, jwt = SERVICE_ACCOUNT_TOKEN }) {
@@ -60,21 +77,45 @@ export const auth: LoginMethods = {
     return auth.userpass({ mount, username, password });
   },
   token(source) {
-    return async () => ({ token: await read(source) });
+    return Object.assign(async () => ({ token: await read(source) }), { followsFile: typeof source === "object" });
   },
 };
 
-function post(path: string, data: () => Promise<JsonObject>): LoginMethod {
-  return async () => ({ path: `auth/${path.replace("//", "/")}`, data: await data() });
+function post(path: string, data: (tools: LoginTools | undefined) => Promise<JsonObject>): LoginMethod {
+  return async (tools) => ({ path: `auth/${path.replace("//", "/")}`, data: await data(tools) });
 }
+
+/** A wrapping token works once, so its secret ID is remembered for later logins. */
+function unwrapper(creationPath: string): (wrappingToken: string, tools: LoginTools | undefined) => Promise<unknown> {
+  let last: { readonly wrappingToken: string; readonly secretId: unknown } | undefined;
+  return async (wrappingToken, tools) => {
+    if (tools === undefined) throw new ClientOptionsError("only a client can unwrap a secret ID");
+    if (last?.wrappingToken !== wrappingToken) {
+      last = { wrappingToken, secretId: (await tools.unwrap(wrappingToken, creationPath))["secret_id"] };
+    }
+    return last.secretId;
+  };
+}
+
+/** The contents of the files that were removed after reading. */
+const removed = new WeakMap<SecretFile, string>();
 
 async function read(source: SecretSource | undefined): Promise<string> {
   if (source === undefined) throw new ClientOptionsError("a credential of the login method is undefined");
   if (typeof source === "string") return source;
   if (typeof source === "function") return source();
   try {
-    return (await readFile(source.file, "utf8")).replace(/\r?\n$/, "");
+    const text = (await readFile(source.file, "utf8")).replace(/\r?\n$/, "");
+    if (text === "") throw new Error(`${source.file} is empty`);
+    if (source.remove) {
+      removed.set(source, text);
+      // A file on a read-only volume cannot be removed, which must not prevent the login.
+      await rm(source.remove === "target" ? await realpath(source.file) : source.file).catch(() => undefined);
+    }
+    return text;
   } catch (cause) {
+    const text = removed.get(source);
+    if (text !== undefined) return text;
     throw new ClientOptionsError(`the login credential cannot be read: ${asError(cause).message}`, { cause });
   }
 }

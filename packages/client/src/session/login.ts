@@ -1,19 +1,34 @@
-/** The calls that obtain and renew the client's own token. */
-import { LogicalService, Operation, TokenService } from "@strongroom/proto";
-import { fromUtf8, present, utf8 } from "@strongroom/runtime";
+/** Obtains the client's own token, over either transport. */
 import { ResponseError } from "../errors.ts";
 import { checkToken } from "../settings.ts";
-import type { Caller } from "../transport/caller.ts";
-import type { CallOptions, LoginMethod } from "../types.ts";
+import type { CallOptions, JsonObject, LoginMethod, LoginTools } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
 import type { Lifetime } from "./keeper.ts";
 import { uuidV7 } from "./uuid-v7.ts";
 
-interface Login extends Lifetime {
+export interface Login extends Lifetime {
   readonly token: string;
+  /** True if the login created the token, false if the method returned an existing one. */
+  readonly created: boolean;
 }
 
-interface LoginBody {
+/** The requests that a transport makes for logins. */
+export interface TokenCalls {
+  /** Writes to a path, and returns the body of the response. */
+  post(request: LoginRequest, options: CallOptions): Promise<LoginBody>;
+  lookUp(token: string, options: CallOptions): Promise<Lifetime>;
+  renew(token: string, options: CallOptions): Promise<Lifetime>;
+}
+
+interface LoginRequest {
+  readonly path: string;
+  readonly data: JsonObject;
+  readonly token?: string | undefined;
+  readonly requestId: string;
+}
+
+export interface LoginBody {
+  readonly data?: JsonObject | null;
   readonly auth?: {
     readonly client_token: string;
     readonly lease_duration: number;
@@ -21,35 +36,30 @@ interface LoginBody {
   } | null;
 }
 
-export async function logIn(caller: Caller, method: LoginMethod, context: Context): Promise<Login> {
+export async function logIn(calls: TokenCalls, method: LoginMethod, context: Context): Promise<Login> {
   const options = { deadlineMs: context.deadlineMs, signal: context.closed };
-  const given = await waitFor(context, method(), options);
-  if ("token" in given) return lookUp(caller, given.token, options);
-  const request = {
-    operation: Operation.WRITE,
-    path: given.path,
-    body: utf8(JSON.stringify(given.data)),
-    // With the key, retries use a single-use secret ID only once.
-    requestId: uuidV7(context.clock.wallMs(), context.entropy),
+  // With the idempotency key, retries use a single-use secret ID only once.
+  const post = (path: string, data: JsonObject, token?: string): Promise<LoginBody> =>
+    calls.post({ path, data, token, requestId: uuidV7(context.clock.wallMs(), context.entropy) }, options);
+  const tools: LoginTools = {
+    async unwrap(token, creationPath) {
+      checkToken(token);
+      const { data } = await post("sys/wrapping/lookup", { token });
+      if (data?.["creation_path"] !== creationPath) {
+        throw new ResponseError(`the wrapping token was not created at ${creationPath}, so it is not used`);
+      }
+      return (await post("sys/wrapping/unwrap", {}, token)).data ?? {};
+    },
   };
-  const { body } = await caller.call(LogicalService.method.execute, request, { write: false }, options);
-  const { auth } = JSON.parse(fromUtf8(body) || "{}") as LoginBody;
+  const given = await waitFor(context, method(tools), options);
+  if ("token" in given) {
+    checkToken(given.token);
+    return { ...(await calls.lookUp(given.token, options)), token: given.token, created: false };
+  }
+  const { auth } = await post(given.path, given.data);
   if (!auth?.client_token) {
     throw new ResponseError(`${given.path} returned no token: it is not a login, or it requires a second factor`);
   }
   const ttlSeconds = auth.lease_duration || Number.POSITIVE_INFINITY;
-  return { token: auth.client_token, ttlSeconds, renewable: auth.renewable };
-}
-
-export async function renewToken(caller: Caller, token: string, options: CallOptions): Promise<Lifetime> {
-  const { info } = await caller.call(TokenService.method.renewSelf, {}, { write: false, token }, options);
-  const { ttlSeconds, renewable } = present(info, "the response describes the token");
-  return { ttlSeconds: Number(ttlSeconds), renewable };
-}
-
-async function lookUp(caller: Caller, token: string, options: CallOptions): Promise<Login> {
-  checkToken(token);
-  const { info, expireTime } = await caller.call(TokenService.method.lookupSelf, {}, { write: false, token }, options);
-  const { ttlSeconds, renewable } = present(info, "the response describes the token");
-  return { token, renewable, ttlSeconds: expireTime === undefined ? Number.POSITIVE_INFINITY : Number(ttlSeconds) };
+  return { token: auth.client_token, ttlSeconds, renewable: auth.renewable, created: true };
 }

@@ -1,14 +1,15 @@
-/** Makes calls with the client's token. With a login method, it keeps that token valid. */
+/** Makes gRPC calls with the client's token. With a login method, it keeps that token valid. */
 import type { DescMessage, MessageInitShape, MessageShape } from "@strongroom/proto";
 import { AbortedError, ClientOptionsError, OutcomeUnknownError } from "../errors.ts";
 import type { Caller } from "../transport/caller.ts";
 import type { UnaryMethod } from "../transport/channel.ts";
 import { isInvalidToken } from "../transport/failure.ts";
-import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, LoginMethod, WriteOptions } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
-import { type Grant, Keeper } from "./keeper.ts";
-import { logIn, renewToken } from "./login.ts";
+import { grpcTokenCalls } from "./grpc-token-calls.ts";
+import { Keeper } from "./keeper.ts";
+import { logIn } from "./login.ts";
+import { TokenSession } from "./token-session.ts";
 import { isUuidV7, uuidV7 } from "./uuid-v7.ts";
 
 /** Refused calls cause at most one login in this time. */
@@ -16,34 +17,24 @@ const LOGIN_INTERVAL_MS = 1000;
 /** Servers refuse older idempotency keys. */
 const REQUEST_ID_MS = 600_000;
 
-export class Session {
+export class Session extends TokenSession {
   readonly caller: Caller;
-  readonly context: Context;
-  readonly #closed = linkedController();
   readonly #keeper: Keeper | undefined;
   /**
    * Writes that may have taken effect, by idempotency key. A key is valid for one token, so a repetition must use the
    * first attempt's token even after a new login.
    */
   readonly #unsettled = new Map<string, { readonly token: string | undefined; readonly error: Error }>();
-  #token: string | undefined;
-  #tokenReplaced = linkedController();
   #lastRecovery: { readonly startMs: number; readonly login: Promise<void> } | undefined;
 
   constructor(caller: Caller, identity: LoginMethod | string | undefined, context: Omit<Context, "closed">) {
+    super(typeof identity === "function" ? undefined : identity, context);
     this.caller = caller;
-    this.context = { ...context, closed: this.#closed.signal };
-    if (typeof identity === "function") this.#keeper = new Keeper(this.context, () => this.#logIn(identity));
-    else this.#token = identity;
-  }
-
-  get token(): string | undefined {
-    return this.#token;
-  }
-
-  /** Aborts when a login replaces the current token. */
-  get tokenReplaced(): AbortSignal {
-    return this.#tokenReplaced.signal;
+    if (typeof identity !== "function") return;
+    const calls = grpcTokenCalls(caller);
+    this.#keeper = new Keeper(this.context, async () =>
+      this.grantOf(await logIn(calls, identity, this.context), calls),
+    );
   }
 
   /** Logs in, if there is a login method. A failure closes the session. */
@@ -62,7 +53,7 @@ export class Session {
     request: MessageInitShape<I>,
     options: CallOptions,
   ): Promise<MessageShape<O>> {
-    return this.#withToken(options, (token, limits) =>
+    return this.withToken(options, (token, limits) =>
       this.caller.call(method, request, { write: false, token }, limits),
     );
   }
@@ -82,7 +73,7 @@ export class Session {
         throw isInvalidToken(error) ? earlier.error : error;
       });
     }
-    return this.#withToken(options, (token, limits) =>
+    return this.withToken(options, (token, limits) =>
       send(token, limits).catch((error: unknown) => {
         if (this.#keeper !== undefined && (error instanceof OutcomeUnknownError || error instanceof AbortedError)) {
           this.#unsettled.set(requestId, { token, error });
@@ -100,55 +91,19 @@ export class Session {
     return requestId;
   }
 
-  /** Logs in again if `error` says that `token` is invalid. Throws `error` if that does not yield another token. */
-  async recover(error: unknown, token: string | undefined, options: CallOptions): Promise<void> {
+  override async recover(error: unknown, token: string | undefined, options: CallOptions): Promise<void> {
     if (this.#keeper === undefined || !isInvalidToken(error)) throw error;
-    if (token !== this.#token) return;
+    if (token !== this.token) return;
     const nowMs = this.context.clock.monotonicMs();
     if (this.#lastRecovery === undefined || nowMs - this.#lastRecovery.startMs >= LOGIN_INTERVAL_MS) {
       this.#lastRecovery = { startMs: nowMs, login: this.#keeper.replace() };
     }
     await waitFor(this.context, this.#lastRecovery.login, options);
-    if (token === this.#token) throw error;
+    if (token === this.token) throw error;
   }
 
-  close(): void {
-    this.#closed.abort();
+  override close(): void {
+    super.close();
     this.caller.close();
-  }
-
-  async #withToken<T>(
-    options: CallOptions,
-    send: (token: string | undefined, limits: CallOptions) => Promise<T>,
-  ): Promise<T> {
-    const { clock, deadlineMs } = this.context;
-    const endMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMs);
-    const token = this.#token;
-    try {
-      return await send(token, options);
-    } catch (error) {
-      const rest = (): CallOptions => ({
-        signal: options.signal,
-        deadlineMs: Math.max(1, endMs - clock.monotonicMs()),
-      });
-      await this.recover(error, token, rest());
-      return send(this.#token, rest());
-    }
-  }
-
-  /** The previous token is left to expire: running calls and its leases still depend on it. */
-  async #logIn(method: LoginMethod): Promise<Grant> {
-    const { token, ...lifetime } = await logIn(this.caller, method, this.context);
-    return {
-      ...lifetime,
-      renew: (options) => renewToken(this.caller, token, options),
-      adopt: () => {
-        if (token === this.#token) return;
-        const replaced = this.#tokenReplaced;
-        this.#token = token;
-        this.#tokenReplaced = linkedController();
-        replaced.abort();
-      },
-    };
   }
 }

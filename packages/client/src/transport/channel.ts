@@ -14,6 +14,7 @@ import { asError, type Timers } from "@strongroom/runtime";
 import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
 import { channelSecurity, type Trust } from "./credentials.ts";
+import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
 import { onAbort } from "./signals.ts";
 
@@ -50,14 +51,6 @@ export type StreamMethod<I extends DescMessage, O extends DescMessage> = DescMet
   readonly input: I;
   readonly output: O;
 };
-
-export interface StreamLimits {
-  readonly signal: AbortSignal;
-  /** The longest wait for the first message. */
-  readonly firstMs: number;
-  /** The longest wait for each further message. */
-  readonly silenceMs: number;
-}
 
 export interface Try {
   readonly metadata: Metadata;

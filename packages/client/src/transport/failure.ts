@@ -1,7 +1,8 @@
 /** Classifies the failure of one attempt, and what it means for the next. */
-import { type ServiceError, status } from "@grpc/grpc-js";
+import type { ServiceError } from "@grpc/grpc-js";
 import {
   CallError,
+  type CallFailure,
   CheckAndSetError,
   NotCommittedError,
   OutcomeUnknownError,
@@ -9,6 +10,7 @@ import {
   SealedError,
   UnavailableError,
 } from "../errors.ts";
+import { status } from "./grpc-status.ts";
 
 /** The trailing metadata with an error's stable code. */
 const CODE_METADATA = "strongroom-code";
@@ -57,7 +59,12 @@ export function readFailure(thrown: Error, address: string): Failure {
   if (typeof remoteCode !== "string") return unspoken(thrown, address);
   const recordedAs = thrown.metadata.get(REQUEST_ID_METADATA)[0]?.toString();
   const failure = { code: remoteCode, address, grpcStatus: thrown.code, recordedAs, cause: thrown };
-  return { error: errorOf(thrown.details, failure), kind: RETRIED[remoteCode] ?? "final" };
+  return refusal(thrown.details, failure);
+}
+
+/** The failure that a server reported with its code. */
+export function refusal(message: string, failure: CallFailure): Failure {
+  return { error: errorOf(message, failure), kind: RETRIED[failure.code] ?? "final" };
 }
 
 /** True if the token is unknown, expired or revoked. As in Vault, only the text distinguishes a refusal by policy. */
@@ -80,11 +87,12 @@ export async function ifFound<T>(response: Promise<T>): Promise<T | undefined> {
 }
 
 /** Statuses that grpc-js gives a call whose connection broke. */
-const BROKEN: ReadonlySet<status> = new Set([status.CANCELLED, status.UNKNOWN, status.INTERNAL]);
+const BROKEN: ReadonlySet<number> = new Set([status.CANCELLED, status.UNKNOWN, status.INTERNAL]);
 
 /** A failure without a response of Strongroom: a broken connection, a time-out, or an error of gRPC itself. */
 function unspoken(thrown: TryError, address: string): Failure {
-  const { code: grpcStatus, details } = thrown;
+  const { details } = thrown;
+  const grpcStatus: number = thrown.code;
   const kind = thrown.sent ? "uncertain" : "clean";
   const unavailable = (message: string): CallError =>
     new UnavailableError(message, { code: "unavailable", address, grpcStatus, cause: thrown });
@@ -100,7 +108,7 @@ function unspoken(thrown: TryError, address: string): Failure {
   return { error: new CallError(details, { code: "refused", address, grpcStatus, cause: thrown }), kind: "final" };
 }
 
-function errorOf(message: string, failure: ConstructorParameters<typeof CallError>[1]): CallError {
+function errorOf(message: string, failure: CallFailure): CallError {
   switch (failure.code) {
     case "permission_denied":
     case "missing_token":

@@ -6,16 +6,20 @@ export interface HttpConnection {
   /** The URLs of the nodes or of a load balancer, at least one. Requests fail over between them. */
   readonly addresses: readonly string[];
   readonly namespace?: string | undefined;
-  /** The trusted CAs in PEM. Default: those of the system. */
-  readonly caCert?: string | undefined;
-  /** The client certificate in PEM. A function is called for each request, so that the certificate can change. */
+  /** The trusted CAs in PEM. Default: those of the system. A function is called for each request. */
+  readonly caCert?: string | (() => string) | undefined;
+  /** The client certificate in PEM. */
   readonly clientCert?: string | (() => string) | undefined;
   readonly clientKey?: string | (() => string) | undefined;
   /** The name that the server's certificate must have. Default: the host of the address. */
   readonly serverName?: string | undefined;
   readonly skipVerify?: boolean | undefined;
+  /** Headers for every request, such as those that a proxy needs. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   /** The time limit of a request, including its retries. Default: 10 s. */
   readonly deadlineMs?: number | undefined;
+  /** The most attempts of a request, on all nodes together. Default: as many as fit into its time. */
+  readonly maxTries?: number | undefined;
 }
 
 export interface RawRequest {

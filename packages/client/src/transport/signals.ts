@@ -1,8 +1,8 @@
 /** Helpers for abort signals. `AbortSignal.any` is avoided: on Node 20 it leaks memory with a long-lived signal. */
 import { setMaxListeners } from "node:events";
-import { status } from "@grpc/grpc-js";
 import type { Cancel } from "@strongroom/runtime";
 import { AbortedError } from "../errors.ts";
+import { status } from "./grpc-status.ts";
 
 /** Calls `action` when `signal` aborts, or at once if it has. */
 export function onAbort(signal: AbortSignal | undefined, action: () => void): Cancel {

@@ -1,0 +1,237 @@
+/** A session over HTTP for programs that run unattended: it logs in in the background, and tries until that succeeds. */
+import { asError, sleep } from "@strongroom/runtime";
+import { ClientOptionsError } from "../errors.ts";
+import { checkNamespace } from "../settings.ts";
+import { isInvalidToken } from "../transport/failure.ts";
+import type { ApiReply, ApiRequest, HttpCaller } from "../transport/http-caller.ts";
+import { linkedController } from "../transport/signals.ts";
+import type { CallOptions, JsonObject, LoginMethod } from "../types.ts";
+import { type Context, waitFor } from "./context.ts";
+import { ENDLESS, httpTokenCalls } from "./http-token-calls.ts";
+import { type Backoff, type Grant, Keeper, type Lifetime } from "./keeper.ts";
+import { type Login, logIn, type TokenCalls } from "./login.ts";
+import { type ResumeOptions, resume } from "./resume.ts";
+import { TokenSession } from "./token-session.ts";
+
+export interface HttpIdentity {
+  readonly method: LoginMethod | undefined;
+  /** The namespace of the login, if it is not the connection's. */
+  readonly namespace: string | undefined;
+  /** A token that an earlier process created. It is used in place of the first login if it is still valid. */
+  readonly savedToken: string | undefined;
+  readonly backoff: Backoff | undefined;
+  /** An existing token is not looked up, and so not renewed, before `keepAlive`. That saves one of its uses. */
+  readonly defersLookup: boolean;
+  /** Called when the session has a new token. */
+  readonly onLogin: (login: Login) => void;
+  readonly onRenewal: () => void;
+}
+
+/** A server that refuses each new token at once must not cause a flood of logins. */
+const LOGIN_INTERVAL_MS = 1000;
+const TOKEN_FILE_POLL_MS = 2000;
+
+export class HttpSession extends TokenSession {
+  readonly caller: HttpCaller;
+  readonly #identity: HttpIdentity;
+  readonly #calls: TokenCalls;
+  readonly #keeper: Keeper | undefined;
+  #savedToken: string | undefined;
+  /** The monotonic time at which the token ends. */
+  #endMs = Number.NEGATIVE_INFINITY;
+  /** True while there is no token, or the server has refused it. */
+  #lost = true;
+  #loginError: Error | undefined;
+  #lastLoginMs = Number.NEGATIVE_INFINITY;
+  /** Resolves when the running or next login has succeeded or failed. */
+  #attempt = Promise.withResolvers<void>();
+  #isLookupDeferred = false;
+  #verifying: Promise<void> | undefined;
+
+  /** Starts to log in. Throws `ClientOptionsError`. */
+  constructor(caller: HttpCaller, identity: HttpIdentity, context: Omit<Context, "closed" | "deadlineMs">) {
+    super(undefined, { ...context, deadlineMs: caller.deadlineMs });
+    const { method, namespace, savedToken, backoff } = identity;
+    checkNamespace(namespace);
+    this.caller = caller;
+    this.#identity = identity;
+    this.#calls = httpTokenCalls(caller, namespace);
+    this.#savedToken = savedToken;
+    if (method === undefined) return;
+    this.#keeper = new Keeper(this.context, () => this.#acquire(method), backoff);
+    this.#keeper.insist();
+    if (method.followsFile === true) void this.#followFile(method);
+  }
+
+  /** True while the session has a token that has not ended. */
+  get isAuthenticated(): boolean {
+    return !this.#lost && this.context.clock.monotonicMs() < this.#endMs;
+  }
+
+  /** The failure of the last login, until one succeeds. */
+  get loginError(): Error | undefined {
+    return this.#loginError;
+  }
+
+  /** Resolves once there is a token that the server has not refused. Throws the error of the last login, if it failed. */
+  async authenticated(options: CallOptions = {}): Promise<void> {
+    if (this.#keeper === undefined) throw new ClientOptionsError("there is no login method");
+    if (this.#lost && this.#loginError === undefined) await this.nextLogin(options);
+    if (this.#lost) throw this.#loginError ?? new ClientOptionsError("this client is closed");
+  }
+
+  /** Resolves when the running or next login has succeeded or failed, or the session closes. */
+  nextLogin(options: CallOptions = {}): Promise<void> {
+    return this.context.closed.aborted ? Promise.resolve() : waitFor(this.context, this.#attempt.promise, options);
+  }
+
+  /** Logs in again, although the token may still be valid. */
+  logInAgain(): void {
+    this.#keeper?.insist();
+  }
+
+  /** Begins to renew a token whose lookup was deferred. */
+  keepAlive(): void {
+    if (this.#isLookupDeferred) this.logInAgain();
+  }
+
+  /** Makes a request that is harmless to repeat. The reply names the token that was used. */
+  async call(
+    request: ApiRequest,
+    options: CallOptions = {},
+  ): Promise<ApiReply & { readonly token: string | undefined }> {
+    const limits = { signal: this.context.closed, ...options };
+    await this.authenticated(limits);
+    return this.withToken(limits, async (token, rest) => ({
+      ...(await this.caller.call({ ...request, token }, rest)),
+      token,
+    }));
+  }
+
+  /** Yields the messages of a stream through failovers and logins. `request` is called for each connection. */
+  async *stream(request: () => ApiRequest, options: ResumeOptions): AsyncGenerator<JsonObject, void> {
+    await this.authenticated({ signal: options.signal });
+    const session = this;
+    yield* resume(
+      this,
+      async function* ({ token, ...limits }) {
+        // A stream would end with the old token, and a new one may have other policies.
+        const replaced = session.tokenReplaced;
+        const end = linkedController(limits.signal, replaced);
+        try {
+          yield* session.caller.stream({ ...request(), token }, { ...limits, signal: end.signal });
+        } catch (error) {
+          if (!replaced.aborted || limits.signal.aborted) throw error;
+        } finally {
+          end.abort();
+        }
+      },
+      options,
+    );
+  }
+
+  /** Asks the server whether the token is still valid, and starts a login if it is not. Throws if it cannot tell. */
+  verify(): Promise<void> {
+    const { token } = this;
+    if (token === undefined || this.#lost) return Promise.resolve();
+    this.#verifying ??= this.#verify(token).finally(() => {
+      this.#verifying = undefined;
+    });
+    return this.#verifying;
+  }
+
+  override async recover(error: unknown, token: string | undefined, options: CallOptions): Promise<void> {
+    if (!isInvalidToken(error)) throw error;
+    // A valid token is refused with the same words in a namespace that it may not enter.
+    if (token === this.token) await waitFor(this.context, this.verify(), options);
+    await this.authenticated(options);
+    if (token === this.token) throw error;
+  }
+
+  override close(): void {
+    super.close();
+    this.caller.close();
+    this.#attempt.resolve();
+  }
+
+  async #verify(token: string): Promise<void> {
+    try {
+      await this.#calls.lookUp(token, { signal: this.context.closed });
+    } catch (error) {
+      if (!isInvalidToken(error)) throw error;
+      if (token !== this.token) return;
+      this.#lost = true;
+      this.logInAgain();
+    }
+  }
+
+  async #acquire(method: LoginMethod): Promise<Grant> {
+    const { clock, timers, closed } = this.context;
+    const pauseMs = this.#lastLoginMs + LOGIN_INTERVAL_MS - clock.monotonicMs();
+    if (this.#lost && pauseMs > 0) await sleep(timers, pauseMs, closed);
+    const startMs = clock.monotonicMs();
+    const defers = this.#identity.defersLookup && this.token === undefined;
+    const skipLookup = async (): Promise<Lifetime> => {
+      this.#isLookupDeferred = true;
+      return ENDLESS;
+    };
+    this.#isLookupDeferred = false;
+    const calls = defers ? { ...this.#calls, lookUp: skipLookup } : this.#calls;
+    try {
+      return this.#grant((await this.#resume()) ?? (await logIn(calls, method, this.context)), startMs);
+    } catch (error) {
+      this.#endAttempt(asError(error));
+      throw error;
+    }
+  }
+
+  async #resume(): Promise<Login | undefined> {
+    const token = this.#savedToken;
+    if (token === undefined) return undefined;
+    const lifetime = await this.#calls.lookUp(token, { signal: this.context.closed }).catch((error: unknown) => {
+      if (!isInvalidToken(error)) throw error;
+    });
+    this.#savedToken = undefined;
+    return lifetime ? { ...lifetime, token, created: true } : undefined;
+  }
+
+  #grant(login: Login, startMs: number): Grant {
+    const { clock } = this.context;
+    const grant = this.grantOf(login, this.#calls);
+    return {
+      ...grant,
+      renew: async (options) => {
+        const nowMs = clock.monotonicMs();
+        const lifetime = await grant.renew(options);
+        if (login.token === this.token) this.#endMs = nowMs + lifetime.ttlSeconds * 1000;
+        this.#identity.onRenewal();
+        return lifetime;
+      },
+      adopt: () => {
+        const isNew = login.token !== this.token;
+        this.#endMs = startMs + login.ttlSeconds * 1000;
+        this.#lastLoginMs = clock.monotonicMs();
+        this.#lost = false;
+        this.#endAttempt(undefined);
+        void grant.adopt();
+        if (isNew) this.#identity.onLogin(login);
+      },
+    };
+  }
+
+  #endAttempt(error: Error | undefined): void {
+    this.#loginError = error;
+    this.#attempt.resolve();
+    this.#attempt = Promise.withResolvers();
+  }
+
+  async #followFile(method: LoginMethod): Promise<void> {
+    const { backgroundTimers, closed } = this.context;
+    while (!closed.aborted) {
+      await sleep(backgroundTimers, TOKEN_FILE_POLL_MS, closed);
+      // The token stays in use while its file is missing.
+      const given = await method().catch(() => undefined);
+      if (given !== undefined && "token" in given && given.token !== this.token) this.logInAgain();
+    }
+  }
+}

@@ -1,0 +1,37 @@
+/** The HTTP requests that obtain and renew the client's own token. */
+import { PermissionDeniedError } from "../errors.ts";
+import { isInvalidToken } from "../transport/failure.ts";
+import type { HttpCaller } from "../transport/http-caller.ts";
+import type { Lifetime } from "./keeper.ts";
+import type { LoginBody, TokenCalls } from "./login.ts";
+
+/** Stands for the lifetime of a token whose end is unknown. */
+export const ENDLESS: Lifetime = { ttlSeconds: Number.POSITIVE_INFINITY, renewable: false };
+
+/** `namespace` is the token's, if it is not the connection's. */
+export function httpTokenCalls(caller: HttpCaller, namespace: string | undefined): TokenCalls {
+  return {
+    async post(request, options) {
+      return (await caller.call({ ...request, method: "POST", namespace }, options)).body;
+    },
+    async lookUp(token, options) {
+      try {
+        const { body } = await caller.call(
+          { method: "GET", path: "auth/token/lookup-self", token, namespace },
+          options,
+        );
+        const { ttl, expire_time: expireTime, renewable } = (body as LoginBody).data ?? {};
+        return { ttlSeconds: expireTime ? Number(ttl) : Number.POSITIVE_INFINITY, renewable: renewable === true };
+      } catch (error) {
+        if (!(error instanceof PermissionDeniedError) || isInvalidToken(error)) throw error;
+        // A token without the default policy is valid, but cannot know its end.
+        return ENDLESS;
+      }
+    },
+    async renew(token, options) {
+      const { body } = await caller.call({ method: "POST", path: "auth/token/renew-self", token, namespace }, options);
+      const { auth } = body as LoginBody;
+      return { ttlSeconds: auth?.lease_duration ?? 0, renewable: auth?.renewable === true };
+    },
+  };
+}

@@ -1,0 +1,72 @@
+/** A stream that continues on another node, or with another token. */
+import { sleep } from "@strongroom/runtime";
+import type { StreamLimits } from "../transport/failover.ts";
+import { isRetryable } from "../transport/failure.ts";
+import { linkedController } from "../transport/signals.ts";
+import type { CallOptions } from "../types.ts";
+import { backoffMs } from "./context.ts";
+import type { TokenSession } from "./token-session.ts";
+
+/** `deadlineMs` limits the time without a connection. */
+export interface ResumeOptions extends CallOptions {
+  /** Called when a connection fails. The next message shows that the stream is connected again. */
+  readonly onDisconnect?: ((error: unknown) => void) | undefined;
+}
+
+/** Opens one connection, after the last message that the previous ones delivered. */
+type Open<Message> = (limits: StreamLimits & { readonly token: string | undefined }) => AsyncIterable<Message>;
+
+/** A node sends a message at least every 10 s. */
+const SILENCE_MS = 25_000;
+const BACKOFF_MS_MAX = 2000;
+
+/** Yields the messages of one connection after another. Ends when the session closes, and throws if a node refuses. */
+export async function* resume<Message>(
+  session: TokenSession,
+  open: Open<Message>,
+  options: ResumeOptions,
+): AsyncGenerator<Message, void> {
+  const { deadlineMs = Number.POSITIVE_INFINITY } = options;
+  const { context } = session;
+  const { clock, timers, closed } = context;
+  const stop = linkedController(closed, options.signal);
+  const { signal } = stop;
+  let failures = 0;
+  /** Undefined while the stream is connected. */
+  let giveUpMs: number | undefined;
+  const leftMs = (): number => {
+    giveUpMs ??= clock.monotonicMs() + deadlineMs;
+    return Math.max(0, giveUpMs - clock.monotonicMs());
+  };
+
+  /** Streams from one node. Returns if the token was replaced, and throws after any other end. */
+  async function* connect(): AsyncGenerator<Message, void> {
+    const { token } = session;
+    const firstMs = Math.min(leftMs(), context.deadlineMs, SILENCE_MS);
+    try {
+      for await (const message of open({ token, signal, firstMs, silenceMs: SILENCE_MS })) {
+        failures = 0;
+        giveUpMs = undefined;
+        yield message;
+      }
+    } catch (error) {
+      options.onDisconnect?.(error);
+      await session.recover(error, token, { signal, deadlineMs: leftMs() });
+    }
+  }
+
+  try {
+    for (;;) {
+      try {
+        yield* connect();
+      } catch (error) {
+        if (closed.aborted) return;
+        const pauseMs = backoffMs(context, { failures: failures++, maxMs: BACKOFF_MS_MAX });
+        if (!isRetryable(error) || pauseMs >= leftMs()) throw error;
+        await sleep(timers, pauseMs, signal);
+      }
+    }
+  } finally {
+    stop.abort();
+  }
+}

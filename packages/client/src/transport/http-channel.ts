@@ -1,0 +1,114 @@
+/** One node's HTTP listener. */
+import type { IncomingMessage } from "node:http";
+import { StringDecoder } from "node:string_decoder";
+import { describeNetworkFailure, NetworkError } from "@strongroom/network";
+import { type HttpClient, type HttpRequest, parseHttpUrl } from "@strongroom/network/http";
+import { type Timers, utf8 } from "@strongroom/runtime";
+import { ClientOptionsError } from "../errors.ts";
+import type { JsonObject } from "../types.ts";
+import type { StreamLimits } from "./failover.ts";
+import { parseObject, ReplyError } from "./http-failure.ts";
+import type { HttpConnection, RawReply, RawRequest } from "./http-types.ts";
+import { linkedController } from "./signals.ts";
+
+export interface HttpParts {
+  readonly timers: Timers;
+  /** Creates a client with connections of its own. */
+  readonly http: () => Pick<HttpClient, "send" | "open" | "close">;
+}
+
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
+const LINE_LENGTH_MAX = 4 * 1024 * 1024;
+
+export class HttpChannel {
+  /** The URL without a trailing slash. */
+  readonly address: string;
+  readonly #connection: HttpConnection;
+  readonly #parts: HttpParts;
+  readonly #client: ReturnType<HttpParts["http"]>;
+
+  /** Throws `ClientOptionsError` for an invalid address. */
+  constructor(address: string, connection: HttpConnection, parts: HttpParts) {
+    const url = parseHttpUrl(address);
+    if (url === undefined) throw new ClientOptionsError("an address must be a URL such as https://127.0.0.1:8200");
+    this.address = url.origin + url.pathname.replace(/\/$/, "");
+    this.#connection = connection;
+    this.#parts = parts;
+    this.#client = parts.http();
+  }
+
+  /** Tries a request once. Throws `NetworkError`. */
+  async send(request: RawRequest, limits: { tryMs: number; signal: AbortSignal | undefined }): Promise<RawReply> {
+    const end = linkedController(limits.signal);
+    const cancel = this.#parts.timers.after(Math.ceil(limits.tryMs), () => end.abort());
+    try {
+      return await this.#client.send(this.#request(request, end.signal));
+    } finally {
+      cancel();
+      end.abort();
+    }
+  }
+
+  /** Reads a response with one JSON object a line. Throws `NetworkError` or `ReplyError` when it ends or falls silent. */
+  async *stream(request: RawRequest, { signal, firstMs, silenceMs }: StreamLimits): AsyncGenerator<JsonObject, never> {
+    const { timers, http } = this.#parts;
+    // A stream must not occupy one of the connections that requests wait for.
+    const client = http();
+    const end = linkedController(signal);
+    let cancel = timers.after(firstMs, () => end.abort());
+    try {
+      const response = await client.open(this.#request(request, end.signal));
+      for await (const line of linesOf(response)) {
+        cancel();
+        yield messageOf(line, response);
+        cancel = timers.after(silenceMs, () => end.abort());
+      }
+      throw new NetworkError("the stream ended", { unsent: false });
+    } catch (cause) {
+      if (cause instanceof ReplyError || cause instanceof NetworkError) throw cause;
+      throw new NetworkError(describeNetworkFailure(cause), { unsent: false, cause });
+    } finally {
+      cancel();
+      end.abort();
+      client.close();
+    }
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  #request({ method, target, headers, body }: RawRequest, signal: AbortSignal): HttpRequest {
+    const { caCert, clientCert, clientKey, serverName, skipVerify } = this.#connection;
+    const [ca, cert, key] = [caCert, clientCert, clientKey].map((pem) => (typeof pem === "function" ? pem() : pem));
+    return {
+      method,
+      url: this.address + target,
+      headers,
+      body,
+      signal,
+      tls: { ca, cert, key, serverName, insecure: skipVerify },
+      followsRedirects: false,
+      maxResponseBytes: RESPONSE_BYTES_MAX,
+    };
+  }
+}
+
+/** Yields the lines, and at last any text without a line break. The body of an error has at least one line. */
+async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void> {
+  const decoder = new StringDecoder("utf8");
+  let rest = "";
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    const lines = (rest + decoder.write(chunk)).split("\n");
+    rest = lines.pop() ?? "";
+    if (rest.length > LINE_LENGTH_MAX) throw new NetworkError("a message is too long", { unsent: false });
+    yield* lines;
+  }
+  if (response.statusCode !== 200) yield rest;
+}
+
+function messageOf(line: string, { statusCode = 0, headers }: IncomingMessage): JsonObject {
+  const message = statusCode === 200 ? parseObject(line) : undefined;
+  if (message !== undefined && message["type"] !== "error") return message;
+  throw new ReplyError({ status: Number(message?.["status"] ?? statusCode), headers, body: utf8(line) });
+}
