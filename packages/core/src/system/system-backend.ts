@@ -81,6 +81,7 @@ import { unsealPath } from "./seal/unseal.ts";
 import type { CoreServices } from "./services.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
+import { leasesWatchPath } from "./streams/leases-watch.ts";
 import { monitorPath } from "./streams/monitor.ts";
 import { watchPath } from "./streams/watch.ts";
 import { websocketTicketPath } from "./streams/websocket-ticket.ts";
@@ -188,6 +189,7 @@ const NAMESPACE_PATHS = [
   leasesCountPath,
   leasesListPath,
   leasesLookupPath,
+  leasesWatchPath,
   leasesPath,
   lockedUsersPath,
   mfaValidatePath,
