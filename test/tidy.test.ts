@@ -35,7 +35,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   secrets: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap", "template"],
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
-  delivery: ["runtime", "client", "cloud"],
+  delivery: ["runtime", "network", "client", "cloud"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit"],
   api: ["runtime", "x509", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],

@@ -12,6 +12,7 @@ export {
   ResponseError,
   type SecretSource,
 } from "@strongroom/client/http";
+export { type AwsLoginOptions, awsLogin } from "./aws-login.ts";
 export { Delivery } from "./delivery.ts";
 export type {
   Activity,

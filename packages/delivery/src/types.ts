@@ -1,5 +1,5 @@
 /** What consumers of a delivery give and receive. */
-import type { HttpConnection, JsonObject, LoginMethod } from "@strongroom/client/http";
+import type { HttpConnection, HttpParts, JsonObject, LoginMethod } from "@strongroom/client/http";
 import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
 
 export interface DeliveryOptions {
@@ -8,14 +8,15 @@ export interface DeliveryOptions {
   readonly login?: LoginMethod | undefined;
   /** The namespace of the login, if it differs from the connection's. */
   readonly loginNamespace?: string | undefined;
-  /** The last text that `save` received. A state of another connection or format is ignored. */
+  /** The last text that `save` received. A state of another server, namespace or format is ignored. */
   readonly state?: string | undefined;
   /**
    * Stores the state, which contains the token and credentials in the clear. Calls never overlap. A new credential is
    * saved before it is delivered.
    */
   readonly save?: ((state: string) => Promise<void> | void) | undefined;
-  /** Receives the first token and each later one. It is called again, after a pause, if it throws. */
+  /** Receives the first token and each later one. It is called again, after a pause, if it throws. Other programs may
+   * then hold the token, so a replaced one is left to expire. */
   readonly onToken?: ((token: string) => Promise<void> | void) | undefined;
   /** Receives failures that belong to no subscription: of logins, renewals, watches and `save`. */
   readonly onError?: ((error: Error) => void) | undefined;
@@ -25,6 +26,8 @@ export interface DeliveryOptions {
   readonly overlapMs?: number | undefined;
   /** How often a secret is read that no watch covers. Default: 5 minutes. */
   readonly pollMs?: number | undefined;
+  /** With false, each secret is read once and no stream is opened. Leases are renewed, but not replaced. */
+  readonly follows?: boolean | undefined;
   /** The bounds of the pause between failed logins. Default: 100 ms and 10 s. */
   readonly loginBackoff?: { readonly minMs: number; readonly maxMs: number } | undefined;
 }
@@ -41,6 +44,7 @@ export interface DeliveryParts {
   readonly timers: Timers;
   readonly random: Random;
   readonly entropy: Entropy;
+  readonly http: HttpParts["http"];
 }
 
 export interface Consumer<Value> {
@@ -53,6 +57,8 @@ export interface Consumer<Value> {
   deliver(value: Value): Promise<void> | void;
   /** Receives each failure of `render` or `deliver`. Both are tried again after a growing pause. */
   failed?(error: Error): void;
+  /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
+  readonly pollMs?: number | undefined;
   /** Consumers with different scopes share no credential or certificate. */
   readonly scope?: string | undefined;
 }
@@ -78,6 +84,8 @@ export interface SecretOptions {
   readonly method?: "GET" | "POST" | "PUT" | undefined;
   /** Reads the path as it is given, without adding `data/`. */
   readonly exact?: boolean | undefined;
+  /** On KV version 2, takes the path for the name of a secret even if it begins with `data/` or `metadata/`. */
+  readonly isName?: boolean | undefined;
 }
 
 /** A response of the API. It is shared between consumers, which must not change it. */

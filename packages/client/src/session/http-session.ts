@@ -2,6 +2,7 @@
 import { asError, sleep } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import { checkNamespace } from "../settings.ts";
+import type { StreamLimits } from "../transport/failover.ts";
 import { isInvalidToken } from "../transport/failure.ts";
 import type { ApiReply, ApiRequest, HttpCaller } from "../transport/http-caller.ts";
 import { linkedController } from "../transport/signals.ts";
@@ -111,23 +112,7 @@ export class HttpSession extends TokenSession {
   /** Yields the messages of a stream through failovers and logins. `request` is called for each connection. */
   async *stream(request: () => ApiRequest, options: ResumeOptions): AsyncGenerator<JsonObject, void> {
     await this.authenticated({ signal: options.signal });
-    const session = this;
-    yield* resume(
-      this,
-      async function* ({ token, ...limits }) {
-        // A stream would end with the old token, and a new one may have other policies.
-        const replaced = session.tokenReplaced;
-        const end = linkedController(limits.signal, replaced);
-        try {
-          yield* session.caller.stream({ ...request(), token }, { ...limits, signal: end.signal });
-        } catch (error) {
-          if (!replaced.aborted || limits.signal.aborted) throw error;
-        } finally {
-          end.abort();
-        }
-      },
-      options,
-    );
+    yield* resume(this, ({ token, ...limits }) => this.#connect({ ...request(), token }, limits), options);
   }
 
   /** Asks the server whether the token is still valid, and starts a login if it is not. Throws if it cannot tell. */
@@ -152,6 +137,19 @@ export class HttpSession extends TokenSession {
     super.close();
     this.caller.close();
     this.#attempt.resolve();
+  }
+
+  /** Returns when the token is replaced: the stream would end with the old one, and the new one may have other policies. */
+  async *#connect(request: ApiRequest, limits: StreamLimits): AsyncGenerator<JsonObject, void> {
+    const replaced = this.tokenReplaced;
+    const end = linkedController(limits.signal, replaced);
+    try {
+      yield* this.caller.stream(request, { ...limits, signal: end.signal });
+    } catch (error) {
+      if (!replaced.aborted || limits.signal.aborted) throw error;
+    } finally {
+      end.abort();
+    }
   }
 
   async #verify(token: string): Promise<void> {

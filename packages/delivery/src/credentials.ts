@@ -1,0 +1,152 @@
+/**
+ * The leases and tokens of a delivery, from their issue to their end. A lease is revoked one overlap after its last
+ * holder has released it. A replaced token is revoked after its last lease.
+ */
+import { backoffMs, isRetryable, linkedController } from "@strongroom/client/http";
+import { asError, Slots, sleep } from "@strongroom/runtime";
+import { type Lease, tokenLease } from "./leases.ts";
+import type { Surroundings } from "./surroundings.ts";
+
+/** A lease in use. Its holders are its source while it is the newest, and each consumer whose target may contain it. */
+export interface Credential {
+  readonly lease: Lease;
+  /** The token that requested the lease, and whose end revokes it. */
+  readonly token: string | undefined;
+  readonly holders: Set<object>;
+  /** Aborts when renewals must stop. */
+  readonly released: AbortController;
+  /** The monotonic time at which the lease ends. */
+  endMs: number;
+  readonly onEnded: () => void;
+}
+
+const REVOCATIONS_AT_ONCE = 8;
+const REVOCATION_TRIES = 20;
+const BACKOFF_MS_MAX = 60_000;
+
+export class Credentials {
+  readonly #around: Surroundings;
+  readonly #live = new Set<Credential>();
+  /** The tokens that logins created. Each says whether it may be revoked once it has no lease. */
+  readonly #tokens = new Map<string, { readonly lease: Lease; isRetired: boolean }>();
+  readonly #slots = new Slots(REVOCATIONS_AT_ONCE);
+
+  constructor(around: Surroundings) {
+    this.#around = around;
+  }
+
+  get size(): number {
+    return this.#live.size;
+  }
+
+  add(parts: Pick<Credential, "lease" | "token" | "endMs" | "onEnded">, holder: object): Credential {
+    const credential = { ...parts, holders: new Set([holder]), released: linkedController() };
+    this.#live.add(credential);
+    return credential;
+  }
+
+  release(credential: Credential, holder: object): void {
+    if (credential.holders.delete(holder) && credential.holders.size === 0) void this.#retire(credential);
+  }
+
+  /** Registers a token that a login created. `isShared` tells whether other programs may have received it. */
+  async keepToken(token: string, namespace: string | undefined, isShared: () => boolean): Promise<void> {
+    const { session, context, stopped, overlapMs } = this.#around;
+    const lease = tokenLease(this.#around, { token, namespace, ttlSeconds: 0, renewable: false }, "auth/token");
+    const kept = { lease, isRetired: false };
+    this.#tokens.set(token, kept);
+    const current = linkedController(stopped, session.tokenReplaced).signal;
+    await new Promise((resolve) => current.addEventListener("abort", resolve));
+    // Requests that were sent with the token have ended after this time.
+    await sleep(context.timers, Math.max(overlapMs, context.deadlineMs), stopped);
+    if (stopped.aborted) return;
+    if (isShared()) this.#tokens.delete(token);
+    kept.isRetired = true;
+    await this.#revokeTokenIfUnused(token);
+  }
+
+  /** Handles the server's notice that a lease has ended. */
+  ended(leaseId: string): void {
+    const own = ownPart(leaseId);
+    for (const credential of this.#live) if (ownPart(credential.lease.id) === own) this.#end(credential);
+  }
+
+  /** Looks up each lease of the current token that is not among `liveIds`. It may be newer than that list. */
+  verifyOthers(liveIds: readonly string[]): void {
+    const { session, context, stopped } = this.#around;
+    const listed = new Set(liveIds.map(ownPart));
+    for (const credential of this.#live) {
+      const { lease, token } = credential;
+      if (lease.id === "" || token !== session.token || listed.has(ownPart(lease.id))) continue;
+      this.#slots.use(stopped, lease.lookUp).then(
+        (seconds) => seconds ?? this.#end(credential),
+        (error: unknown) => stopped.aborted || context.report(asError(error)),
+      );
+    }
+  }
+
+  /** Revokes all leases, and then the tokens that logins created. Failures are reported. */
+  async revokeAll(): Promise<void> {
+    const { context } = this.#around;
+    const limit = linkedController(context.closed);
+    const cancel = context.timers.after(context.deadlineMs, () => limit.abort());
+    const revoke = ({ lease }: { readonly lease: Lease }): Promise<void> =>
+      this.#slots
+        .use(limit.signal, () => lease.revoke({ signal: limit.signal }))
+        .catch((error: unknown) => context.report(asError(error)));
+    await Promise.all([...this.#live].filter((credential) => !this.#hasEnded(credential)).map(revoke));
+    await Promise.all([...this.#tokens.values()].map(revoke));
+    cancel();
+    limit.abort();
+    this.#live.clear();
+  }
+
+  #end(credential: Credential): void {
+    credential.endMs = Number.NEGATIVE_INFINITY;
+    credential.onEnded();
+    credential.released.abort();
+  }
+
+  /** The estimate of the end errs on the early side, by at most the time of a request. */
+  #hasEnded({ endMs }: Credential): boolean {
+    const { clock, deadlineMs } = this.#around.context;
+    return clock.monotonicMs() >= endMs + deadlineMs;
+  }
+
+  async #retire(credential: Credential): Promise<void> {
+    const { context, stopped, overlapMs } = this.#around;
+    await sleep(context.timers, overlapMs, stopped);
+    if (stopped.aborted) return;
+    credential.released.abort();
+    if (!this.#hasEnded(credential)) await this.#revoke(credential.lease);
+    if (stopped.aborted) return;
+    this.#live.delete(credential);
+    if (credential.token !== undefined) await this.#revokeTokenIfUnused(credential.token);
+  }
+
+  async #revokeTokenIfUnused(token: string): Promise<void> {
+    const kept = this.#tokens.get(token);
+    if (kept?.isRetired !== true || [...this.#live].some((credential) => credential.token === token)) return;
+    this.#tokens.delete(token);
+    await this.#revoke(kept.lease);
+  }
+
+  /** A lease that cannot be revoked still expires. */
+  async #revoke(lease: Lease): Promise<void> {
+    const { context, stopped } = this.#around;
+    for (let failures = 0; failures < REVOCATION_TRIES && !stopped.aborted; failures++) {
+      try {
+        return await this.#slots.use(stopped, () => lease.revoke({}));
+      } catch (error) {
+        if (!stopped.aborted) context.report(asError(error));
+        if (!isRetryable(error)) return;
+        await sleep(context.timers, backoffMs(context, { failures, maxMs: BACKOFF_MS_MAX }), stopped);
+      }
+    }
+  }
+}
+
+/** The last segment of a lease's ID. The part before it changes when the mount moves. */
+function ownPart(leaseId: string): string {
+  return leaseId.slice(leaseId.lastIndexOf("/") + 1);
+}

@@ -1,0 +1,49 @@
+/** Keeps a stream open. A refused stream is tried again later, since a policy may change or the server be upgraded. */
+import { type ApiRequest, isRetryable, type JsonObject, linkedController } from "@strongroom/client/http";
+import { asError, sleep } from "@strongroom/runtime";
+import type { Surroundings } from "./surroundings.ts";
+
+interface Stream {
+  readonly signal: AbortSignal;
+  /** Called for each connection. */
+  readonly request: () => ApiRequest;
+  readonly onMessage: (message: JsonObject) => void;
+  readonly onDisconnect: () => void;
+  /** Called when a server refuses the stream although the token is valid. */
+  readonly onRefusal: () => Promise<void> | void;
+}
+
+const REFUSED_MS = 30_000;
+const REFUSED_MS_MAX = 300_000;
+
+/** Resolves after `signal` has aborted. */
+export async function followStream({ session, context }: Surroundings, stream: Stream): Promise<void> {
+  const { signal } = stream;
+  let connected = false;
+  let refusals = 0;
+  const onDisconnect = (error: unknown): void => {
+    if (connected && isRetryable(error)) context.report(asError(error));
+    connected = false;
+    stream.onDisconnect();
+  };
+  while (!signal.aborted) {
+    try {
+      for await (const message of session.stream(stream.request, { signal, onDisconnect })) {
+        connected = true;
+        refusals = 0;
+        stream.onMessage(message);
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      onDisconnect(error);
+      const wait = linkedController(signal, session.tokenReplaced);
+      if (session.isAuthenticated) {
+        await stream.onRefusal();
+        await sleep(context.timers, Math.min(REFUSED_MS * 2 ** refusals++, REFUSED_MS_MAX), wait.signal);
+      } else {
+        await sleep(context.timers, REFUSED_MS, wait.signal);
+      }
+      wait.abort();
+    }
+  }
+}

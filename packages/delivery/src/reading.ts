@@ -1,0 +1,66 @@
+/** The reader of one render. It records what the consumer reads, and returns one version of each source throughout. */
+import { type JsonObject, ResponseError } from "@strongroom/client/http";
+import { assert, trimAround } from "@strongroom/runtime";
+import type { Version } from "./issuer.ts";
+import type { Source } from "./source.ts";
+import type { Sources, Want } from "./sources.ts";
+import type { Certificate, Reader, Secret, SecretOptions } from "./types.ts";
+
+interface ReadingParts {
+  readonly sources: Sources;
+  readonly scope: string | undefined;
+  readonly join: (want: Want) => Source;
+  /** Called with each version before the consumer gets it. */
+  readonly onRead: (version: Version) => void;
+}
+
+export class Reading implements Reader {
+  /** The version that was read from each source, or undefined if the source failed. */
+  readonly seen: Map<Source, Version | undefined> = new Map();
+  readonly #parts: ReadingParts;
+  #isOver = false;
+
+  constructor(parts: ReadingParts) {
+    this.#parts = parts;
+  }
+
+  async secret(path: string, parameters?: JsonObject, options: SecretOptions = {}): Promise<Secret | undefined> {
+    return (await this.#read(await this.#parts.sources.mounts.secret(path, parameters, options))).secret;
+  }
+
+  async list(path: string): Promise<readonly string[]> {
+    const keys = (await this.#read(await this.#parts.sources.mounts.list(path))).secret?.data["keys"];
+    return Array.isArray(keys) ? keys.map(String).sort() : [];
+  }
+
+  async certificate(path: string, data: JsonObject, existing?: Certificate): Promise<Certificate> {
+    const request = { method: "PUT", path: trimAround(path, "/"), data } as const;
+    const { certificate } = await this.#read({ request, certificate: { existing } });
+    if (certificate === undefined) throw new ResponseError(`${path} returned no certificate`);
+    return certificate;
+  }
+
+  /** Reads that are still running then hold nothing. */
+  end(): void {
+    this.#isOver = true;
+  }
+
+  async #read(want: Omit<Want, "scope">): Promise<Version> {
+    const { scope, join, onRead } = this.#parts;
+    assert(!this.#isOver, "a reader is used only during its render");
+    const source = join({ ...want, scope });
+    for (;;) {
+      const earlier = this.seen.get(source);
+      if (earlier !== undefined) return earlier;
+      await source.load().catch((error: unknown) => {
+        if (!this.seen.has(source)) this.seen.set(source, undefined);
+        throw error;
+      });
+      // The version is taken and held in one step, so that it cannot be retired in between.
+      const { version } = source;
+      if (version === undefined || this.seen.get(source) !== undefined) continue;
+      this.seen.set(source, version);
+      if (!this.#isOver) onRead(version);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/** Makes the request of a wanted secret, and reads the response. */
+import { CallError, type JsonObject, parseObject, uuidV7 } from "@strongroom/client/http";
+import type { Wanted } from "./mounts.ts";
+import type { Surroundings } from "./surroundings.ts";
+import type { Secret } from "./types.ts";
+
+export interface Response {
+  /** Undefined if nothing exists at the path. */
+  readonly secret: Secret | undefined;
+  /** The token that the request was made with. */
+  readonly token: string | undefined;
+}
+
+export async function request({ session, context }: Surroundings, wanted: Wanted): Promise<Response> {
+  const isRead = wanted.request.method === "GET";
+  await session.authenticated();
+  try {
+    const requestId = isRead ? undefined : uuidV7(context.clock.wallMs(), context.entropy);
+    const { text, body, token } = await session.call({ ...wanted.request, requestId });
+    return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token };
+  } catch (error) {
+    if (isRead && error instanceof CallError && error.code === "not_found")
+      return { secret: undefined, token: undefined };
+    throw error;
+  }
+}
+
+export function secretOf(json: string, { kvVersion }: Wanted, body: JsonObject = parseObject(json) ?? {}): Secret {
+  const { data, lease_id: leaseId, lease_duration: seconds, renewable } = body;
+  return {
+    data: (data ?? {}) as JsonObject,
+    kvVersion,
+    leaseId: typeof leaseId === "string" ? leaseId : "",
+    leaseDurationSeconds: typeof seconds === "number" ? seconds : 0,
+    renewable: renewable === true,
+    json,
+  };
+}
+
+/** True if two responses differ at most in the ID of their request. */
+export function isSameSecret(a: Secret | undefined, b: Secret | undefined): boolean {
+  const content = (secret: Secret | undefined): string | undefined =>
+    secret?.json.replace(/"request_id":"[^"]{0,64}"/, "");
+  return content(a) === content(b);
+}
+
+/** The time until a version of KV is deleted by `delete_version_after`, which no watch reports. */
+export function untilDeletionMs(secret: Secret | undefined, nowMs: number): number | undefined {
+  if (secret?.kvVersion !== 2) return undefined;
+  const atMs = Date.parse(String((secret.data["metadata"] as JsonObject | undefined)?.["deletion_time"]));
+  return Number.isNaN(atMs) ? undefined : Math.max(0, atMs - nowMs);
+}
+
+/** The time until a static role rotates. */
+export function untilRotationMs(secret: Secret | undefined): number | undefined {
+  const { ttl, last_vault_rotation: rotated } = secret?.data ?? {};
+  return secret?.kvVersion === undefined && rotated !== undefined && typeof ttl === "number" ? ttl * 1000 : undefined;
+}

@@ -1,0 +1,193 @@
+/**
+ * The newest response to one request, shared by all consumers that want it. A plain secret is read again when its watch
+ * reports a change, or by a slow poll while no watch covers it. A credential is kept by an `Issuer`.
+ */
+import { backoffMs, isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
+import { asError, type Cancel, present, type Slots } from "@strongroom/runtime";
+import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
+import type { MountWatch } from "./mount-watch.ts";
+import { isSameSecret, type Response, request, untilDeletionMs, untilRotationMs } from "./responses.ts";
+import type { Certificate } from "./types.ts";
+
+export interface Dependent {
+  readonly pollMs: number | undefined;
+  /** Called when the source has a new version, or has begun to fail. */
+  changed(source: Source): void;
+}
+
+interface SourceParts extends IssuerParts {
+  readonly watch: MountWatch | undefined;
+  /** Bounds the requests that run at once. */
+  readonly slots: Slots;
+  readonly existing: Certificate | undefined;
+  /** Called when a secret that existed is missing or refused. */
+  readonly onLost: () => void;
+}
+
+const BACKOFF_MS_MAX = 10_000;
+/** The wait after the time at which the server changes a secret by itself. */
+const SCHEDULE_SLACK_MS = 1000;
+
+export class Source {
+  readonly dependents: Set<Dependent> = new Set();
+  readonly #parts: SourceParts;
+  readonly #unlisten: Cancel | undefined;
+  #version: Version | undefined;
+  /** Set while the server refuses the request, or there is no valid version. */
+  #error: Error | undefined;
+  #issuer: Issuer | undefined;
+  #loading: Promise<void> | undefined;
+  /** True from the start of a request until a change is reported. */
+  #isFresh = false;
+  #hasRequested = false;
+  /** A refresh that readers wait for. */
+  #awaited: Promise<unknown> | undefined;
+  #failures = 0;
+  #cancelTimer: Cancel | undefined;
+  #closed = false;
+
+  constructor(parts: SourceParts) {
+    const { watch, wanted } = parts;
+    this.#parts = parts;
+    this.#unlisten = wanted.watched && watch?.listen(wanted.watched.name, () => this.#reload());
+  }
+
+  /** Undefined while the source fails. */
+  get version(): Version | undefined {
+    return this.#error === undefined ? this.#version : undefined;
+  }
+
+  /** Resolves when `version` is defined. Throws the failure of the request. */
+  async load(): Promise<void> {
+    await this.#awaited;
+    // An issuer tries again by itself.
+    if (this.version === undefined) await (this.#issuer === undefined ? this.#load() : this.#loading);
+    if (this.#error !== undefined) throw this.#error;
+    present(this.#version, "a load ends with a version or an error");
+  }
+
+  /** Reads a plain secret again. With `reissue`, also replaces a credential. */
+  refresh(reissue: boolean): void {
+    if (this.#issuer === undefined) {
+      this.#isFresh = false;
+      this.#awaited = this.#load();
+    } else if (reissue) {
+      this.#awaited = this.#issuer.replace().catch(this.#parts.around.context.report);
+    }
+  }
+
+  /** Resolves when no request is running. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    this.#cancelTimer?.();
+    this.#unlisten?.();
+    await Promise.all([this.#issuer?.close(), this.#loading]);
+  }
+
+  #reload(): void {
+    // The first request has yet to start, so it will see the change.
+    if (!this.#hasRequested || this.#issuer !== undefined) return;
+    this.#isFresh = false;
+    void this.#load();
+  }
+
+  #load(): Promise<void> {
+    this.#loading ??= this.#loadUntilFresh();
+    return this.#loading;
+  }
+
+  async #loadUntilFresh(): Promise<void> {
+    this.#cancelTimer?.();
+    try {
+      do await this.#loadOnce();
+      while (!this.#isFresh && !this.#closed && this.#issuer === undefined);
+      this.#failures = 0;
+    } catch (thrown) {
+      this.#failed(asError(thrown));
+    }
+    this.#loading = undefined;
+    this.#schedule();
+  }
+
+  async #loadOnce(): Promise<void> {
+    const { around, wanted, watch, existing, slots } = this.#parts;
+    const mayBeIssued = this.#version === undefined && wanted.watched === undefined;
+    const restored = mayBeIssued ? await slots.use(around.stopped, () => restore(this.#parts, existing)) : undefined;
+    if (restored !== undefined) return this.#keep(restored);
+    await watch?.ready;
+    const response = await this.#request();
+    const issued = issuedIn(this.#parts, response);
+    around.note(issued === undefined ? "read" : "issue", wanted.request.path);
+    if (issued !== undefined) return this.#keep(issued);
+    const { secret } = response;
+    if (secret === undefined && this.#version?.secret !== undefined) this.#parts.onLost();
+    if (this.version === undefined || !isSameSecret(secret, this.version.secret)) this.#publish({ secret });
+  }
+
+  #request(): Promise<Response> {
+    const { around, wanted, slots } = this.#parts;
+    const send = (): Promise<Response> => {
+      this.#hasRequested = true;
+      this.#isFresh = true;
+      return request(around, wanted);
+    };
+    // A slow engine must not hold up the reads of other mounts.
+    return slots.use(around.stopped, send, wanted.request.path.split("/")[0]);
+  }
+
+  async #keep(first: Issued): Promise<void> {
+    const issuer = new Issuer(this.#parts, first, {
+      request: () => this.#request(),
+      onVersion: (version) => this.#publish(version),
+      onFailure: (error) => this.#refuse(error),
+    });
+    const wasClosed = this.#closed;
+    this.#issuer = issuer;
+    await issuer.replace();
+    if (wasClosed) await issuer.close();
+  }
+
+  #publish(version: Version): void {
+    this.#version = version;
+    this.#error = undefined;
+    for (const dependent of this.dependents) dependent.changed(this);
+  }
+
+  /** An outage keeps the last version. */
+  #failed(error: Error): void {
+    this.#failures++;
+    if (this.version === undefined || !isRetryable(error)) this.#refuse(error);
+    else if (this.#failures === 1 && !this.#closed) this.#parts.around.context.report(error);
+  }
+
+  #refuse(error: Error): void {
+    const wasWell = this.version !== undefined;
+    this.#error = error;
+    // Each dependent retries at its own pace. Further notices would make them wake each other.
+    if (!wasWell) return;
+    this.#parts.onLost();
+    for (const dependent of this.dependents) dependent.changed(this);
+  }
+
+  #schedule(): void {
+    const { around, wanted, watch } = this.#parts;
+    const { context } = around;
+    const { version } = this;
+    if (this.#closed || !around.follows || this.#issuer !== undefined || version === undefined) return;
+    const after = (ms: number, action: () => void): void => {
+      this.#cancelTimer = context.timers.after(Math.min(Math.ceil(ms), TIMER_MS_MAX), action);
+    };
+    const load = (): void => void this.#load();
+    if (this.#failures > 0) {
+      after(backoffMs(context, { failures: this.#failures, maxMs: BACKOFF_MS_MAX }), load);
+      return;
+    }
+    const isCovered = (): boolean => watch?.isConnected === true && wanted.watched?.complete === true;
+    let pollMs = around.pollMs;
+    for (const dependent of this.dependents) pollMs = Math.min(pollMs, dependent.pollMs ?? pollMs);
+    const rotationMs = isCovered() ? undefined : untilRotationMs(version.secret);
+    const dueMs = (untilDeletionMs(version.secret, context.clock.wallMs()) ?? rotationMs ?? pollMs) + SCHEDULE_SLACK_MS;
+    if (dueMs <= pollMs) after(dueMs, load);
+    else after(pollMs, () => (isCovered() ? this.#schedule() : load()));
+  }
+}

@@ -1,0 +1,180 @@
+/** Renders and delivers for one consumer, again whenever something that it read has changed. */
+import { backoffMs, ClientOptionsError } from "@strongroom/client/http";
+import { asError, type Cancel } from "@strongroom/runtime";
+import type { Credential } from "./credentials.ts";
+import { Reading } from "./reading.ts";
+import type { Dependent, Source } from "./source.ts";
+import type { Sources } from "./sources.ts";
+import type { Surroundings } from "./surroundings.ts";
+import type { Consumer, Subscription, SubscriptionStatus } from "./types.ts";
+
+const BACKOFF = { minMs: 250, maxMs: 30_000 } as const;
+
+export class Subscriber<Value> implements Subscription, Dependent {
+  readonly pollMs: number | undefined;
+  readonly #around: Surroundings;
+  readonly #sources: Sources;
+  readonly #consumer: Consumer<Value>;
+  readonly #onClosed: () => void;
+  /** The sources of the last delivery and of all attempts since, so that a retry issues nothing new. */
+  readonly #joined = new Set<Source>();
+  /** The credentials that the consumer's target may contain, and those of the running render. */
+  readonly #held = new Set<Credential>();
+  #reading: Reading | undefined;
+  #status: SubscriptionStatus = { state: "pending", error: undefined, failures: 0, deliveredAtMs: undefined };
+  #isDue = false;
+  #running: Promise<void> | undefined;
+  /** Resolves with the error of the next attempt, if any. */
+  #outcome = Promise.withResolvers<Error | undefined>();
+  #cancelRetry: Cancel | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(around: Surroundings, sources: Sources, consumer: Consumer<Value>, onClosed: () => void) {
+    this.pollMs = consumer.pollMs;
+    this.#around = around;
+    this.#sources = sources;
+    this.#consumer = consumer;
+    this.#onClosed = onClosed;
+    this.#wake();
+  }
+
+  get status(): SubscriptionStatus {
+    return this.#closing === undefined ? this.#status : { ...this.#status, state: "closed" };
+  }
+
+  async settled(): Promise<void> {
+    if (this.#closing !== undefined) throw closedError();
+    if (this.#running === undefined && this.#status.state === "current") return;
+    const error = await this.#outcome.promise;
+    if (error !== undefined) throw error;
+  }
+
+  refresh({ reread = false, reissue = false }: { reread?: boolean; reissue?: boolean } = {}): void {
+    if (this.#closing !== undefined) return;
+    if (reread || reissue) for (const source of this.#joined) source.refresh(reissue);
+    this.#wake();
+  }
+
+  changed(source: Source): void {
+    const seen = this.#reading?.seen;
+    if (seen?.has(source) === true && seen.get(source) !== source.version) this.#wake();
+  }
+
+  /** Tries again at once if the last attempt failed. */
+  retry(): void {
+    if (this.#status.state === "failing") this.#wake();
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    this.#cancelRetry?.();
+    this.#outcome.resolve(closedError());
+    this.#reading?.end();
+    this.#onClosed();
+    // A running delivery may yet write a credential to the target.
+    const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map()));
+    if (this.#running === undefined) await release;
+  }
+
+  #wake(): void {
+    this.#isDue = true;
+    this.#cancelRetry?.();
+    // The first step waits, so that changes of one moment cause one render.
+    this.#running ??= Promise.resolve().then(() => this.#run());
+  }
+
+  async #run(): Promise<void> {
+    let error: Error | undefined;
+    while (this.#isDue && this.#closing === undefined) {
+      this.#isDue = false;
+      error = await this.#attempt();
+      if (this.#closing !== undefined) break;
+      this.#record(error);
+    }
+    this.#running = undefined;
+    if (error === undefined || this.#closing !== undefined) return;
+    const { context } = this.#around;
+    const pauseMs = backoffMs(context, { ...BACKOFF, failures: this.#status.failures - 1 });
+    this.#cancelRetry = context.timers.after(pauseMs, () => this.#wake());
+  }
+
+  async #attempt(): Promise<Error | undefined> {
+    /** The credentials that no earlier attempt has handed to `deliver`. */
+    const unsent = new Set<Credential>();
+    const reading = new Reading({
+      sources: this.#sources,
+      scope: this.#consumer.scope,
+      join: (want) => {
+        const source = this.#sources.join(want, this);
+        this.#joined.add(source);
+        return source;
+      },
+      onRead: ({ credential }) => {
+        if (credential === undefined || this.#held.has(credential)) return;
+        credential.holders.add(this);
+        this.#held.add(credential);
+        unsent.add(credential);
+      },
+    });
+    this.#reading = reading;
+    try {
+      const value = await this.#consumer.render(reading);
+      reading.end();
+      if (this.#closing !== undefined) return undefined;
+      unsent.clear();
+      await this.#consumer.deliver(value);
+      this.#keepOnly(reading.seen);
+      return undefined;
+    } catch (error) {
+      reading.end();
+      const nowMs = this.#around.context.clock.monotonicMs();
+      for (const credential of this.#held) {
+        const hasEnded = credential.endMs + this.#around.context.deadlineMs <= nowMs;
+        if (hasEnded || unsent.has(credential)) this.#release(credential);
+      }
+      return asError(error);
+    }
+  }
+
+  #record(error: Error | undefined): void {
+    const { clock, report } = this.#around.context;
+    const { failures, deliveredAtMs } = this.#status;
+    this.#status =
+      error === undefined
+        ? { state: "current", error, failures: 0, deliveredAtMs: clock.wallMs() }
+        : { state: "failing", error, failures: failures + 1, deliveredAtMs };
+    // After a success with another render due, waiters wait for that one.
+    if (error !== undefined || !this.#isDue) {
+      this.#outcome.resolve(error);
+      this.#outcome = Promise.withResolvers();
+    }
+    try {
+      if (error !== undefined) this.#consumer.failed?.(error);
+    } catch (thrown) {
+      report(asError(thrown));
+    }
+  }
+
+  #keepOnly(seen: Reading["seen"]): void {
+    const used = new Set([...seen.values()].map((version) => version?.credential));
+    for (const credential of this.#held) if (!used.has(credential)) this.#release(credential);
+    for (const source of this.#joined) {
+      if (seen.has(source)) continue;
+      this.#joined.delete(source);
+      this.#sources.leave(source, this);
+    }
+  }
+
+  #release(credential: Credential): void {
+    this.#held.delete(credential);
+    this.#sources.credentials.release(credential, this);
+  }
+}
+
+function closedError(): Error {
+  return new ClientOptionsError("the subscription is closed");
+}
