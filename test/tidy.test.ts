@@ -37,7 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "client", "cloud"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit"],
-  api: ["runtime", "x509", "proto", "logical", "audit", "core"],
+  api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
   kubernetes: ["runtime", "x509", "network", "cloud", "template", "delivery"],
   cli: [

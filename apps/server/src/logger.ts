@@ -1,6 +1,7 @@
 /** Logging through pino: one JSON object per line on standard error, or plain text. */
 import {
   asError,
+  jsonLogLine,
   type LogFields,
   type Logger,
   type LogLevel,
@@ -29,9 +30,7 @@ export function createLogger({ shared, name, format, fields: base }: LogOptions)
   const sink: LogSink = (level, message, fields) => {
     if (shared.writes(name, level)) write(level, message, fields);
     if (!shared.isMonitored) return;
-    // The members of Vault's lines.
-    const line = { "@level": level, "@message": message, "@module": name, "@timestamp": new Date(), ...fields };
-    const json = JSON.stringify(line, (_key, value: unknown) => (value instanceof Error ? value.message : value));
+    const json = jsonLogLine(level, message, { "@module": name, ...fields });
     shared.broadcast({ level, standard: plainLogLine(level, message, fields), json });
   };
   return new SinkLogger(sink, base);

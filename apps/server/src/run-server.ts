@@ -13,12 +13,12 @@ import {
   VERSION,
 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { notifyReady } from "@strongroom/runtime/service-manager";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
 import { createLogger, type LogFormat } from "./logger.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
 import { RetryJoin } from "./node/retry-join.ts";
 import { Supervisor } from "./node/supervisor.ts";
-import { notifyReady } from "./service-manager.ts";
 import { CertificateReloader } from "./settings/certificate-reloader.ts";
 import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";

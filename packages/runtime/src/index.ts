@@ -28,7 +28,7 @@ export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
 export type { LogLevel } from "./log-level.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";
-export { type LogSink, plainLogLine, SinkLogger } from "./log-line.ts";
+export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from "./log-line.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";
 export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from "./metrics.ts";

@@ -1,5 +1,5 @@
 /** The parts of a logger that the server and the agent share. */
-import type { LogLevel } from "./log-level.ts";
+import { LOG_LEVELS, type LogLevel } from "./log-level.ts";
 import type { LogFields, Logger } from "./logger.ts";
 
 export type LogSink = (level: LogLevel, message: string, fields: LogFields) => void;
@@ -49,6 +49,29 @@ export function plainLogLine(level: LogLevel, message: string, fields: LogFields
     .map(([name, value]) => `${name}=${plain(value)}`);
   const label = `[${level.toUpperCase()}]`.padEnd(7);
   return `${new Date().toISOString()} ${label} ${plain(message, false)}${pairs.length === 0 ? "" : `: ${pairs.join(" ")}`}`;
+}
+
+/** A line with the members of Vault's format `json`. */
+export function jsonLogLine(level: LogLevel, message: string, fields: LogFields): string {
+  const line = { "@level": level, "@message": message, "@timestamp": new Date(), ...fields };
+  return JSON.stringify(line, (_key, value: unknown) => (value instanceof Error ? value.message : value));
+}
+
+export interface LineLoggerOptions {
+  /** A function is called for each line, so that the level can change. */
+  readonly level: LogLevel | (() => LogLevel);
+  readonly format: "standard" | "json";
+  /** Receives one line with its line feed. */
+  readonly write: (line: string) => void;
+}
+
+/** Creates the logger of a client program, such as the agent. */
+export function lineLogger({ level: lowest, format, write }: LineLoggerOptions): Logger {
+  const lineOf = format === "json" ? jsonLogLine : plainLogLine;
+  return new SinkLogger((level, message, fields) => {
+    if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(typeof lowest === "string" ? lowest : lowest())) return;
+    write(`${lineOf(level, message, fields)}\n`);
+  }, {});
 }
 
 function plain(value: LogFields[string], quote = true): string {

@@ -7,7 +7,7 @@ import { isAbsolute } from "node:path";
 import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
-import { ConfigError, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
+import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
 import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
@@ -130,28 +130,7 @@ export function parseServerConfigs(
   sources: readonly { readonly name: string; readonly source: string }[],
   overrides: ConfigOverrides = {},
 ): ServerConfig {
-  const trees = sources.map(({ name, source }) => {
-    try {
-      return parseConfigSource(source);
-    } catch (error) {
-      if (!(error instanceof ConfigError)) throw error;
-      throw new ConfigError(`${name}: ${error.message}`);
-    }
-  });
-  try {
-    return serverConfigOf(trees, overrides);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-    const at = sources.length === 1 ? 0 : trees.findIndex((tree) => error.at !== undefined && holds(tree, error.at));
-    const name = sources[at]?.name;
-    throw name === undefined ? error : new ConfigError(`${name}: ${error.message}`);
-  }
-}
-
-/** True if `at` is the position object of anything within `node`. */
-function holds(node: unknown, at: Position): boolean {
-  if (node === at) return true;
-  return typeof node === "object" && node !== null && Object.values(node).some((inner) => holds(inner, at));
+  return interpretSources(sources, (trees) => serverConfigOf(trees, overrides));
 }
 
 function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides): ServerConfig {

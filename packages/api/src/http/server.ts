@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
+import { MethodShim } from "@strongroom/network/method-shim";
 import { present } from "@strongroom/runtime";
 import { clientAddress } from "../client-address.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
@@ -15,7 +16,6 @@ import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-o
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
 import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
-import { MethodShim } from "./method-shim.ts";
 import { settleObjectLayouts } from "./object-layouts.ts";
 import { sendRaw } from "./raw-response.ts";
 import { errorReply } from "./response-body.ts";

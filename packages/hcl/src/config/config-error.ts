@@ -23,3 +23,32 @@ export function parseConfigSource(source: string): HclObject {
     throw error;
   }
 }
+
+/** Parses several files and passes their trees to `interpret`. A `ConfigError` gets the name of its file. */
+export function interpretSources<Config>(
+  sources: readonly { readonly name: string; readonly source: string }[],
+  interpret: (trees: readonly HclObject[]) => Config,
+): Config {
+  const trees = sources.map(({ name, source }) => {
+    try {
+      return parseConfigSource(source);
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      throw new ConfigError(`${name}: ${error.message}`);
+    }
+  });
+  try {
+    return interpret(trees);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const at = sources.length === 1 ? 0 : trees.findIndex((tree) => error.at !== undefined && holds(tree, error.at));
+    const name = sources[at]?.name;
+    throw name === undefined ? error : new ConfigError(`${name}: ${error.message}`);
+  }
+}
+
+/** True if `at` is the position object of anything within `node`. */
+function holds(node: unknown, at: Position): boolean {
+  if (node === at) return true;
+  return typeof node === "object" && node !== null && Object.values(node).some((inner) => holds(inner, at));
+}

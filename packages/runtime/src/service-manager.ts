@@ -1,6 +1,6 @@
-/** Tells systemd that the server is ready, for units with `Type=notify`. */
+/** Tells systemd that this process is ready, for units with `Type=notify`. */
 import { execFile } from "node:child_process";
-import type { Logger } from "@strongroom/runtime";
+import type { Logger } from "./logger.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -12,6 +12,7 @@ export function notifyReady(environment: Readonly<Record<string, string | undefi
   const { NOTIFY_SOCKET, PATH } = environment;
   if (NOTIFY_SOCKET === undefined || NOTIFY_SOCKET === "") return;
   execFile("systemd-notify", ["--ready"], { env: { NOTIFY_SOCKET, PATH }, timeout: TIMEOUT_MS }, (error) => {
-    if (error !== null) logger.warn("systemd could not be notified that the server is ready; use Type=exec", { error });
+    if (error !== null)
+      logger.warn("systemd could not be notified that the service is ready; use Type=exec", { error });
   });
 }
