@@ -115,6 +115,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "audit",
     "wrapping",
     "streams",
+    "expiring",
     "system",
     "pipeline",
   ],

@@ -146,6 +146,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} rotations or other scheduled jobs are overdue: the log of {{ $labels.instance }} names them"
+      - alert: StrongroomNeedsAttention
+        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|failed_rotation",within="0h"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} items of the kind {{ $labels.kind }} need attention: strongroom expiring -within=0s"
+      - alert: StrongroomExpiresSoon
+        expr: max by (job, kind) (strongroom_expiring{kind=~"ca|token",within="168h"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} items of the kind {{ $labels.kind }} expire within 7 days: strongroom expiring -within=168h"
       - alert: StrongroomBackgroundWorkFails
         expr: increase(strongroom_background_failures[30m]) > 5
         labels: { severity: warning }

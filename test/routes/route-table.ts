@@ -3,7 +3,7 @@
  * covers new endpoints without being changed.
  */
 import { wireStatus } from "@strongroom/api";
-import { bodyOf, TestNode } from "@strongroom/core/testing";
+import { bodyOf, setClusterVersion, TestNode } from "@strongroom/core/testing";
 import type { Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
 import { asError, type Cancel, fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -61,8 +61,8 @@ export class RouteTable {
   /** Starts a node with the mount at `mount` and the objects of `samples.ts`. Call `cutOffNetwork` first. */
   static async open(mount: string): Promise<RouteTable> {
     const table = new RouteTable();
-    table.node.cluster.summary = { ...table.node.cluster.summary, clusterVersion: Number.MAX_SAFE_INTEGER };
     await table.node.initialize();
+    await setClusterVersion(table.node, 8);
     const { type, category, name, options } = MOUNTS.find(({ path }) => path === mount) ?? {};
     if (type !== undefined && type !== "cubbyhole") {
       await table.#require(`sys/${category === "auth" ? "auth" : "mounts"}/${name}`, { type, options });

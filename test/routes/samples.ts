@@ -47,6 +47,7 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   "kv/*path": { a: "b" },
   "cubbyhole/*path": { a: "b" },
   "kv2/data/*path": { data: { a: "b" } },
+  "kv2/rotation/*path": { period: "720h" },
   "transit/keys/:name": {},
   "transit/encrypt/:name": { plaintext: TEXT },
   "transit/hmac/:name": { input: TEXT },

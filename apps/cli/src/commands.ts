@@ -18,6 +18,10 @@ export const COMMANDS: Commands = {
     summary: "Run a demo cluster on this machine",
     load: async () => (await import("./commands/demo.ts")).demo,
   },
+  expiring: {
+    summary: "List what is due, failing or about to expire",
+    load: async () => (await import("./commands/expiring.ts")).expiring,
+  },
   export: {
     summary: "Copy to another server or a file",
     load: async () => (await import("./commands/transfer-command.ts")).transferCommand("export"),
@@ -195,6 +199,22 @@ export const COMMANDS: Commands = {
   "kv rollback": {
     summary: "Restore an old version as the newest",
     load: async () => (await import("./commands/kv/rollback.ts")).kvRollback,
+  },
+  "kv rotate": {
+    summary: "Rotate a secret now",
+    load: async () => (await import("./commands/kv/rotation.ts")).kvRotate,
+  },
+  "kv rotation delete": {
+    summary: "End a secret's rotation",
+    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationDelete,
+  },
+  "kv rotation get": {
+    summary: "Show a secret's rotation",
+    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationGet,
+  },
+  "kv rotation set": {
+    summary: "Rotate a secret on a schedule, or set a due date",
+    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationSet,
   },
   "kv scan": {
     summary: "List secrets, including subfolders",

@@ -40,7 +40,7 @@ export function createScheduler(services: SchedulerServices): readonly Backgroun
   ];
 }
 
-function ownersOf(services: SchedulerServices): JobOwners {
+export function ownersOf(services: SchedulerServices): JobOwners {
   const { namespaces, namespaceKeys, mounts } = services;
   return {
     find(tx, ref) {

@@ -3,7 +3,11 @@
 import { AuditTable } from "./audit/audit-table.ts";
 import { ConfiguredAuditDevices } from "./audit/configured-devices.ts";
 import type { BackgroundWork } from "./background/background-work.ts";
-import { createScheduler } from "./create-scheduler.ts";
+import { createScheduler, ownersOf } from "./create-scheduler.ts";
+import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
+import { ExpiringCounter } from "./expiring/expiring-counter.ts";
+import { jobSource } from "./expiring/job-source.ts";
+import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import { FeedSweeper } from "./feed/feed-sweeper.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
@@ -96,6 +100,24 @@ export function createServices(
   const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
   const { configuredAuditDevices = [] } = dependencies;
+  const scheduled = {
+    dependencies,
+    namespaces,
+    namespaceKeys: keys,
+    mounts,
+    identities,
+    passwordPolicies,
+    leases,
+    rows: jobs,
+    planner,
+    identityJobs,
+  };
+  const expiring = [
+    jobSource(jobs, ownersOf(scheduled)),
+    authoritySource({ ...scheduled, backends }),
+    listenerSource(dependencies.process),
+    tokenSource(tokens.store, namespaces),
+  ];
   for (const task of [
     mountSweeper,
     new NamespaceSweeper({
@@ -110,18 +132,8 @@ export function createServices(
     new IdempotencySweeper(barrier),
     new FeedSweeper(barrier),
     tokenSweeper,
-    ...createScheduler({
-      dependencies,
-      namespaces,
-      namespaceKeys: keys,
-      mounts,
-      identities,
-      passwordPolicies,
-      leases,
-      rows: jobs,
-      planner,
-      identityJobs,
-    }),
+    ...createScheduler(scheduled),
+    new ExpiringCounter(expiring, metrics),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     new KeyRotation({ barrier, logger }),
@@ -164,6 +176,7 @@ export function createServices(
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
     streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),
     tickets: new Tickets(identities.expiring, barrier, entropy),
+    expiring,
     handle,
   };
 }

@@ -25,7 +25,7 @@ export { readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.
 export type { MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export { freshMemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";
-export type { Subsystem } from "./node/process-view.ts";
+export type { ListenerReport, Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./node/seal-gate.ts";
 export type { WorkerCalls } from "./node/worker-calls.ts";

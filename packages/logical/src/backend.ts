@@ -5,6 +5,7 @@
 import { assert } from "@strongroom/runtime";
 import type { Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
+import type { Authority } from "./expiring.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { JobKind, RowReader } from "./job.ts";
@@ -156,6 +157,8 @@ export interface BackendFactory {
   readonly clusterVersion?: number;
   /** Other names for the type at mount time, with the options that each implies: `kv-v2` is `kv` with version 2. */
   readonly aliases?: ReadonlyMap<string, ReadonlyMap<string, string>>;
+  /** Returns the CAs that a mount signs with or trusts, for `sys/expiring`. */
+  authorities?(storage: LogicalStorage, nowMs: number): readonly Authority[] | Promise<readonly Authority[]>;
   /** Options that `retune` sets for the engine's own use. They are not shown with the mount. */
   readonly ownOptions?: ReadonlySet<string>;
   /**

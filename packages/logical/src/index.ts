@@ -24,6 +24,7 @@ export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.
 export { NoEffectError } from "./effect.ts";
 export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";
 export { invalid, invalidField, LOGICAL_ERROR_STATUS, LogicalError, refused, refusedField } from "./errors.ts";
+export type { Authority } from "./expiring.ts";
 export type { FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue } from "./field.ts";
 export { Fields } from "./field.ts";
 export { checkChoice, defaultSettings, type SettingsOf, updatedSettings } from "./field-settings.ts";

@@ -4,6 +4,7 @@
  * to schedule or cancel it. The core also plans the rows of earlier releases.
  */
 import type { EngineTransactions } from "./effect.ts";
+import type { JobSubject } from "./expiring.ts";
 import type { HeldLease } from "./grant.ts";
 import type { LogicalStorage } from "./storage.ts";
 
@@ -34,6 +35,8 @@ export interface JobRule {
    * `put` and `delete` of the row and before and after the job, so it must be cheap.
    */
   plan(storage: RowReader, name: string, nowMs: number): JobPlan | undefined;
+  /** Describes the row of a rotation or a due date for `sys/expiring`. Undefined leaves it out. */
+  subject?(storage: RowReader, name: string, nowMs: number): JobSubject | undefined;
 }
 
 export interface JobContext extends EngineTransactions {

@@ -1,7 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import { formatHostPort } from "@strongroom/cluster/node";
+import type { ListenerReport } from "@strongroom/core";
 import { MetricsRegistry, type MetricsSnapshot } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
+
+const NAME = "strongroom_certificate_expiry_timestamp_seconds";
 
 /** When the certificates of the listeners expire. */
 export function certificateMetrics({
@@ -13,12 +16,15 @@ export function certificateMetrics({
     if (tls === undefined) continue;
     const labels = { listener: formatHostPort({ host, port }) };
     metrics
-      .gauge(
-        "strongroom_certificate_expiry_timestamp_seconds",
-        "End of the listener's certificate, in seconds since 1970.",
-        labels,
-      )
+      .gauge(NAME, "End of the listener's certificate, in seconds since 1970.", labels)
       .set(new X509Certificate(tls.certPem).validToDate.getTime() / 1000);
   }
   return metrics.snapshot();
+}
+
+/** Reads the values of `certificateMetrics` from the metrics of all threads. */
+export function certificatesIn(snapshots: readonly MetricsSnapshot[]): ListenerReport["certificates"] {
+  return snapshots
+    .flatMap(({ families }) => families.find(({ name }) => name === NAME)?.series ?? [])
+    .map(({ labels, value }) => ({ listener: labels.split('"')[1] ?? "", notAfterMs: value * 1000 }));
 }

@@ -29,6 +29,7 @@ import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
 import { initializeItself } from "../wiring/self-initialization.ts";
+import { serveListenerSurvey } from "./listener-survey.ts";
 import { startDuties } from "./node-duties.ts";
 import { type ListeningServer, openServers, tlsOptions } from "./worker-listeners.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
@@ -102,6 +103,7 @@ export class WorkerHost {
         hostInfo: () => hostInfo(settings.dataDirectory, clock),
         configuration: () => sanitizedSettings(settings),
         runningRequests: () => census.collect(),
+        listenerCertificates: serveListenerSurvey({ cluster, allMetrics: parts.allMetrics }),
         reload: parts.reload,
       },
       backends: BACKENDS,

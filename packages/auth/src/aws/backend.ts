@@ -23,7 +23,7 @@ const aws: Backend = defineBackend({
   ],
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
-  jobs: [rotationRecovery(CONNECTION_ROWS)],
+  jobs: [rotationRecovery(CONNECTION_ROWS, "config/client")],
 });
 
 export const awsAuthFactory: BackendFactory = { type: "aws", category: "auth", create: () => aws };

@@ -18,9 +18,9 @@ import { pathCerts } from "./path-certs.ts";
 import { pathConfig, readConfig } from "./path-config.ts";
 import { pathCrls } from "./path-crls.ts";
 import { pathLogin } from "./path-login.ts";
-import { ROLES } from "./role-row.ts";
+import { ROLES, trustedCertificates } from "./role-row.ts";
 
-export const certFactory: BackendFactory = { type: "cert", category: "auth", create };
+export const certFactory: BackendFactory = { type: "cert", category: "auth", create, authorities: trustedCertificates };
 
 function create(): Backend {
   const ocsp = new OcspClient();

@@ -1,6 +1,6 @@
 /** A role: the certificates that it trusts, what a client's certificate must contain, and the settings of its tokens. */
 
-import { NamedRows, type SettingsOf } from "@strongroom/logical";
+import { type Authority, type LogicalStorage, NamedRows, type SettingsOf } from "@strongroom/logical";
 import { PeerCertificate } from "@strongroom/x509";
 import { usablePem } from "@strongroom/x509/pem";
 import type { TokenSettings } from "../common/token-settings.ts";
@@ -59,4 +59,15 @@ export function certificatesOf(role: CertRole): readonly PeerCertificate[] {
 export function trustedBy(role: CertRole): readonly PeerCertificate[] {
   const all = certificatesOf(role);
   return all[0]?.x509.ca === true ? all : all.filter(({ x509 }) => !x509.ca);
+}
+
+/** The certificates that the roles of a mount trust, for `sys/expiring`. */
+export async function trustedCertificates(storage: LogicalStorage): Promise<readonly Authority[]> {
+  return (await ROLES.all(storage)).flatMap(([name, role]) =>
+    trustedBy(role).map(({ x509 }) => ({
+      paths: [`certs/${name}`] as const,
+      name: x509.subject?.replaceAll("\n", ", ") ?? "",
+      notAfterMs: x509.validToDate.getTime(),
+    })),
+  );
 }

@@ -51,9 +51,10 @@ export function pathRotateRoot(rows: ConnectionRows): PathDefinition {
 }
 
 /** Ends a rotation whose request has ended without doing so. */
-export function rotationRecovery(rows: ConnectionRows): JobKind {
+export function rotationRecovery(rows: ConnectionRows, configPath: string): JobKind {
   return {
     rows: rows.path,
+    subject: () => ({ paths: [configPath] }),
     plan: (storage) => {
       const { rotation } = rows.read(storage);
       return rotation && { dueMs: rotation.busyUntilMs };

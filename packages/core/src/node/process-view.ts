@@ -7,6 +7,13 @@ export const SUBSYSTEMS = ["audit", "tls", "log-level"] as const;
 
 export type Subsystem = (typeof SUBSYSTEMS)[number];
 
+/** The TLS certificates of one member's listeners. */
+export interface ListenerReport {
+  readonly member: string;
+  /** Undefined if the member has not answered. */
+  readonly certificates: readonly { readonly listener: string; readonly notAfterMs: number }[] | undefined;
+}
+
 export interface ProcessView {
   /** Processors, memory and disk, with the names of Vault's `sys/host-info`. */
   hostInfo(): Promise<JsonMembers>;
@@ -14,6 +21,8 @@ export interface ProcessView {
   configuration(): JsonMembers;
   /** The requests that all workers of the node are serving. */
   runningRequests(): Promise<readonly RunningRequest[]>;
+  /** The reports of all members. Absent in a development server. */
+  listenerCertificates?(): Promise<readonly ListenerReport[]>;
   /** False if new settings cannot be used. The node then keeps the old ones and logs the reason. */
   reload(subsystem: Subsystem): Promise<boolean>;
 }

@@ -1,5 +1,6 @@
 /** The services of a core, which the pipeline and the server's own endpoints share. `Core` creates them. */
 import type { AuditTable } from "../audit/audit-table.ts";
+import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
 import type { Identities } from "../identity/identities.ts";
@@ -48,6 +49,8 @@ export interface CoreServices {
   readonly feed: ChangeFeed;
   readonly streams: OpenStreams;
   readonly tickets: Tickets;
+  /** The sources of `sys/expiring`. */
+  readonly expiring: readonly Source[];
   /** Serves a request that an endpoint makes on behalf of its client. */
   readonly handle: (request: CoreRequest) => Promise<CoreResult>;
 }

@@ -14,6 +14,7 @@ import { sanitizedStatePath } from "./config/sanitized-state.ts";
 import { uiHeaderPath, uiHeadersPath } from "./config/ui-headers.ts";
 import { custodianProofPath } from "./custodians/custodian-proof.ts";
 import { custodiansPath } from "./custodians/custodians.ts";
+import { expiringPath } from "./expiring.ts";
 import { decodeTokenPath } from "./generate-root/decode-token.ts";
 import { generateRootAttemptPaths } from "./generate-root/generate-root-attempt.ts";
 import { generateRootUpdatePaths } from "./generate-root/generate-root-update.ts";
@@ -230,6 +231,7 @@ const PATHS_ABOUT_PATHS = [
   capabilitiesPath,
   capabilitiesAccessorPath,
   capabilitiesSelfPath,
+  expiringPath,
   openApiPath,
   policiesExplainPath,
 ];

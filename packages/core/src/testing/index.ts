@@ -3,6 +3,7 @@
 export { hasNarrowEpochs, NARROW_EPOCHS } from "../common/epochs.ts";
 export type { BarrierViews } from "../common/system-scope.ts";
 export { PolicyStore } from "../policies/policy-store.ts";
+export { setClusterVersion } from "./cluster-version.ts";
 export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
 export { fillIdentities, type IdentityFillOptions } from "./fill-identities.ts";

@@ -59,6 +59,11 @@ export class TokenStore {
     return entry === undefined || entry.closing || hasExpired(entry, nowMs) ? undefined : entry;
   }
 
+  /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */
+  openUncached(rowKey: Uint8Array, row: Row): TokenEntry {
+    return this.#open(rowKey, row);
+  }
+
   /** Updates a stored token. */
   put(tx: Transaction, hash: Uint8Array, entry: TokenEntry): void {
     this.#seal(tx, tokenRowKey(hash), TOKEN_PURPOSE, encodeTokenEntry(entry));

@@ -15,5 +15,5 @@ const aws: Backend = defineBackend({
   paths: [pathRoot, pathRotateRoot(CONNECTION_ROWS), pathLease, pathRoleList, pathRoles, pathCreds, pathSts],
   renew: renewUser,
   revoke: revokeUser,
-  jobs: [rotationRecovery(CONNECTION_ROWS), RETIRED.job],
+  jobs: [rotationRecovery(CONNECTION_ROWS, "config/root"), RETIRED.job],
 });

@@ -72,6 +72,7 @@ export async function rotateRoot(context: EngineTransactions, { name, row: seen,
 export function rootRotationJob(connections: Connections): JobKind {
   return {
     rows: CONNECTIONS.folder,
+    subject: (_storage, name) => ({ paths: [`config/${name}`] }),
     plan: (storage, name) => {
       const rotation = CONNECTIONS.read(storage, name)?.rotation;
       return rotation && { dueMs: rotation.busyUntilMs, lane: name };

@@ -55,6 +55,7 @@ export function staticRoleJob(connections: Connections): JobKind {
     );
   return {
     rows: STATIC_ROLES.folder,
+    subject: (_storage, name) => ({ paths: [`static-roles/${name}`, `static-creds/${name}`] }),
     plan: (storage, name, nowMs) => {
       const role = STATIC_ROLES.read(storage, name);
       return role && dueMs(role, nowMs) < Infinity ? { dueMs: dueMs(role, nowMs), lane: role.connection } : undefined;

@@ -14,9 +14,12 @@ import { pathDestroy } from "./path-destroy.ts";
 import { pathMetadata } from "./path-metadata.ts";
 import { pathPlain } from "./path-plain.ts";
 import { pathRestore } from "./path-restore.ts";
+import { pathRotate } from "./path-rotate.ts";
+import { pathRotation } from "./path-rotation.ts";
 import { pathSubkeys } from "./path-subkeys.ts";
 import { pathUndelete } from "./path-undelete.ts";
 import { pathUnversioned } from "./path-unversioned.ts";
+import { ROTATION_JOB } from "./rotate-secret.ts";
 
 /** Mount type `kv` with `options.version` "1", Vault's default, or "2". `kv-v1`, `generic` and `kv-v2` are aliases. */
 export const kvFactory: BackendFactory = {
@@ -53,9 +56,12 @@ const versioned: Backend = defineBackend({
     pathSubkeys,
     ...COPY_PATHS,
     pathRestore,
+    pathRotation,
+    pathRotate,
     pathUnversioned,
   ],
   watchable: WATCH_VERSIONED,
+  jobs: [ROTATION_JOB],
 });
 
 const plain: Backend = defineBackend({

@@ -36,7 +36,7 @@ function kindOf(before: number | undefined, after: number | undefined): ChangeKi
 }
 
 /** The version that a read returns, if any. */
-function readableVersion(metadata: KeyMetadata | undefined, nowMs: number): number | undefined {
+export function readableVersion(metadata: KeyMetadata | undefined, nowMs: number): number | undefined {
   const current = metadata?.versions.get(metadata.currentVersion);
   return current === undefined || current.destroyed || isDeleted(current, nowMs) ? undefined : metadata?.currentVersion;
 }

@@ -14,6 +14,7 @@ import { type Route, requireEndpoint, requireSource, type TransferKind, takesDel
 import { isDeleted } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import { ROTATIONS } from "./rotation-row.ts";
 import { limitWarnings, requireCreate, type StoredVersion, storeVersions } from "./store-versions.ts";
 
 /** Leaves room for the other rows of the request. */
@@ -52,7 +53,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const [from, to] = [KvRows.of(context), KvRows.of(target)];
   const size = new CommandSize(kind);
   const counts = { secrets: 0, versions: 0, skipped: 0 };
-  const changed = { dropped: 0, shortened: 0, withheld: 0 };
+  const changed = { dropped: 0, shortened: 0, withheld: 0, rotations: 0 };
   const written: SecretChange[] = [];
   const removed: SecretChange[] = [];
   for (const [name, key] of transfer.names) {
@@ -91,6 +92,13 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
     const stored = present(storeVersions(context, target, history), "the name of a copy is free");
     written.push(changeOf({ name: key, operation: "data-write", before: undefined, after: stored.metadata }, nowMs));
     if (kind === "move") {
+      const rotation = ROTATIONS.read(context.storage, name);
+      if (rotation?.pending !== undefined) throw refused("a secret is being rotated: complete that rotation first");
+      if (rotation !== undefined) {
+        changed.rotations++;
+        // The row of the rotation, and those of its job.
+        for (const _pair of [1, 2]) size.add(name, 0);
+      }
       for (const number of numbers) from.deleteData(name, number);
       from.deleteMetadata(name);
       removed.push(changeOf({ name, operation: "metadata-delete", before: metadata, after: undefined }, nowMs));
@@ -110,6 +118,8 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
       `Deleted versions were copied as destroyed, because this token may not undelete them: ${changed.withheld}.`,
     );
   }
+  if (changed.rotations > 0)
+    warnings.push(`Rotations and due dates do not move; set them again: ${changed.rotations}.`);
   return { counts, warnings };
 }
 

@@ -7,6 +7,7 @@ import {
   type PrepareContext,
   parseJson,
   type RequestContext,
+  type RowReader,
   STORED_JSON_LIMITS,
   scanNames,
 } from "@strongroom/logical";
@@ -14,6 +15,7 @@ import { assert, compareBytes, present, utf8 } from "@strongroom/runtime";
 import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./config.ts";
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
+import { ROTATIONS } from "./rotation-row.ts";
 import { checkSize } from "./size.ts";
 import { VersionTable } from "./version-table.ts";
 
@@ -51,7 +53,7 @@ export class KvRows {
   }
 
   metadata(key: string): KeyMetadata | undefined {
-    const metadata = this.#storage.decoded(`metadata/${key}`, decodeKeyMetadata);
+    const metadata = storedMetadata(this.#storage, key);
     if (metadata !== undefined) return metadata;
     const plain = this.#upgraded ? readPlain(this.#storage, key) : undefined;
     return plain === undefined ? undefined : metadataOfPlain(plain.createdMs);
@@ -61,8 +63,10 @@ export class KvRows {
     this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));
   }
 
+  /** Deletes the secret's rotation too, so that a later secret with this name has none. */
   deleteMetadata(key: string): void {
     this.#storage.delete(`metadata/${key}`);
+    if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
   }
 
   /** The JSON text of a version that is neither deleted nor destroyed according to its metadata. */
@@ -107,6 +111,11 @@ export class KvRows {
   async scan(prefix: string, options: ListOptions): Promise<string[]> {
     return pageOf(await scanNames((folder) => this.list(prefix + folder, {})), options);
   }
+}
+
+/** The metadata row of a secret. A secret that was last written before its mount had versions has none. */
+export function storedMetadata(storage: RowReader, key: string): KeyMetadata | undefined {
+  return storage.decoded(`metadata/${key}`, decodeKeyMetadata);
 }
 
 function pageOf(names: readonly string[], { after, limit }: ListOptions): string[] {

@@ -9,6 +9,7 @@ import { KvRows } from "./kv-rows.ts";
 import { deletionTimeMs, historyKept, versionsKept } from "./retention.ts";
 import { type VersionMetadata, VersionTable } from "./version-table.ts";
 
+type Writer = Pick<RequestContext, "others" | "nowMs">;
 type Mounted = Pick<RequestContext, "mount" | "storage">;
 
 export interface StoredVersion {
@@ -17,7 +18,7 @@ export interface StoredVersion {
   readonly json: Uint8Array | undefined;
 }
 
-/** A write to `data/<key>`, for which the pipeline has checked the policies. */
+/** A write to `data/<key>`, or a rotation, for which the policies have been checked. */
 interface NextVersion {
   readonly kind: "next";
   readonly key: string;
@@ -49,10 +50,10 @@ export interface Stored {
  * Writes to the mount `target`, and drops the versions beyond its limit. Returns undefined, and writes nothing, for a
  * history whose name is taken. Throws `LogicalError`.
  */
-export function storeVersions(context: RequestContext, target: Mounted, write: NextVersion): Stored;
-export function storeVersions(context: RequestContext, target: Mounted, write: History): Stored | undefined;
+export function storeVersions(context: Writer, target: Mounted, write: NextVersion): Stored;
+export function storeVersions(context: Writer, target: Mounted, write: History): Stored | undefined;
 export function storeVersions(
-  { others, nowMs }: RequestContext,
+  { others, nowMs }: Writer,
   target: Mounted,
   write: History | NextVersion,
 ): Stored | undefined {

@@ -1,4 +1,4 @@
-/** Adds a version to a secret: shared by POST and PATCH of `data/`. */
+/** Adds a version to a secret: shared by POST and PATCH of `data/`, and by rotations. */
 import {
   type JsonNode,
   LogicalError,
@@ -43,7 +43,10 @@ export interface NewVersion {
 }
 
 /** Writes the version, announces it, and returns the response. */
-export function writeVersion(context: RequestContext, { key, json, metadata, operation }: NewVersion): LogicalResponse {
+export function writeVersion(
+  context: Pick<RequestContext, "storage" | "mount" | "nowMs">,
+  { key, json, metadata, operation }: NewVersion,
+): LogicalResponse {
   const after = storeVersions(context, context, { kind: "next", key, metadata, json }).metadata;
   announce(context, { name: key, operation, before: metadata, after });
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");

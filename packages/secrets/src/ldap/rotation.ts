@@ -60,6 +60,10 @@ export function rotateTo(
 /** Rotations that are due, and those whose node has died. */
 export const accountJob: JobKind = {
   rows: ACCOUNTS.folder,
+  subject: (storage, id) => {
+    const account = ACCOUNTS.read(storage, id);
+    return account && { paths: [account.owner] };
+  },
   plan: (storage, id) => {
     const atMs = dueMs(ACCOUNTS.read(storage, id));
     return atMs < Infinity ? { dueMs: atMs } : undefined;

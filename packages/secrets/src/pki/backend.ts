@@ -9,6 +9,7 @@ import { configPaths } from "./config/path-config.ts";
 import { issuePaths } from "./issuance/path-issue.ts";
 import { signPaths } from "./issuance/path-sign.ts";
 import { signVerbatimPaths } from "./issuance/path-sign-verbatim.ts";
+import { authoritiesOf } from "./issuers/authorities.ts";
 import { caPaths } from "./issuers/path-ca.ts";
 import { defaultPaths } from "./issuers/path-defaults.ts";
 import { importPaths } from "./issuers/path-import.ts";
@@ -56,7 +57,12 @@ const SHARED_PATHS = [
   ...acmePaths,
 ].map(withRefusals);
 
-export const pkiFactory: BackendFactory = { type: "pki", category: "secret", create: createBackend };
+export const pkiFactory: BackendFactory = {
+  type: "pki",
+  category: "secret",
+  create: createBackend,
+  authorities: authoritiesOf,
+};
 
 function createBackend(): Backend {
   const crls = new SignedCrls();

@@ -3,6 +3,7 @@
 export { ACCOUNT, type Keys, Moto, policyAllowing } from "../aws/testing/moto.ts";
 export { Postgres } from "../database/testing/postgres.ts";
 export { PostgresClient } from "../database/testing/postgres-client.ts";
+export { Receiver } from "../kv/testing/receiver.ts";
 export { jwkOf, jws, newKey } from "../pki/acme/testing/acme-client.ts";
 export { dnsServer } from "../pki/acme/testing/dns-server.ts";
 export { certificateText, openssl, readCrl } from "../pki/testing/openssl.ts";

@@ -9,6 +9,7 @@ import { createPrivate, rotated, type SigningKey } from "./signing-key.ts";
 export function keyRotationJobs({ keys }: OidcStore, entropy: Entropy): CoreJobKind {
   return {
     rows: keys.directory,
+    subject: (_storage, segment) => ({ paths: [`oidc/key/${decodeURIComponent(segment)}`] }),
     plan(storage, segment) {
       const key = readJson<SigningKey>(storage, keys.directory + segment);
       return key && { dueMs: key.nextRotationMs };

@@ -15,6 +15,7 @@ const DELTA_CHECK_MS = 60_000;
  */
 export const CRL_ROTATION: JobKind = {
   rows: "crl",
+  subject: () => ({ paths: ["config/crl"] }),
   dependsOn: (path) => isEditionsPath(path) || path === CRL_CONFIG.path || ISSUERS.owns(path),
   plan(storage) {
     const times = allAuthorities(storage).flatMap((id) => Object.values(dueTimes(storage, readEditions(storage, id))));

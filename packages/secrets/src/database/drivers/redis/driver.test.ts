@@ -102,6 +102,23 @@ describe.each([
       await admin.close();
     });
 
+    it("keeps the previous password of a static role with two users", async () => {
+      const admin = await logIn();
+      for (const name of ["blue", "green"]) await admin.call("ACL", "SETUSER", name, "on", "+@all");
+      const role = { db_name: "cache", username: "blue", alternate_username: "green", rotation_period: "1h" };
+      await mount.ask("POST static-roles/pair", role);
+      const read = async () => (await mount.data("GET static-creds/pair")) as { username: string; password: string };
+      const first = await read();
+      await mount.ask("POST rotate-role/pair");
+      for (const login of [first, await read()]) await (await logIn(login)).close();
+      await mount.ask("POST rotate-role/pair");
+      await expect(logIn(first)).rejects.toThrow("WRONGPASS");
+      await mount.ask("DELETE static-roles/pair");
+      await admin.call("ACL", "DELUSER", "blue", "green");
+      await admin.call("ACL", "SAVE");
+      await admin.close();
+    });
+
     it("refuses a static role for the connection's own user", async () => {
       const role = { db_name: "cache", username: "vault", rotation_period: "1h" };
       expect((await mount.ask("POST static-roles/own", role)).error).toContain("use rotate-root/cache");

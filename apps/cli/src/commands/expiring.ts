@@ -1,0 +1,38 @@
+import { type Command, defineCommand } from "../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import { ServerApi } from "../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { display, print, table } from "../output/output.ts";
+
+interface Item {
+  readonly kind: string;
+  readonly name: string;
+  readonly time: string | null;
+  readonly detail: string;
+}
+
+export const expiring: Command = defineCommand({
+  usage: "[options]",
+  description: `Lists what needs attention, earliest first: secrets that are due, rotations that fail, certificates of CAs and listeners, and long-lived tokens. The list has only what the token may read, in this namespace and below.
+
+  strongroom expiring -within=720h`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    within: { kind: "string", value: "DURATION", help: "How far to look ahead (default 720h)." },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const format = formatFrom(context, flags.format);
+    const { within = "720h" } = flags;
+    const api = new ServerApi(connectionFrom(context, flags));
+    const body = (await api.call({ method: "GET", path: "sys/expiring", query: { within } })).json ?? {};
+    const { items = [] } = (body.data ?? {}) as { readonly items?: readonly Item[] };
+    const rows = items.map(({ kind, name, time, detail }) =>
+      [time?.replace(/\.\d{1,9}Z$/, "Z") ?? "never", kind, name, detail].map((cell) => display(cell)),
+    );
+    const text = (): string =>
+      rows.length === 0 ? `Nothing needs attention within ${within}.` : table(["Time", "Kind", "Name", "Detail"], rows);
+    return print(context, format, { body, table: text });
+  },
+});

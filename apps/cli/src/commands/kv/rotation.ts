@@ -1,0 +1,110 @@
+/** `kv rotation set`, `get` and `delete`, and `kv rotate`. */
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { readPem, readText } from "../../input/text-input.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { notFound } from "../../output/not-found.ts";
+import { printDone } from "../../output/output.ts";
+import { printSecret } from "../../output/secret-output.ts";
+
+const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+
+export const kvRotationSet: Command = defineCommand({
+  usage: "-period=DURATION [options] PATH",
+  description: `Gives one key of a secret a new random value after each period. Without -key, the secret gets a due date, which each new version moves on and \`strongroom expiring\` reports. Settings that are not given stay as they are.
+
+  strongroom kv rotation set -period=720h -key=password secret/app
+  strongroom kv rotation set -period=720h -key=password -webhook-url=https://app.example.com/rotate secret/app
+  strongroom kv rotation set -period=2160h secret/vendor-key`,
+  flags: {
+    ...FLAGS,
+    ...FIELD_FLAG,
+    period: { kind: "string", value: "DURATION", help: "Time between two rotations, such as 720h." },
+    key: { kind: "string", value: "KEY", help: "Key of the secret that gets a new value." },
+    "password-policy": {
+      kind: "string",
+      value: "NAME",
+      help: "Policy for new values (default: 20 letters, digits and hyphens).",
+    },
+    "webhook-url": {
+      kind: "string",
+      value: "URL",
+      help: "Address that must accept each new value before it becomes a version. An empty one removes the webhook.",
+    },
+    "webhook-secret-file": {
+      kind: "string",
+      value: "FILE",
+      help: "File with the secret that signs the calls (default: a new secret, which is printed once).",
+    },
+    "webhook-ca-cert": { kind: "string", value: "FILE", help: "Authorities of the webhook's certificate, in PEM." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const { "webhook-secret-file": secretFile, "webhook-ca-cert": caFile } = flags;
+    const body = JSON.stringify({
+      period: flags.period,
+      key: flags.key,
+      password_policy: flags["password-policy"],
+      webhook_url: flags["webhook-url"],
+      webhook_secret: secretFile && readText(secretFile, "the webhook's secret").trim(),
+      webhook_ca_cert: caFile && readPem(caFile, "the webhook's authorities"),
+    });
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
+    return printSecret(context, format, (await api.call({ method: "PUT", path, body })).json ?? {}, flags.field);
+  },
+});
+
+export const kvRotationGet: Command = defineCommand({
+  usage: "[options] PATH",
+  description: `Shows a secret's rotation: its settings, when it is due, and why the last attempt failed.
+
+  strongroom kv rotation get secret/app`,
+  flags: { ...FLAGS, ...FIELD_FLAG },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
+    const response = await api.call({ method: "GET", path }, [404]);
+    if (response.status === 404) throw notFound(path, response);
+    return printSecret(context, format, response.json ?? {}, flags.field);
+  },
+});
+
+export const kvRotationDelete: Command = defineCommand({
+  usage: "[options] PATH",
+  description: `Ends a secret's rotation, or removes its due date. The secret keeps its versions.
+
+  strongroom kv rotation delete secret/app`,
+  flags: {
+    ...FLAGS,
+    force: { kind: "switch", help: "Discard a new value that the webhook may have set but has not confirmed." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotation");
+    await api.call({ method: "DELETE", path, ...(flags.force && { query: { force: "true" } }) });
+    return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);
+  },
+});
+
+export const kvRotate: Command = defineCommand({
+  usage: "[options] PATH",
+  description: `Rotates a secret now, as \`kv rotation set\` has described it, and prints the number of the new version.
+
+  strongroom kv rotate secret/app`,
+  flags: { ...FLAGS, ...FIELD_FLAG },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "rotate");
+    return printSecret(context, format, (await api.call({ method: "PUT", path })).json ?? {}, flags.field);
+  },
+});

@@ -1,0 +1,69 @@
+/** The entries of `sys/expiring`, and the question that each of their sources answers. */
+import type { Transaction } from "@strongroom/storage";
+import { isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
+
+export type EntryKind = "due_secret" | "failed_rotation" | "ca" | "listener_certificate" | "token" | "permanent_token";
+
+export interface Entry {
+  readonly kind: EntryKind;
+  /** A path below the survey's namespace. For a token or a listener, the accessor or the address. */
+  readonly name: string;
+  /** When the object expires or was due. Undefined for a token that never expires. */
+  readonly timeMs: number | undefined;
+  readonly detail: string;
+}
+
+/** The policies of the client. Paths begin at the survey's namespace. */
+export interface Viewer {
+  may(operation: "read" | "list", path: string): boolean;
+  /** False if nothing below the mount is allowed, so that its rows need not be read. */
+  reaches(mountPath: string): boolean;
+}
+
+export interface Survey {
+  /** Bound to `namespace`. The survey covers that namespace and those below it. */
+  readonly tx: Transaction;
+  readonly namespace: Namespace;
+  readonly nowMs: number;
+  readonly untilMs: number;
+  readonly viewer: Viewer;
+  add(entry: Entry): void;
+  /** Reports that the list lacks something. */
+  warn(text: string): void;
+}
+
+export interface Source {
+  readonly kinds: readonly EntryKind[];
+  /** The shortest time between two counts for the metric. */
+  readonly countEveryMs: number;
+  search(survey: Survey): Promise<void>;
+}
+
+/** The path from the survey's namespace to `inner`. Undefined if a request from there cannot reach it. */
+export function pathTo({ namespace }: Survey, inner: Namespace | undefined): string | undefined {
+  if (inner === undefined || inner.closing || !isWithin(inner, namespace) || lockedBy(inner)) return undefined;
+  return inner.path.slice(namespace.path.length);
+}
+
+export const MOST_ROWS = 100_000;
+const ROWS_PER_PAGE = 128;
+
+type Rows = ReturnType<Transaction["iterate"]>;
+
+/** Visits at most `MOST_ROWS` rows, and closes the iterator. Returns false if there are more. */
+export async function visitRows(
+  rows: Rows,
+  visit: (row: Awaited<ReturnType<Rows["next"]>>[number]) => void,
+): Promise<boolean> {
+  try {
+    for (let count = 0; count <= MOST_ROWS; ) {
+      const page = await rows.next(ROWS_PER_PAGE);
+      if (page.length === 0) return true;
+      for (const row of page) visit(row);
+      count += page.length;
+    }
+    return false;
+  } finally {
+    await rows.close();
+  }
+}

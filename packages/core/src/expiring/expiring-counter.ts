@@ -1,0 +1,69 @@
+/** Counts the entries of `sys/expiring` in all namespaces. Only the leader reports them, so that values can be added up. */
+import type { Gauge, Metrics } from "@strongroom/runtime";
+import type { BackgroundTask } from "../background/background-work.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { ROOT_NAMESPACE } from "../common/namespace.ts";
+import type { Entry, EntryKind, Source, Viewer } from "./entry.ts";
+
+const HOUR_MS = 3_600_000;
+const WINDOWS_H = [0, 168, 720];
+/** A source rests for a multiple of the time that its search took, so a large cluster counts less often. */
+const REST_FACTOR = 200;
+const OPERATOR: Viewer = { may: () => true, reaches: () => true };
+
+interface Counted {
+  readonly source: Source;
+  readonly gauges: readonly { readonly kind: EntryKind; readonly hours: number; readonly gauge: Gauge }[];
+  countAtMs: number;
+}
+
+export class ExpiringCounter implements BackgroundTask {
+  readonly name = "expiring-counter";
+  readonly everyMs = 10_000;
+  readonly #counted: readonly Counted[];
+
+  constructor(sources: readonly Source[], metrics: Metrics) {
+    const gaugeOf = (kind: EntryKind, hours: number): Gauge =>
+      metrics.gauge(
+        "strongroom_expiring",
+        "Entries of sys/expiring that are due within a time, in all namespaces; reported by the leader.",
+        { kind, within: `${hours}h` },
+      );
+    this.#counted = sources.map((source) => ({
+      source,
+      gauges: source.kinds.flatMap((kind) => WINDOWS_H.map((hours) => ({ kind, hours, gauge: gaugeOf(kind, hours) }))),
+      countAtMs: Number.NEGATIVE_INFINITY,
+    }));
+  }
+
+  async run(store: LeaderStore): Promise<void> {
+    for (const counted of this.#counted) {
+      const startMs = store.monotonicMs();
+      if (startMs < counted.countAtMs) continue;
+      // A search that throws holds up no other source in the next pass.
+      counted.countAtMs = startMs + counted.source.countEveryMs;
+      await count(store, counted);
+      counted.countAtMs += Math.min(HOUR_MS, REST_FACTOR * (store.monotonicMs() - startMs));
+    }
+  }
+
+  standBy(): void {
+    for (const counted of this.#counted) {
+      counted.countAtMs = Number.NEGATIVE_INFINITY;
+      for (const { gauge } of counted.gauges) gauge.set(0);
+    }
+  }
+}
+
+async function count(store: LeaderStore, { source, gauges }: Counted): Promise<void> {
+  const nowMs = store.nowMs();
+  const untilMs = nowMs + Math.max(...WINDOWS_H) * HOUR_MS;
+  const totals = gauges.map((each) => ({ ...each, total: 0 }));
+  const add = ({ kind, timeMs = nowMs }: Entry): void => {
+    for (const each of totals) if (each.kind === kind && timeMs <= nowMs + each.hours * HOUR_MS) each.total++;
+  };
+  await store.readLocally((tx) =>
+    source.search({ tx, namespace: ROOT_NAMESPACE, nowMs, untilMs, viewer: OPERATOR, add, warn: () => undefined }),
+  );
+  if (store.isCurrent()) for (const { gauge, total } of totals) gauge.set(total);
+}

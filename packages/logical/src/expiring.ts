@@ -1,0 +1,20 @@
+/** An engine's part of `sys/expiring`, the list of what needs an operator's attention. */
+
+export interface Reported {
+  /** Paths below the mount. The list shows the first, and only to a token that may read one of them. */
+  readonly paths: readonly [string, ...string[]];
+}
+
+/** The object that a job works on. It is listed while the job fails or is late. */
+export interface JobSubject extends Reported {
+  /** The reason of the last failure, if the engine keeps it. */
+  readonly error?: string | undefined;
+  /** Set if a person must replace the object by this time. Its job must then be due by that time or within a day. */
+  readonly dueMs?: number;
+}
+
+/** The certificate of a CA. */
+export interface Authority extends Reported {
+  readonly name: string;
+  readonly notAfterMs: number;
+}

@@ -1,0 +1,42 @@
+/** `rotate/<path>`: rotates a secret now. */
+import { definePath, formatTimestamp, type PathDefinition, type RowReader, refused } from "@strongroom/logical";
+import { rotateSecret } from "./rotate-secret.ts";
+import { requireWrite } from "./rotation-access.ts";
+import { dueMsOf, ROTATIONS, type RotationRow } from "./rotation-row.ts";
+import { PATH_FIELD, secretKey } from "./secret-key.ts";
+
+export const pathRotate: PathDefinition = definePath({
+  pattern: "rotate/*path",
+  fields: { path: PATH_FIELD },
+  operations: {
+    update: {
+      summary: "Give the secret's key a new value now.",
+      handler(context, _request, given) {
+        const name = secretKey(given);
+        requireWrite(context, name);
+        const before = requireRotation(context.storage, name);
+        return {
+          kind: "effect",
+          async run(work) {
+            // A rotation that another request completes meanwhile counts.
+            await rotateSecret(work, name, ({ version }) => version === before.version);
+            const after = await work.read((storage) => requireRotation(storage, name));
+            const due = formatTimestamp(dueMsOf(after, undefined));
+            return { kind: "data", data: { due_time: due, version: after.version } };
+          },
+        };
+      },
+    },
+  },
+  synopsis: "Rotates a secret without waiting for the end of its period.",
+  description:
+    "The secret needs a rotation with a key, and the token needs update or patch on data/. The response has the " +
+    "number of the new version, not its value. The next rotation follows a whole period later.",
+});
+
+function requireRotation(storage: RowReader, name: string): RotationRow {
+  const row = ROTATIONS.read(storage, name);
+  if (row === undefined) throw refused("the secret has no rotation: set one with a period and a key");
+  if (row.key === "") throw refused("the secret has a due date but no key to rotate: write a new version");
+  return row;
+}

@@ -1,0 +1,174 @@
+/** `rotation/<path>`: the schedule on which a secret rotates itself, or its due date. */
+import {
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  formatDuration,
+  formatTimestamp,
+  invalidField,
+  type JsonValue,
+  type LogicalResponse,
+  listResponse,
+  type PathDefinition,
+  type RequestContext,
+  readPemField,
+  refused,
+} from "@strongroom/logical";
+import { hasVersion8 } from "../common/version.ts";
+import { readableVersion } from "./changes.ts";
+import { KvRows } from "./kv-rows.ts";
+import { requireWebhookAccess, requireWrite } from "./rotation-access.ts";
+import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
+import { checkWebhookSecret, checkWebhookUrl, newWebhookSecret } from "./rotation-webhook.ts";
+import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+
+const fields = {
+  path: PATH_FIELD,
+  period: { type: "duration", description: "The time between two rotations, or from a new version to its due date." },
+  key: {
+    type: "string",
+    description: "The key of the secret that gets a new value. Without one, the secret only gets a due date.",
+  },
+  password_policy: {
+    type: "string",
+    description: "The policy for new values (default: 20 letters, digits and hyphens).",
+  },
+  webhook_url: {
+    type: "string",
+    description: "An address that must accept each new value before it becomes a version. Empty removes the webhook.",
+  },
+  webhook_secret: {
+    type: "string",
+    description: "The secret that signs the calls, as whsec_BASE64 (default: a new one, which is returned once).",
+  },
+  webhook_ca_cert: {
+    type: "string",
+    size: "large",
+    description: "The authorities of the webhook's certificate, in PEM (default: those of the system).",
+  },
+  force: { type: "bool", description: "Deletes the rotation even if it holds a value that the webhook may have set." },
+} as const satisfies FieldSchemas;
+
+type Given = Fields<typeof fields>;
+
+const MIN_PERIOD_S = 5;
+const PENDING = "the webhook may have set a value that is not a version yet";
+const UNENCRYPTED = "The webhook does not use https, so new values cross the network unencrypted.";
+
+export const pathRotation: PathDefinition = definePath({
+  pattern: "rotation/*path",
+  fields,
+  operations: {
+    read: { summary: "Show a secret's rotation and when it is due.", handler: (c, _r, f) => read(c, f) },
+    list: { summary: "List the secrets and folders that have rotations.", handler: (c, _r, f) => list(c, f) },
+    update: { summary: "Set a secret's rotation, or change what is given.", handler: (c, _r, f) => write(c, f) },
+    delete: { summary: "End a secret's rotation. Its versions stay.", handler: (c, _r, f) => remove(c, f) },
+  },
+  synopsis: "Rotates one key of a secret on a schedule, or gives the secret a due date.",
+  description:
+    "A change needs update or patch on data/ of the secret. If the rotation has or gets a webhook, it also needs read " +
+    "there, and sudo there or on this path.",
+});
+
+function read(context: RequestContext, given: Given): LogicalResponse {
+  const name = readableKey(given);
+  const row = name === undefined ? undefined : ROTATIONS.read(context.storage, name);
+  if (name === undefined || row === undefined) return { kind: "not-found" };
+  return { kind: "data", data: shown(context, name, row) };
+}
+
+async function list({ storage }: RequestContext, given: Given): Promise<LogicalResponse> {
+  const path = given.get("path") ?? "";
+  return listResponse(await storage.list(ROTATIONS.path(path === "" || path.endsWith("/") ? path : `${path}/`)));
+}
+
+function write(context: RequestContext, given: Given): LogicalResponse {
+  const { storage } = context;
+  const name = secretKey(given);
+  requireWrite(context, name);
+  const before = ROTATIONS.read(storage, name);
+  if (before?.webhook !== undefined || given.get("webhook_url")) requireWebhookAccess(context, name);
+  if (!hasVersion8(context)) throw refused("rotations need cluster version 8: upgrade all members first");
+  const rows = KvRows.of(context);
+  const metadata = rows.metadata(name);
+  if (metadata === undefined || metadata.currentVersion === 0)
+    throw refused("the secret has no version: write it first");
+  const row = merge(context, before, given);
+  if (before?.pending !== undefined && (row.key !== before.key || row.webhook === undefined)) {
+    throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
+  }
+  // A secret from before the mount had versions gets the row that the job's plan reads.
+  if (before === undefined) rows.putMetadata(name, metadata);
+  ROTATIONS.write(storage, name, row);
+  const { webhook } = row;
+  const isGenerated =
+    webhook !== undefined && ![before?.webhook?.secret, given.get("webhook_secret")].includes(webhook.secret);
+  return {
+    kind: "data",
+    data: { ...shown(context, name, row), ...(isGenerated && { webhook_secret: webhook.secret }) },
+    ...(webhook !== undefined && new URL(webhook.url).protocol === "http:" && { warnings: [UNENCRYPTED] }),
+  };
+}
+
+function remove(context: RequestContext, given: Given): LogicalResponse {
+  const name = secretKey(given);
+  requireWrite(context, name);
+  const row = ROTATIONS.read(context.storage, name);
+  if (row === undefined) return { kind: "empty" };
+  if (row.webhook !== undefined) requireWebhookAccess(context, name);
+  if (row.pending !== undefined && given.get("force") !== true) {
+    throw refused(`${PENDING}: complete the rotation, or discard that value with force`);
+  }
+  ROTATIONS.delete(context.storage, name);
+  return { kind: "empty" };
+}
+
+/** Throws `LogicalError` for settings that cannot work. */
+function merge(context: RequestContext, before: RotationRow | undefined, given: Given): RotationRow {
+  const periodSeconds = given.get("period") ?? before?.periodSeconds;
+  if (periodSeconds === undefined) throw invalidField("period is required, such as 720h");
+  if (periodSeconds < MIN_PERIOD_S) throw invalidField(`period must be ${MIN_PERIOD_S} seconds or more`);
+  const key = given.get("key") ?? before?.key ?? "";
+  const passwordPolicy = given.get("password_policy") ?? before?.passwordPolicy ?? "";
+  const webhook = mergeWebhook(context, before?.webhook, given);
+  if (key === "" && (passwordPolicy !== "" || webhook !== undefined)) {
+    throw invalidField("a password_policy or a webhook needs a key to rotate");
+  }
+  // Throws if there is no such policy.
+  if (given.get("password_policy")) context.generatePassword?.(passwordPolicy);
+  const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0, error: undefined };
+  return { ...kept, periodSeconds, key, passwordPolicy, webhook };
+}
+
+function mergeWebhook({ entropy }: RequestContext, before: Webhook | undefined, given: Given): Webhook | undefined {
+  const url = given.get("webhook_url") ?? before?.url ?? "";
+  if (url === "") {
+    if (!given.get("webhook_secret") && !given.get("webhook_ca_cert")) return undefined;
+    throw invalidField("webhook_secret and webhook_ca_cert need a webhook_url");
+  }
+  checkWebhookUrl(url);
+  const secret = (given.get("webhook_secret") ?? before?.secret) || newWebhookSecret(entropy);
+  checkWebhookSecret(secret);
+  const caCert = given.get("webhook_ca_cert") ?? before?.caCert ?? "";
+  if (caCert !== "" && readPemField("webhook_ca_cert", caCert, ["certificate"]).length === 0) {
+    throw invalidField("webhook_ca_cert contains no certificate in PEM");
+  }
+  return { url, secret, caCert };
+}
+
+function shown(context: RequestContext, name: string, row: RotationRow): { readonly [name: string]: JsonValue } {
+  const metadata = KvRows.of(context).metadata(name);
+  const dueMs = dueMsOf(row, metadata);
+  const idle = dueMs <= context.nowMs ? "due" : "scheduled";
+  const isDeleted = readableVersion(metadata, context.nowMs) === undefined;
+  return {
+    due_time: formatTimestamp(dueMs),
+    key: row.key,
+    last_error: row.error ?? "",
+    last_rotation_time: row.version === 0 ? "" : formatTimestamp(row.sinceMs),
+    password_policy: row.passwordPolicy,
+    period: formatDuration(row.periodSeconds),
+    state: (row.pending && "pending") ?? (isDeleted ? "deleted" : idle),
+    webhook_url: row.webhook?.url ?? "",
+  };
+}

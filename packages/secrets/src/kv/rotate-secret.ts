@@ -1,0 +1,168 @@
+/**
+ * Gives one key of a secret a new value. With a webhook, the value is committed as pending, offered to the receiver, and
+ * becomes a version only after the receiver has accepted it.
+ */
+import {
+  type EngineTransactions,
+  encodeJson,
+  type JobKind,
+  LogicalError,
+  type LogicalStorage,
+  mergePatch,
+  parseJson,
+  type RequestContext,
+  type Rotatable,
+  type RowReader,
+  refused,
+  rotatePassword,
+  rotationFreeMs,
+} from "@strongroom/logical";
+import { present, toHex } from "@strongroom/runtime";
+import { randomPassword } from "../common/random-text.ts";
+import { readableVersion } from "./changes.ts";
+import { KvRows, storedMetadata } from "./kv-rows.ts";
+import { dueMsOf, ROTATIONS, type RotationRow } from "./rotation-row.ts";
+import { callWebhook, WebhookError } from "./rotation-webhook.ts";
+import { checkSize } from "./size.ts";
+import { type NewVersion, writeVersion } from "./write-version.ts";
+
+type Writer = Pick<RequestContext, "storage" | "mount" | "nowMs">;
+
+/** The rotation of a deleted secret looks this often whether the secret is back. */
+const DELETED_CHECK_MS = 3_600_000;
+/** A secret past its due date stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
+const OVERDUE_CHECK_MS = 86_400_000;
+
+/** A call that is still open after this time has probably lost its node. Repeating it does no harm. */
+const TAKEOVER_MS = 10_000;
+
+export const ROTATION_JOB: JobKind = {
+  rows: ROTATIONS.folder,
+  // A write of the secret does not plan its due date again, so that it costs nothing. The job moves when it is due.
+  plan(storage, name) {
+    const row = ROTATIONS.read(storage, name);
+    if (row === undefined) return undefined;
+    const lane = row.webhook === undefined ? "" : new URL(row.webhook.url).origin;
+    return { dueMs: nextAttemptMs(storage, name, row), lane };
+  },
+  subject(storage, name, nowMs) {
+    const [row, metadata] = [ROTATIONS.read(storage, name), storedMetadata(storage, name)];
+    if (row === undefined || (readableVersion(metadata, nowMs) === undefined && !row.pending)) return undefined;
+    const paths = [`data/${name}`, `metadata/${name}`, `rotation/${name}`] as const;
+    return row.key === "" ? { paths, dueMs: dueMsOf(row, metadata) } : { paths, error: row.error };
+  },
+  async run(work, name) {
+    const { row, isDeleted } = await work.read((storage) => ({
+      row: ROTATIONS.read(storage, name),
+      isDeleted: readableVersion(storedMetadata(storage, name), work.nowMs()) === undefined,
+    }));
+    if (row === undefined) return undefined;
+    if (row.key === "") return work.nowMs() + OVERDUE_CHECK_MS;
+    if (isDeleted && !row.pending) return work.nowMs() + Math.min(DELETED_CHECK_MS, row.periodSeconds * 1000);
+    await rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs());
+    return undefined;
+  },
+};
+
+/** Rotates the secret, if the transaction that begins the rotation finds it wanted. Throws `LogicalError`. */
+export async function rotateSecret(
+  work: EngineTransactions,
+  name: string,
+  isWanted: (row: RotationRow, storage: LogicalStorage) => boolean,
+): Promise<void> {
+  const seen = await work.read((storage) => ROTATIONS.read(storage, name));
+  if (seen === undefined) return;
+  const writer = (storage: LogicalStorage): Writer => ({ storage, mount: work.mount, nowMs: work.nowMs() });
+  const begins = (row: RotationRow | undefined, storage: LogicalStorage): row is RotationRow => {
+    if (row === undefined || !isWanted(row, storage)) return false;
+    if (row.key !== "" && row.passwordPolicy === seen.passwordPolicy && !row.webhook === !seen.webhook) return true;
+    throw new LogicalError("overloaded", "the rotation was just changed: try again", { fromState: true });
+  };
+  try {
+    const value = seen.pending?.value ?? (await newValue(work, seen));
+    if (seen.webhook === undefined) {
+      return await work.write((storage) => {
+        const row = ROTATIONS.read(storage, name);
+        if (begins(row, storage)) storeValue(writer(storage), name, row, value);
+      });
+    }
+    await rotatePassword(work, throughWebhook(work, name), {
+      password: value,
+      isWanted: (row, storage) => {
+        if (!begins(row, storage)) return false;
+        // The receiver gets no value that cannot become a version.
+        checkSize(versionWith(writer(storage), name, row, value).json);
+        return true;
+      },
+    });
+  } catch (error) {
+    if (error instanceof LogicalError && error.code !== "overloaded") await recordError(work, name, error.message);
+    throw error;
+  }
+}
+
+function nextAttemptMs(storage: RowReader, name: string, row: RotationRow): number {
+  const dueMs = row.pending ? 0 : dueMsOf(row, storedMetadata(storage, name));
+  return Math.max(dueMs, rotationFreeMs(stateOf(row), TAKEOVER_MS));
+}
+
+function stateOf({ pending, busyUntilMs = 0 }: RotationRow): ReturnType<Rotatable<RotationRow>["stateOf"]> {
+  return { pending: pending?.value, busyUntilMs };
+}
+
+async function newValue(work: EngineTransactions, { passwordPolicy }: RotationRow): Promise<string> {
+  return passwordPolicy === "" ? randomPassword(work.entropy) : work.generatePassword(passwordPolicy);
+}
+
+function throughWebhook(work: EngineTransactions, name: string): Rotatable<RotationRow> {
+  const { mount } = work;
+  const newId = `msg_${toHex(work.entropy.bytes(16))}`;
+  let mayBeApplied = false;
+  return {
+    read: (storage) => ROTATIONS.read(storage, name),
+    takeoverMs: TAKEOVER_MS,
+    stateOf,
+    // A receiver that has failed is done with the call, so the claim ends. The value stays for the next attempt.
+    hold(storage, row, { pending, busyUntilMs }) {
+      const value = mayBeApplied ? row.pending?.value : pending;
+      const id = row.pending?.id ?? newId;
+      ROTATIONS.write(storage, name, { ...row, busyUntilMs, pending: value === undefined ? undefined : { value, id } });
+    },
+    confirm: (storage, row, { password, busyUntilMs, nowMs }) =>
+      storeValue({ storage, mount, nowMs }, name, { ...row, busyUntilMs }, password),
+    async set({ webhook, key, pending }, value, wait) {
+      const call = { id: pending?.id ?? newId, nowMs: work.nowMs(), body: { path: mount.path + name, key, value } };
+      await callWebhook(present(webhook, "the claim has checked the webhook"), call, wait).catch((error: unknown) => {
+        mayBeApplied = error instanceof WebhookError && error.outcome === "failed";
+        throw error;
+      });
+    },
+    isUncertain: (error) => !(error instanceof WebhookError) || error.outcome === "silent",
+  };
+}
+
+function storeValue(context: Writer, name: string, row: RotationRow, value: string): void {
+  const version = versionWith(context, name, row, value);
+  writeVersion(context, version);
+  const done = { sinceMs: context.nowMs, version: version.metadata.currentVersion + 1 };
+  ROTATIONS.write(context.storage, name, { ...row, ...done, pending: undefined, error: undefined });
+}
+
+/** The current version with the new value. The transaction guards that version, so no write of a client is lost. */
+function versionWith(context: Writer, name: string, { key }: RotationRow, value: string): NewVersion {
+  const rows = KvRows.of(context);
+  const metadata = rows.metadata(name);
+  const current = readableVersion(metadata, context.nowMs);
+  if (metadata === undefined || current === undefined) {
+    throw refused("the current version of the secret is deleted or destroyed: undelete it, or write a new one");
+  }
+  const json = mergePatch(rows.document(name, current), parseJson(encodeJson(new Map([[key, value]]))).root);
+  return { key: name, json, metadata, operation: "data-patch" };
+}
+
+function recordError(work: EngineTransactions, name: string, error: string): Promise<void> {
+  return work.write((storage) => {
+    const row = ROTATIONS.read(storage, name);
+    if (row !== undefined && row.error !== error) ROTATIONS.write(storage, name, { ...row, error });
+  });
+}

@@ -1,0 +1,38 @@
+/** `rotations/<key>`: how one secret is rotated, or when it is due. The row is apart from the metadata, which copies take along. */
+import { NamedRows } from "@strongroom/logical";
+import type { KeyMetadata } from "./key-metadata.ts";
+
+export interface Webhook {
+  readonly url: string;
+  /** Signs the calls: `whsec_` and the key in base64. */
+  readonly secret: string;
+  /** PEM; "" for the system's authorities. */
+  readonly caCert: string;
+}
+
+export interface RotationRow {
+  readonly periodSeconds: number;
+  /** The member of the secret that gets a new value; "" if the secret only has a due date. */
+  readonly key: string;
+  /** "" for the default passwords. */
+  readonly passwordPolicy: string;
+  readonly webhook?: Webhook | undefined;
+  /** The start of the period: the last rotation, or the time at which `key` was chosen. */
+  readonly sinceMs: number;
+  /** The version that the last rotation wrote; 0 before the first. */
+  readonly version: number;
+  /** A value that the webhook may have accepted, and the id of its calls. */
+  readonly pending?: { readonly value: string; readonly id: string } | undefined;
+  /** Until then a node may be calling the webhook, so no other value is sent. */
+  readonly busyUntilMs?: number;
+  /** The reason why the last attempt failed. */
+  readonly error?: string | undefined;
+}
+
+export const ROTATIONS: NamedRows<RotationRow> = new NamedRows({ folder: "rotations/", noun: "rotation", format: 1 });
+
+/** The end of the period. A new version moves a due date, but not a rotation: the client may have changed another key. */
+export function dueMsOf({ key, sinceMs, periodSeconds }: RotationRow, metadata: KeyMetadata | undefined): number {
+  const writtenMs = metadata?.versions.get(metadata.currentVersion)?.createdMs;
+  return (key === "" ? (writtenMs ?? sinceMs) : sinceMs) + periodSeconds * 1000;
+}

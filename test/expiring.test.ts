@@ -1,0 +1,140 @@
+/** `sys/expiring` and its metric, on a node with all engines. */
+import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/core/testing";
+import { metricsText } from "@strongroom/runtime";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import { Receiver } from "@strongroom/secrets/testing";
+import { BACKENDS } from "@strongroom/server/testing";
+import { MemoryStore } from "@strongroom/storage/testing";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+
+type Body = Record<string, unknown>;
+
+let time: VirtualTime;
+let node: TestNode;
+let receiver: Receiver;
+
+const write = async (path: string, body: Body = {}) => bodyOf(await node.call("update", path, { body })) as Body;
+const token = async (body: Body, prefix = "") =>
+  authOf(await node.call("update", `${prefix}auth/token/create`, { body }));
+
+/** Leaves out the root token. */
+async function list(within: string, options: CallOptions = {}): Promise<string[]> {
+  const result = await node.call("read", "sys/expiring", { ...options, query: new Map([["within", [within]]]) });
+  const { items } = bodyOf(result) as { items: { kind: string; name: string }[] };
+  return items.filter(({ kind }) => kind !== "permanent_token").map(({ kind, name }) => `${kind} ${name}`);
+}
+
+async function pass(hours: number): Promise<void> {
+  time.advance(hours * 3_600_000);
+  await node.core.background.run("scheduler");
+}
+
+async function secret(mount: string, name: string, rotation: Body): Promise<void> {
+  await write(`${mount}/data/${name}`, { data: { password: "first" } });
+  await write(`${mount}/rotation/${name}`, rotation);
+}
+
+async function readerOf(...rules: readonly string[]): Promise<CallOptions> {
+  await write("sys/policies/acl/reader", { policy: rules.join("\n") });
+  return { token: (await token({ policies: ["reader"], ttl: "1h" })).token };
+}
+
+const rule = (path: string, ...capabilities: readonly string[]) =>
+  `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }`;
+
+beforeEach(async () => {
+  time = new VirtualTime();
+  node = new TestNode(BACKENDS, { store: new MemoryStore({ clock: time, timers: time }) });
+  receiver = new Receiver();
+  await node.initialize();
+  await setClusterVersion(node, 8);
+  await write("sys/mounts/secret", { type: "kv-v2" });
+});
+
+afterEach(() => receiver.close());
+
+describe("sys/expiring", () => {
+  it("lists a secret from when its due date is near until it has a new version, or is deleted", async () => {
+    await secret("secret", "late", { period: "100h" });
+    await secret("secret", "early", { period: "50h" });
+    await secret("secret", "automatic", { period: "50h", key: "password" });
+    expect(await list("49h")).toEqual([]);
+    expect(await list("100h")).toEqual(["due_secret secret/data/early", "due_secret secret/data/late"]);
+    await pass(60);
+    expect(await list("0s")).toEqual(["due_secret secret/data/early"]);
+    await write("secret/data/late", { data: {} });
+    await node.call("delete", "secret/data/early");
+    expect([await list("99h"), await list("100h")]).toEqual([[], ["due_secret secret/data/late"]]);
+  });
+
+  it("lists a rotation while it fails", async () => {
+    await secret("secret", "app", { period: "1h", key: "password", webhook_url: await receiver.listen() });
+    receiver.respondWith(500);
+    await pass(1);
+    expect(await list("0s")).toEqual(["failed_rotation secret/data/app"]);
+    expect(JSON.stringify(bodyOf(await node.call("read", "sys/expiring")))).toContain("the receiver failed");
+    receiver.respondWith(200);
+    await pass(0.1);
+    expect(await list("720h")).toEqual([]);
+  });
+
+  it("lists the CAs that mounts sign with or trust", async () => {
+    await write("sys/mounts/pki", { type: "pki" });
+    const root = { common_name: "Example", key_type: "ec", ttl: "240h", issuer_name: "root" };
+    const { certificate } = await write("pki/root/generate/internal", root);
+    await write("sys/auth/cert", { type: "cert" });
+    await write("auth/cert/certs/web", { certificate });
+    expect([await list("239h"), await list("241h")]).toEqual([[], ["ca auth/cert/certs/web", "ca pki/issuer/root"]]);
+    expect(await list("241h", await readerOf(rule("pki/issuer/*", "read")))).toEqual(["ca pki/issuer/root"]);
+  });
+
+  it("names long-lived tokens by accessor, to a token that may list accessors", async () => {
+    const long = await token({ policies: ["default"], ttl: "700h" });
+    await token({ policies: ["default"], ttl: "24h" });
+    expect([await list("699h"), await list("700h")]).toEqual([[], [`token ${long.accessor}`]]);
+    const all = JSON.stringify(bodyOf(await node.call("read", "sys/expiring")));
+    expect(all).toContain("permanent_token");
+    for (const id of [long.token, node.rootToken]) expect(all).not.toContain(id);
+    expect(await list("720h", await readerOf(rule("auth/token/*", "list")))).toEqual([]);
+    expect(await list("720h", await readerOf(rule("auth/token/accessors", "list", "sudo")))).toHaveLength(1);
+  });
+
+  it("shows a token only what it may read, in its namespace and below", async () => {
+    await write("sys/namespaces/team");
+    await write("team/sys/mounts/kv", { type: "kv-v2" });
+    for (const name of ["a", "b"])
+      for (const mount of ["secret", "team/kv"]) await secret(mount, name, { period: "1h" });
+    expect(await list("1h")).toHaveLength(4);
+    expect(await list("1h", await readerOf(rule("sys/health", "read")))).toEqual([]);
+    const reader = await readerOf(
+      rule("secret/data/*", "read"),
+      rule("secret/data/b", "deny"),
+      rule("team/kv/metadata/b", "read"),
+    );
+    expect(await list("1h", reader)).toEqual(["due_secret secret/data/a", "due_secret team/kv/data/b"]);
+    await write("team/sys/policies/acl/all", { policy: rule("*", "read", "list", "sudo") });
+    await token({ policies: ["default"], ttl: "700h" });
+    const tenant = { token: (await token({ policies: ["all"], ttl: "1h" }, "team/")).token, namespace: "team" };
+    expect(await list("720h", tenant)).toEqual(["due_secret kv/data/a", "due_secret kv/data/b"]);
+    expect(await list("720h", { ...tenant, namespace: "" }).catch(() => [])).not.toContain("due_secret secret/data/a");
+    await write("sys/namespaces/api-lock/lock/team");
+    expect(await list("1h")).toHaveLength(2);
+  });
+
+  it("is counted by the leader", async () => {
+    await secret("secret", "a", { period: "1h" });
+    await secret("secret", "b", { period: "200h" });
+    await pass(2);
+    time.advance(60_000);
+    await node.core.background.run("expiring-counter");
+    const text = metricsText(await node.dependencies.allMetrics());
+    for (const [within, count] of Object.entries({ "0h": 1, "168h": 1, "720h": 2 })) {
+      expect(text).toContain(`strongroom_expiring{kind="due_secret",within="${within}"} ${count}\n`);
+    }
+  });
+});
+
+it("a secret gets no rotation before cluster version 8", async () => {
+  await setClusterVersion(node, 7);
+  await expect(secret("secret", "app", { period: "1h" })).rejects.toThrow("cluster version 8");
+});
