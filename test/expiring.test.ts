@@ -78,6 +78,23 @@ describe("sys/expiring", () => {
     expect(await list("720h")).toEqual([]);
   });
 
+  it("lists a rotation that has failed on request until the next one succeeds, also in a namespace", async () => {
+    await write("sys/namespaces/team");
+    await write("team/sys/mounts/kv", { type: "kv-v2" });
+    await write("team/sys/policies/password/pin", { policy: 'length = 9\nrule "charset" { charset = "0123456789" }' });
+    const webhook_url = await receiver.listen();
+    await secret("team/kv", "app", { period: "100h", key: "password", password_policy: "pin", webhook_url });
+    receiver.respondWith(403);
+    await expect(write("team/kv/rotate/app")).rejects.toThrow("refused");
+    receiver.respondWith(200);
+    for (const hours of [0, 50, 49]) {
+      await pass(hours);
+      expect([await list("0s"), receiver.calls.length]).toEqual([["failed_rotation team/kv/data/app"], 1]);
+    }
+    await pass(1);
+    expect([await list("720h"), receiver.calls[1]?.value]).toEqual([[], expect.stringMatching(/^\d{9}$/)]);
+  });
+
   it("lists the CAs that mounts sign with or trust", async () => {
     await write("sys/mounts/pki", { type: "pki" });
     const root = { common_name: "Example", key_type: "ec", ttl: "240h", issuer_name: "root" };

@@ -55,11 +55,12 @@ function entryOf(survey: Survey, rows: JobRows, { owner, path }: Reached, id: Jo
     return job?.kind.subject?.(owner.view(tx), job.name, nowMs);
   });
   if (subject === undefined) return undefined;
-  const { paths, dueMs, error = "the leader's log has the reason" } = subject;
-  const isWanted = dueMs === undefined ? state.failures > 0 || state.dueMs < nowMs - LATE_MS : dueMs <= untilMs;
+  const { paths, dueMs, error } = subject;
+  const hasFailed = state.failures > 0 || error !== undefined;
+  const isWanted = dueMs === undefined ? hasFailed || state.dueMs < nowMs - LATE_MS : dueMs <= untilMs;
   if (!isWanted || !paths.some((each) => viewer.may("read", path + each))) return undefined;
   const name = path + paths[0];
   if (dueMs !== undefined) return { kind: "due_secret", name, timeMs: dueMs, detail: "needs a new version" };
-  const detail = state.failures > 0 ? `attempt ${state.failures} failed: ${error}` : "is late and has not begun";
+  const detail = hasFailed ? (error ?? "the leader's log has the reason") : "is late and has not begun";
   return { kind: "failed_rotation", name, timeMs: Math.min(nowMs, state.plannedMs || nowMs), detail };
 }

@@ -136,8 +136,8 @@ function merge(context: RequestContext, before: RotationRow | undefined, given: 
   }
   // Throws if there is no such policy.
   if (given.get("password_policy")) context.generatePassword?.(passwordPolicy);
-  const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0, error: undefined };
-  return { ...kept, periodSeconds, key, passwordPolicy, webhook };
+  const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0 };
+  return { ...kept, periodSeconds, key, passwordPolicy, webhook, error: undefined };
 }
 
 function mergeWebhook({ entropy }: RequestContext, before: Webhook | undefined, given: Given): Webhook | undefined {

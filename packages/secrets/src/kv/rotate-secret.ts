@@ -30,7 +30,7 @@ type Writer = Pick<RequestContext, "storage" | "mount" | "nowMs">;
 
 /** The rotation of a deleted secret looks this often whether the secret is back. */
 const DELETED_CHECK_MS = 3_600_000;
-/** A secret past its due date stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
+/** A secret that needs attention stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
 const OVERDUE_CHECK_MS = 86_400_000;
 
 /** A call that is still open after this time has probably lost its node. Repeating it does no harm. */
@@ -39,11 +39,13 @@ const TAKEOVER_MS = 10_000;
 export const ROTATION_JOB: JobKind = {
   rows: ROTATIONS.folder,
   // A write of the secret does not plan its due date again, so that it costs nothing. The job moves when it is due.
-  plan(storage, name) {
+  plan(storage, name, nowMs) {
     const row = ROTATIONS.read(storage, name);
     if (row === undefined) return undefined;
     const lane = row.webhook === undefined ? "" : new URL(row.webhook.url).origin;
-    return { dueMs: nextAttemptMs(storage, name, row), lane };
+    const dueMs = nextAttemptMs(storage, name, row);
+    // A rotation that has failed on request is listed too, however far off the next one is.
+    return { dueMs: row.error !== undefined && !row.pending && dueMs > nowMs ? 0 : dueMs, lane };
   },
   subject(storage, name, nowMs) {
     const [row, metadata] = [ROTATIONS.read(storage, name), storedMetadata(storage, name)];
@@ -58,6 +60,8 @@ export const ROTATION_JOB: JobKind = {
     }));
     if (row === undefined) return undefined;
     if (row.key === "") return work.nowMs() + OVERDUE_CHECK_MS;
+    const dueMs = await work.read((storage) => nextAttemptMs(storage, name, row));
+    if (dueMs > work.nowMs()) return Math.min(dueMs, work.nowMs() + OVERDUE_CHECK_MS);
     if (isDeleted && !row.pending) return work.nowMs() + Math.min(DELETED_CHECK_MS, row.periodSeconds * 1000);
     await rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs());
     return undefined;
