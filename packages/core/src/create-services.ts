@@ -5,7 +5,7 @@ import { ConfiguredAuditDevices } from "./audit/configured-devices.ts";
 import type { BackgroundWork } from "./background/background-work.ts";
 import { createScheduler, ownersOf } from "./create-scheduler.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
-import { ExpiringCounter } from "./expiring/expiring-counter.ts";
+import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
 import { jobSource } from "./expiring/job-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";

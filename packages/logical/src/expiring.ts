@@ -1,6 +1,6 @@
 /** An engine's part of `sys/expiring`, the list of what needs an operator's attention. */
 
-export interface Reported {
+interface Reported {
   /** Paths below the mount. The list shows the first, and only to a token that may read one of them. */
   readonly paths: readonly [string, ...string[]];
 }

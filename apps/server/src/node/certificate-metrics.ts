@@ -4,8 +4,6 @@ import type { ListenerReport } from "@strongroom/core";
 import { MetricsRegistry, type MetricsSnapshot } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 
-const NAME = "strongroom_certificate_expiry_timestamp_seconds";
-
 /** When the certificates of the listeners expire. */
 export function certificateMetrics({
   listeners,
@@ -16,7 +14,11 @@ export function certificateMetrics({
     if (tls === undefined) continue;
     const labels = { listener: formatHostPort({ host, port }) };
     metrics
-      .gauge(NAME, "End of the listener's certificate, in seconds since 1970.", labels)
+      .gauge(
+        "strongroom_certificate_expiry_timestamp_seconds",
+        "End of the listener's certificate, in seconds since 1970.",
+        labels,
+      )
       .set(new X509Certificate(tls.certPem).validToDate.getTime() / 1000);
   }
   return metrics.snapshot();
@@ -25,6 +27,9 @@ export function certificateMetrics({
 /** Reads the values of `certificateMetrics` from the metrics of all threads. */
 export function certificatesIn(snapshots: readonly MetricsSnapshot[]): ListenerReport["certificates"] {
   return snapshots
-    .flatMap(({ families }) => families.find(({ name }) => name === NAME)?.series ?? [])
+    .flatMap(
+      ({ families }) =>
+        families.find(({ name }) => name === "strongroom_certificate_expiry_timestamp_seconds")?.series ?? [],
+    )
     .map(({ labels, value }) => ({ listener: labels.split('"')[1] ?? "", notAfterMs: value * 1000 }));
 }
