@@ -48,7 +48,7 @@ export const TEXT_FUNCTIONS: Functions<World> = {
     const map = new StringMap();
     for (const pair of split(trimSpace(text), betweenPairs, budget)) {
       const at = pair.indexOf(inPair);
-      if (at >= 0) map.set(pair.slice(0, at), pair.slice(at + inPair.length));
+      if (at >= 0 && pair !== "") map.set(pair.slice(0, at), pair.slice(at + inPair.length));
     }
     return map;
   }),

@@ -60,6 +60,26 @@ export function formatFloat(value: number, verb: "e" | "f" | "g", precision?: nu
   return sign + withFraction("0", digits === "" ? "" : "0".repeat(-point) + digits, decimals);
 }
 
+/** Prints a number with an exponent of 2: as `%b` with a whole mantissa, or as `%x` with a hexadecimal fraction. */
+export function formatBinaryFloat(value: number, verb: "b" | "x", precision?: number): string {
+  if (!Number.isFinite(value)) return formatFloat(value, "g");
+  const bits = new BigUint64Array(Float64Array.of(value).buffer)[0] ?? 0n;
+  const sign = bits >> 63n === 1n ? "-" : "";
+  const biased = Number((bits >> 52n) & 0x7ffn);
+  const mantissa = BigInt.asUintN(52, bits) | (biased === 0 ? 0n : 1n << 52n);
+  const signed = (exponent: number, length: number): string =>
+    `p${exponent < 0 ? "-" : "+"}${String(Math.abs(exponent)).padStart(length, "0")}`;
+  if (verb === "b") return `${sign}${mantissa}${signed(Math.max(biased, 1) - 1075, 1)}`;
+  const unit = 1n << BigInt(4 * Math.max(0, 13 - (precision ?? 13)));
+  const twiceRest = 2n * (mantissa % unit);
+  const kept = mantissa / unit + (twiceRest > unit || (twiceRest === unit && (mantissa / unit) % 2n === 1n) ? 1n : 0n);
+  const digits = (kept * unit).toString(16).padStart(14, "0");
+  const carries = digits.startsWith("2");
+  const exponent = value === 0 ? 0 : Math.max(biased, 1) - 1023 + Number(carries);
+  const fraction = withFraction(carries ? "1" : digits.charAt(0), trimEnd(digits.slice(1), "0"), precision);
+  return `${sign}0x${fraction}${signed(exponent, 2)}`;
+}
+
 function withFraction(whole: string, fraction: string, length: number | undefined): string {
   const padded = fraction.padEnd(length ?? 0, "0");
   return padded === "" ? whole : `${whole}.${padded}`;

@@ -2,7 +2,7 @@
 import type { Budget } from "@strongroom/runtime";
 import { bytesOf, textOf } from "../values/text.ts";
 import { deeper, isList, JsonNumber, Struct, sortedEntries, typeName, type Value } from "../values/value.ts";
-import { formatFloat } from "./numbers.ts";
+import { formatBinaryFloat, formatFloat } from "./numbers.ts";
 import { quote } from "./quote.ts";
 
 interface Directive {
@@ -176,11 +176,14 @@ function formatInteger(value: bigint, directive: Directive): string | undefined 
 function formatReal(value: number, directive: Directive): string | undefined {
   const { verb, flags, width, precision } = directive;
   const style = verb === "v" ? "g" : verb.toLowerCase();
-  if (style !== "e" && style !== "f" && style !== "g") return undefined;
-  const plain = formatFloat(value, style, style === "g" ? precision : (precision ?? 6));
+  let plain: string;
+  if (verb === "b" || style === "x") plain = formatBinaryFloat(value, verb === "b" ? "b" : "x", precision);
+  else if (style === "e" || style === "f") plain = formatFloat(value, style, precision ?? 6);
+  else if (style === "g") plain = formatFloat(value, style, precision);
+  else return undefined;
   if (!Number.isFinite(value)) return pad(plain, directive, " ");
   const sign = plain.startsWith("-") ? "-" : signOfPositive(flags);
-  const digits = plain.replace("-", sign === "-" ? "" : "-").replace("e", "EG".includes(verb) ? "E" : "e");
+  const digits = (verb === style || verb === "v" ? plain : plain.toUpperCase()).replace(/^-/, "");
   return pad(sign + digits.padStart(fillOf(flags) === "0" ? width - sign.length : 0, "0"), directive);
 }
 

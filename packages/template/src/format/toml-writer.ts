@@ -52,8 +52,8 @@ function inline(given: Value, budget: Budget, depth: number): string {
   if (value === null) throw new FunctionError("TOML has no null");
   if (typeof value === "string") return stringOf(value);
   if (typeof value === "number") {
-    const text = formatFloat(value, "g").toLowerCase().replace("+inf", "inf");
-    return /[.en]/.test(text) ? text : `${text}.0`;
+    const text = formatFloat(value, "f").toLowerCase().replace("+inf", "inf");
+    return /[.n]/.test(text) ? text : `${text}.0`;
   }
   if (typeof value !== "object") return String(value);
   const member = (item: Value): string => inline(item, budget, deeper(depth));

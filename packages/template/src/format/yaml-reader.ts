@@ -1,5 +1,5 @@
 import type { Budget } from "@strongroom/runtime";
-import { parseDocument } from "yaml";
+import { parseDocument, type Tags } from "yaml";
 import { FunctionError } from "../errors.ts";
 import { textOf } from "../values/text.ts";
 import { deeper, type Value } from "../values/value.ts";
@@ -18,8 +18,7 @@ export function parseYaml(text: string, budget: Budget): Value {
       uniqueKeys: false,
       prettyErrors: false,
       logLevel: "silent",
-      // Go leaves dates and numbers such as 12:30 as strings.
-      customTags: (tags) => tags.filter((tag) => typeof tag === "string" || !isTime(tag)),
+      customTags: (tags) => tags.flatMap(asInGo),
     });
     if (document.errors.length === 0) data = document.toJS({ mapAsMap: true });
   } catch {
@@ -38,6 +37,12 @@ export function parseYaml(text: string, budget: Budget): Value {
   return adopt(data, 0);
 }
 
-function isTime({ tag, format }: { readonly tag: string; readonly format?: string }): boolean {
-  return format === "TIME" || tag.endsWith(":timestamp");
+const FLOAT = /^[-+]?(?:\.\d+|\d[\d_]*(?:\.[\d_]*)?)(?:[eE][-+]?\d+)?$/;
+
+/** Go leaves dates, numbers such as 12:30, and floats without a digit such as "." as strings. */
+function asInGo(tag: Tags[number]): Tags {
+  if (typeof tag === "string") return [tag];
+  if (tag.format === "TIME" || tag.tag.endsWith(":timestamp")) return [];
+  if (tag.collection !== undefined || !(tag.test?.test(".") || tag.test?.test("e5"))) return [tag];
+  return [{ ...tag, test: FLOAT }];
 }

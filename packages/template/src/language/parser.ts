@@ -223,7 +223,6 @@ class Parser {
     if (term.kind === "function" || fields.length > 0) return command;
     if (command.length > 1) throw this.#invalid(at, "a value is followed by another");
     if (piped) throw this.#invalid(at, "a pipe leads into a value");
-    if (term.kind === "constant" && term.value === null) throw this.#invalid(at, "nil is not a command");
     return command;
   }
 

@@ -3,7 +3,7 @@ import { FunctionError } from "../errors.ts";
 import { fitsInt64, parseDecimal } from "../format/numbers.ts";
 import { sequence } from "../helpers/collections.ts";
 import { type Functions, fn, type TemplateFunction, variadic } from "../values/function.ts";
-import { integerOf, realOf } from "./conversions.ts";
+import { integerOf, realOf, stringOf } from "./conversions.ts";
 
 export const MATH_FUNCTIONS: Functions = {
   int: fn(["any"], (_call, value) => integerOf(value)),
@@ -13,7 +13,7 @@ export const MATH_FUNCTIONS: Functions = {
     const value = parseDecimal(text) ?? 0n;
     return fitsInt64(value) ? value : 0n;
   }),
-  toDecimal: fn(["any"], (_call, value) => integerOf(typeof value === "object" ? value : `0o${value}`)),
+  toDecimal: fn(["any"], ({ budget }, value) => integerOf(`0o${stringOf(value, budget)}`)),
   add1: fn(["any"], (_call, value) => BigInt.asIntN(64, integerOf(value) + 1n)),
   add: integers((a, b) => a + b),
   sub: integers((a, b) => a - b),
