@@ -111,12 +111,12 @@ describe("InputWatch", () => {
     const watch = new InputWatch(time, changed);
     writeFileSync(path, "a");
     watch.follow((await render(`{{ file "${path}" }}`)).inputs);
-    await time.advance(10_000);
+    time.advance(10_000);
     writeFileSync(path, "ab");
-    await time.advance(10_000);
+    time.advance(10_000);
     watch.close();
     writeFileSync(path, "abc");
-    await time.advance(10_000);
+    time.advance(10_000);
     expect(changed).toHaveBeenCalledTimes(1);
   });
 });

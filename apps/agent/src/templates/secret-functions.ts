@@ -27,7 +27,10 @@ const REQUEST_STEPS = 100;
 export const SECRET_FUNCTIONS: Functions<Rendering> = {
   secret: variadic(["string"], "string", async ({ budget, context }: Call<Rendering>, path, ...pairs) => {
     budget.spend(REQUEST_STEPS);
-    const secret = await context.reader.secret(pathOf(path), pairs.length === 0 ? undefined : parametersOf(pairs));
+    const parameters = pairs.length === 0 ? undefined : parametersOf(pairs);
+    // An empty argument asks for a write without data, such as that of a new secret ID.
+    const isBareWrite = pairs.length > 0 && pairs.every((pair) => pair === "");
+    const secret = await context.reader.secret(pathOf(path), parameters, isBareWrite ? { method: "PUT" } : {});
     if (secret === undefined && pairs.length > 0) return null;
     if (secret === undefined) throw new FunctionError(`no secret exists at ${named(path, context)}`);
     budget.spend(0, secret.json.length);
