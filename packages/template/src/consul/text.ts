@@ -1,7 +1,6 @@
 /** consul-template's functions on strings. The string that they work on is the last argument. */
 import { FunctionError } from "../errors.ts";
 import { print } from "../format/print.ts";
-import { Pattern } from "../helpers/pattern.ts";
 import {
   join,
   repeat,
@@ -14,11 +13,18 @@ import {
   trimSpace,
 } from "../helpers/strings.ts";
 import { RFC_3339, Time, type World } from "../helpers/time.ts";
+import type { WithPattern } from "../sprig/patterns.ts";
 import { type Call, type Functions, fn, Inclusion, variadic } from "../values/function.ts";
 import { StringMap } from "../values/value.ts";
 
 /** A word goes on over digits, underscores and a single apostrophe, full stop or colon. */
 const WORD = /(\p{L})((?:[\p{L}\p{N}\p{M}_]|['.:’](?=[\p{L}\p{N}_]))*)/gu;
+
+/** The library takes 4 MiB, and most agents never need it. */
+export const withLoadedPattern: WithPattern = async (source, budget, use) => {
+  const { Pattern } = await import("../helpers/pattern.ts");
+  return use(new Pattern(source, budget));
+};
 
 export const TEXT_FUNCTIONS: Functions<World> = {
   ...TRIM_AFFIXES,
@@ -55,9 +61,11 @@ export const TEXT_FUNCTIONS: Functions<World> = {
   replaceAll: fn(["string", "string", "string"], ({ budget }, from, to, text) =>
     replaceAll(text, { from, to }, budget),
   ),
-  regexMatch: fn(["string", "string"], ({ budget }, pattern, text) => new Pattern(pattern, budget).test(text)),
-  regexReplaceAll: fn(["string", "string", "string"], ({ budget }, pattern, replacement, text) =>
-    new Pattern(pattern, budget).replaceAll(text, replacement),
+  regexMatch: fn(["string", "string"], ({ budget }, source, text) =>
+    withLoadedPattern(source, budget, (pattern) => pattern.test(text)),
+  ),
+  regexReplaceAll: fn(["string", "string", "string"], ({ budget }, source, replacement, text) =>
+    withLoadedPattern(source, budget, (pattern) => pattern.replaceAll(text, replacement)),
   ),
   timestamp: variadic([], "string", ({ context }: Call<World>, ...layouts) => {
     const [layout = RFC_3339, ...others] = layouts;

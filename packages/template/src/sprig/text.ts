@@ -2,7 +2,6 @@
 import type { Budget } from "@strongroom/runtime";
 import { FunctionError } from "../errors.ts";
 import { quote } from "../format/quote.ts";
-import { Pattern } from "../helpers/pattern.ts";
 import {
   join,
   repeat,
@@ -84,23 +83,6 @@ export const TEXT_FUNCTIONS: Functions = {
     if (count > 0 && parts.length > count) parts.push(parts.splice(Number(count) - 1).join(separator));
     return numbered(parts, budget);
   }),
-  regexMatch: fn(["string", "string"], ({ budget }, pattern, text) => new Pattern(pattern, budget).test(text)),
-  regexFind: fn(
-    ["string", "string"],
-    ({ budget }, pattern, text) => new Pattern(pattern, budget).findAll(text, 1)[0] ?? "",
-  ),
-  regexFindAll: fn(["string", "string", "int"], ({ budget }, pattern, text, limit) =>
-    new Pattern(pattern, budget).findAll(text, Number(limit)),
-  ),
-  regexSplit: fn(["string", "string", "int"], ({ budget }, pattern, text, limit) =>
-    new Pattern(pattern, budget).split(text, Number(limit)),
-  ),
-  regexReplaceAll: fn(["string", "string", "string"], ({ budget }, pattern, text, replacement) =>
-    new Pattern(pattern, budget).replaceAll(text, replacement),
-  ),
-  regexReplaceAllLiteral: fn(["string", "string", "string"], ({ budget }, pattern, text, replacement) =>
-    new Pattern(pattern, budget).replaceAll(text, replacement, true),
-  ),
   regexQuoteMeta: fn(["string"], (_call, text) => text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&")),
 };
 
