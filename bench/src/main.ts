@@ -20,6 +20,7 @@ import { tenantsBench } from "./tenants.ts";
 import { transitBench } from "./transit.ts";
 import { vaultBench } from "./vault.ts";
 import { watchBench } from "./watch.ts";
+import { whoCanBench } from "./who-can.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   client: clientBench,
@@ -41,6 +42,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   transit: transitBench,
   vault: vaultBench,
   watch: watchBench,
+  "who-can": whoCanBench,
 };
 
 const [name = "", ...args] = process.argv.slice(2);

@@ -420,6 +420,10 @@ export const COMMANDS: Commands = {
     summary: "Delete a policy",
     load: async () => (await import("./commands/policy/delete.ts")).policyDelete,
   },
+  "policy diff": {
+    summary: "Show who gains and loses by a new text",
+    load: async () => (await import("./commands/policy/diff.ts")).policyDiff,
+  },
   "policy explain": {
     summary: "Explain why access is allowed or denied",
     load: async () => (await import("./commands/policy/explain.ts")).policyExplain,
@@ -435,6 +439,10 @@ export const COMMANDS: Commands = {
   "policy read": {
     summary: "Print a policy",
     load: async () => (await import("./commands/policy/read.ts")).policyRead,
+  },
+  "policy who-can": {
+    summary: "List the holders of an access",
+    load: async () => (await import("./commands/policy/who-can.ts")).policyWhoCan,
   },
   "policy write": {
     summary: "Write a policy",

@@ -79,6 +79,18 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
  */
 export type AliasCase = "ignored" | "significant";
 
+/** A role, user, group or configuration of an auth method, from which the tokens of some logins get their policies. */
+export interface LoginRole {
+  /** Its path below the mount, such as `role/app`. */
+  readonly path: string;
+  readonly policies: readonly string[];
+  readonly noDefaultPolicy: boolean;
+  /** The alias that all of its logins have; absent if that depends on the login. */
+  readonly alias?: { readonly name: string; readonly metadata: ReadonlyMap<string, string> };
+  /** A login computes further policies from its claims. */
+  readonly computesPolicies?: true;
+}
+
 export interface Backend {
   readonly type: string;
   readonly paths: readonly PathDefinition[];
@@ -112,6 +124,8 @@ export interface Backend {
   aliasCase?(storage: LogicalStorage): AliasCase;
   /** Returns the role that the body of a login names, for limits by role, or undefined if there is none. */
   roleOfLogin?(storage: LogicalStorage, body: JsonObject): string | undefined;
+  /** Returns everything in an auth method that gives policies to tokens, for reviews of access. */
+  loginRoles?(storage: LogicalStorage): Promise<readonly LoginRole[]>;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

@@ -10,6 +10,7 @@ export type {
   Backend,
   BackendDefinition,
   BackendFactory,
+  LoginRole,
   OperationDefinition,
   PathDefinition,
 } from "./backend.ts";

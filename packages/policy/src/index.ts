@@ -2,8 +2,10 @@
  * Policies: the language (HCL and JSON), the evaluator, and its explanations. A library without storage or requests:
  * `parsePolicy` turns a text into a policy, and `compileAcl` turns policies and an identity into an ACL, which decides.
  */
-export { CompiledAcl, compileAcl, ROOT_POLICY } from "./acl.ts";
+export { CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
+export { type AclChange, aclChanges } from "./acl-changes.ts";
 export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in-policies.ts";
+export { widestPattern } from "./common-paths.ts";
 export { deadRuleWarnings } from "./dead-rules.ts";
 export type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
 export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
@@ -13,9 +15,10 @@ export { formatPolicy } from "./format-policy.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
+export { matchesPattern } from "./path-pattern.ts";
 export type { Capability, ParameterValue, ParameterValues, PathRule, Policy, RuleOrigin } from "./policy.ts";
 export { isPlainPolicyName, policyNameOf, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
 export type { TemplateSelector } from "./template.ts";
-export { parseTemplate, renderTemplate, resolveSelector } from "./template.ts";
+export { parseTemplate, renderLiterally, renderTemplate, resolveSelector } from "./template.ts";
 export type { TemplateAlias, TemplateContext, TemplateEntity, TemplateGroup } from "./template-context.ts";
 export { NO_IDENTITY } from "./template-context.ts";

@@ -12,7 +12,7 @@ export type Row = readonly string[];
 /** Formats a table: columns are as wide as their widest cell, three spaces apart, under an underlined header. */
 export function table(header: Row, rows: readonly Row[]): string {
   const all = [header, header.map((title) => "-".repeat(title.length)), ...rows];
-  const widths = header.map((_, column) => Math.max(...all.map((row) => lengthOf(row[column] ?? ""))));
+  const widths = header.map((_, column) => all.reduce((width, row) => Math.max(width, lengthOf(row[column] ?? "")), 0));
   return `${all
     .map((row) =>
       row

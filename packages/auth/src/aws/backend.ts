@@ -1,12 +1,14 @@
 /** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
 import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/aws";
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { loginRolesOf } from "../common/login-roles.ts";
 import { CONNECTION_ROWS } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
 import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
 import { pathLogin, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleLists } from "./path-role.ts";
+import { ROLES } from "./role-row.ts";
 
 const aws: Backend = defineBackend({
   type: "aws",
@@ -21,6 +23,7 @@ const aws: Backend = defineBackend({
     pathRole,
     pathLogin,
   ],
+  loginRoles: loginRolesOf(ROLES, "role/"),
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
   jobs: [rotationRecovery(CONNECTION_ROWS, "config/client")],

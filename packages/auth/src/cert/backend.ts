@@ -9,6 +9,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
+import { loginRolesOf } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
 import { admit, presentedChain } from "./admission.ts";
 import { CRL_REFRESH } from "./crl-fetch.ts";
@@ -36,6 +37,7 @@ function create(): Backend {
       pathLogin(ocsp),
     ],
     prepareRenewal: (context, login) => checkBinding(context, ocsp, login),
+    loginRoles: loginRolesOf(ROLES, "certs/"),
     renewLogin,
     roleOfLogin: (_storage, body) => body.get("name")?.asString()?.toLowerCase() || undefined,
     jobs: [CRL_REFRESH],

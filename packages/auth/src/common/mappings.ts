@@ -4,12 +4,16 @@ import {
   definePath,
   JsonRow,
   LogicalError,
+  type LogicalStorage,
+  type LoginRole,
   listPath,
   type OperationDefinition,
   type PathDefinition,
   type RowReader,
 } from "@strongroom/logical";
 import { checkExternalName, segmentOf } from "./external-names.ts";
+import { loginRole } from "./login-roles.ts";
+import type { TokenSettings } from "./token-settings.ts";
 
 export interface MappingKind {
   readonly noun: "user" | "group";
@@ -40,6 +44,21 @@ const ROW = new JsonRow<Mapping>("a mapping", { version: 1 });
 export function readMappings(storage: RowReader, kind: MappingKind, names: readonly string[]): readonly Mapping[] {
   const pathOf = rowPaths(storage, kind);
   return names.flatMap((name) => ROW.read(storage, pathOf(name)) ?? []);
+}
+
+/** The mappings of a kind as login roles. A user also has the policies of the groups that its mapping names. */
+export async function mappedRoles(
+  storage: LogicalStorage,
+  kind: MappingKind,
+  settings: TokenSettings,
+): Promise<readonly LoginRole[]> {
+  return (await storage.list(`${kind.noun}/`)).flatMap((segment) => {
+    const mapping = ROW.read(storage, `${kind.noun}/${segment}`);
+    if (mapping === undefined) return [];
+    const groups = readMappings(storage, { ...kind, noun: "group" }, mapping.groups);
+    const policies = [mapping, ...groups].flatMap((each) => each.policies);
+    return [loginRole(`${kind.noun}s/${decodeURIComponent(segment)}`, settings, policies)];
+  });
 }
 
 export function mappingPaths(kind: MappingKind): readonly PathDefinition[] {

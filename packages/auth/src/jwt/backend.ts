@@ -9,6 +9,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
+import { loginRolesOf } from "../common/login-roles.ts";
 import { grantOf, type TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
@@ -46,6 +47,18 @@ function create({ type }: { readonly type: string }): Backend {
       pathCelLogin(providers),
     ],
     initialize: createStateKey,
+    async loginRoles(storage) {
+      const roles = loginRolesOf(ROLES, "role/", (role) =>
+        role.token_policies_template_claims ? { computesPolicies: true } : {},
+      );
+      const programs = (await CEL_ROLES.all(storage)).map(([name]) => ({
+        path: `cel/role/${name}`,
+        policies: [],
+        noDefaultPolicy: false,
+        computesPolicies: true as const,
+      }));
+      return [...(await roles(storage)), ...programs];
+    },
     renewLogin,
     aliasCase: aliasCaseOf,
     roleOfLogin: (storage, body) => {

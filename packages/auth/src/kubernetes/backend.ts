@@ -1,14 +1,17 @@
 /** The kubernetes auth method: pods log in with the tokens of their service accounts. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { loginRolesOf } from "../common/login-roles.ts";
 import { pathConfig } from "./path-config.ts";
 import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleList } from "./path-role.ts";
+import { ROLES } from "./role-row.ts";
 
 const kubernetes: Backend = defineBackend({
   type: "kubernetes",
   help: 'The "kubernetes" method lets pods log in with the tokens of their service accounts.',
   paths: [pathConfig, pathRoleList, pathRole, pathLogin],
   prepareRenewal,
+  loginRoles: loginRolesOf(ROLES, "role/"),
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
 });

@@ -240,7 +240,8 @@ function nameOfSegment(segment: string): string {
   return segment.startsWith("%") ? fromUtf8(fromHex(segment.slice(1))) : segment.replaceAll("%", "/");
 }
 
-function selectorsOf(policies: readonly Policy[]): readonly TemplateSelector[] {
+/** Returns the templates of the policies, without duplicates. */
+export function selectorsOf(policies: readonly Policy[]): readonly TemplateSelector[] {
   const byText = new Map<string, TemplateSelector>();
   for (const { rules } of policies) {
     for (const part of rules.flatMap(({ template }) => template)) {

@@ -54,10 +54,12 @@ import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl
 import { policiesAclPath, policyPath } from "./policies/policies-acl.ts";
 import { policiesAclNamePath, policyNamePath } from "./policies/policies-acl-name.ts";
 import { policiesDetailedPaths } from "./policies/policies-detailed.ts";
+import { policiesDiffPath } from "./policies/policies-diff.ts";
 import { policiesExplainPath } from "./policies/policies-explain.ts";
 import { policiesPasswordPath } from "./policies/policies-password.ts";
 import { policiesPasswordGeneratePath } from "./policies/policies-password-generate.ts";
 import { policiesPasswordNamePath } from "./policies/policies-password-name.ts";
+import { policiesWhoCanPath } from "./policies/policies-who-can.ts";
 import { leaseQuotaPath, leaseQuotasPath } from "./quotas/lease-count.ts";
 import { quotasConfigPath, rateLimitPath, rateLimitsPath } from "./quotas/quotas.ts";
 import { raftAutopilotConfigurationPath, raftAutopilotStatePath } from "./raft/raft-autopilot.ts";
@@ -233,7 +235,9 @@ const PATHS_ABOUT_PATHS = [
   capabilitiesSelfPath,
   expiringPath,
   openApiPath,
+  policiesDiffPath,
   policiesExplainPath,
+  policiesWhoCanPath,
 ];
 
 const TOKEN_PATHS = [

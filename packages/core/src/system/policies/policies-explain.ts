@@ -6,9 +6,7 @@ import { inNamespace } from "../../common/namespace.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemBackend, type SystemPath } from "../system-path.ts";
 import { takesPolicy } from "../target.ts";
-import { policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
-
-const MAX_PATH_LENGTH = 4_096;
+import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
 export function policiesExplainPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
   const { policies, tokens, namespaces } = services;
@@ -94,14 +92,6 @@ export function policiesExplainPath(services: CoreServices, systems: () => reado
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });
-}
-
-function pathOf(raw: string): string {
-  const path = raw.replace(/^\/+/, "");
-  if (path === "" || path.length > MAX_PATH_LENGTH) {
-    throw new LogicalError("invalid_request", `a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
-  }
-  return path;
 }
 
 function operationOf(raw: string): Operation {

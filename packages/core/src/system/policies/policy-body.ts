@@ -4,7 +4,7 @@ import { type Fields, LogicalError, type LogicalStorage, refused, spellingBelow 
 import type { CompiledAcl } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { enclosingOwner, inNamespace, namespaceOf } from "../../common/namespace.ts";
+import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "../../common/namespace.ts";
 import type { Mount } from "../../mounts/mount-table.ts";
 import type { TokenEntry } from "../../token/token-entry.ts";
 import type { TokenServices } from "../../token/token-services.ts";
@@ -84,25 +84,57 @@ interface PolicyCheck {
 
 /** `path` may lead into a namespace below the transaction's. */
 export function policyCheckOf(
-  { namespaces, mounts, policies }: CoreServices,
+  services: CoreServices,
   systems: readonly SystemBackend[],
   tx: Transaction,
   { token, path }: { readonly token: TokenEntry; readonly path: string },
 ): PolicyCheck {
+  const { namespace, target, askedFrom } = locatePath(services, systems, tx, path);
+  const home = enclosingOwner(namespace, token) ?? namespace;
+  return {
+    acl: inNamespace(tx, home, () => services.policies.aclOf(tx, token, "read")),
+    target,
+    asked: askedFrom(home),
+  };
+}
+
+interface LocatedPath extends Pick<PolicyCheck, "target"> {
+  readonly namespace: Namespace;
+  /** Returns the path as the policies of `home` name it, which encloses its namespace. */
+  readonly askedFrom: (home: Namespace) => PolicyCheck["asked"];
+}
+
+/** Resolves a path as a request's. It may lead into a namespace below the transaction's. */
+export function locatePath(
+  { namespaces, mounts }: CoreServices,
+  systems: readonly SystemBackend[],
+  tx: Transaction,
+  path: string,
+): LocatedPath {
   const { namespace, path: below } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), path);
   const target = targetOf(systems, mounts.all(tx, "read").of(namespace.id), below);
-  const home = enclosingOwner(namespace, token) ?? namespace;
-  const prefix = namespace.path.slice(home.path.length);
   const storageOf = (mount: Mount): LogicalStorage => inNamespace(tx, namespace, () => mounts.storage(tx, mount));
   const { canonicalPath = below, spelling, sudo = false } = aclPathOf(target, below, storageOf);
   return {
-    acl: inNamespace(tx, home, () => policies.aclOf(tx, token, "read")),
+    namespace,
     target,
-    asked: {
-      path: prefix + below,
-      canonicalPath: prefix + canonicalPath,
-      spelling: spelling && spellingBelow(prefix, spelling),
-      sudo,
+    askedFrom: (home) => {
+      const prefix = namespace.path.slice(home.path.length);
+      return {
+        path: prefix + below,
+        canonicalPath: prefix + canonicalPath,
+        spelling: spelling && spellingBelow(prefix, spelling),
+        sudo,
+      };
     },
   };
+}
+
+/** Returns the path of a request in question. Throws `LogicalError` if it is empty or too long. */
+export function pathOf(raw: string): string {
+  const path = raw.replace(/^\/+/, "");
+  if (path === "" || path.length > MAX_PATH_LENGTH) {
+    throw new LogicalError("invalid_request", `a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
+  }
+  return path;
 }

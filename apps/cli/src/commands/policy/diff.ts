@@ -1,0 +1,52 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { readInputText, readText } from "../../input/text-input.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print, table } from "../../output/output.ts";
+import { type Holder, holderCells, inOrder } from "./holders.ts";
+
+interface Changed extends Holder {
+  readonly changes: readonly {
+    readonly path: string;
+    readonly gained: readonly string[];
+    readonly lost: readonly string[];
+    readonly conditions_changed: boolean;
+  }[];
+}
+
+export const policyDiff: Command = defineCommand({
+  usage: "[options] NAME (FILE | -)",
+  description: `Shows which entities, groups, live tokens and login roles would gain and lose access if FILE became the policy NAME. Their other policies are taken into account. Nothing is written. The token needs update and sudo on sys/policies/diff.
+
+  strongroom policy diff app app.hcl`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 2, max: 2 },
+  async run(context, { flags, positional }) {
+    const [name = "", file = ""] = positional;
+    const format = formatFrom(context, flags.format);
+    const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
+    const api = new ServerApi(connectionFrom(context, flags));
+    const request = { method: "POST", path: "sys/policies/diff", body: JSON.stringify({ name, policy }) } as const;
+    const body = (await api.call(request)).json ?? {};
+    const holders = (body.data?.["holders"] ?? []) as readonly Changed[];
+    await print(context, format, { body, table: () => text(holders) });
+    return EXIT.ok;
+  },
+});
+
+function text(holders: readonly Changed[]): string {
+  if (holders.length === 0) return "No entity, group, token or login role gains or loses access.\n";
+  const rows = inOrder(holders).flatMap((holder) =>
+    holder.changes.map(({ path, gained, lost, conditions_changed }) => {
+      const parts = [
+        ...(gained.length > 0 ? [`gains ${gained.join(", ")}`] : []),
+        ...(lost.length > 0 ? [`loses ${lost.join(", ")}`] : []),
+        ...(conditions_changed ? ["other conditions"] : []),
+      ];
+      return [...holderCells(holder), path, parts.join("; ")];
+    }),
+  );
+  return table(["Kind", "Name", "ID or accessor", "Path", "Change"], rows);
+}

@@ -1,0 +1,61 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print, table } from "../../output/output.ts";
+import { type Holder, holderCells, inOrder } from "./holders.ts";
+
+interface Granted extends Holder {
+  readonly rules: readonly {
+    readonly policy: string;
+    readonly path: string;
+    readonly line: number;
+    readonly from: string;
+  }[];
+  readonly conditions: readonly string[];
+}
+
+const CONDITIONS: Readonly<Record<string, string>> = {
+  parameters: "only with some parameters",
+  wrapping: "only wrapped",
+  identity: "only for some identities",
+  claims: "if the login computes such a policy",
+};
+
+export const policyWhoCan: Command = defineCommand({
+  usage: "[options] OPERATION PATH",
+  description: `Lists the entities, groups, live tokens and login roles that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the path of the API, as in policies. The token needs update and sudo on sys/policies/who-can.
+
+  strongroom policy who-can read secret/data/app/db
+  strongroom policy who-can update sys/policies/acl/admin`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 2, max: 2 },
+  async run(context, { flags, positional }) {
+    const [operation = "", path = ""] = positional;
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const request = {
+      method: "POST",
+      path: "sys/policies/who-can",
+      body: JSON.stringify({ operation, path }),
+    } as const;
+    const body = (await api.call(request)).json ?? {};
+    const holders = (body.data?.["holders"] ?? []) as readonly Granted[];
+    await print(context, format, { body, table: () => text(holders) });
+    return EXIT.ok;
+  },
+});
+
+function text(holders: readonly Granted[]): string {
+  if (holders.length === 0) return "No entity, group, token or login role has this access.\n";
+  const rows = inOrder(holders).map((holder) => {
+    const rules = holder.rules.map(({ policy, path, line, from }) => {
+      const rule = line === 0 ? policy : `${policy}:${line} "${path}"`;
+      return from === "" ? rule : `${rule} from ${from}`;
+    });
+    const conditions = holder.conditions.map((condition) => CONDITIONS[condition] ?? condition);
+    return [...holderCells(holder), [...rules, ...conditions].join("; ")];
+  });
+  return table(["Kind", "Name", "ID or accessor", "Granted by"], rows);
+}

@@ -1,0 +1,44 @@
+/** The policies of one namespace during a review, parsed once, and the results for equal sets of them. */
+import type { Policy, TemplateContext, TemplateSelector } from "@strongroom/policy";
+import { inNamespace, type Namespace } from "../../common/namespace.ts";
+import { selectorsOf } from "../../policies/policy-store.ts";
+import type { Review } from "./holders.ts";
+
+/** A review has its own cache, so that it does not displace the ACLs of running requests. */
+export class ReviewPolicies {
+  readonly #review: Review;
+  readonly #home: Namespace;
+  readonly #isRelevant: (policy: Policy) => boolean;
+  readonly #byName = new Map<string, Policy | undefined>();
+
+  constructor(review: Review, home: Namespace, isRelevant: (policy: Policy) => boolean = () => true) {
+    this.#review = review;
+    this.#home = home;
+    this.#isRelevant = isRelevant;
+  }
+
+  /** Returns the policies that exist and are relevant. */
+  named(names: readonly string[]): readonly Policy[] {
+    const { services, tx } = this.#review;
+    return names.flatMap((name) => {
+      if (!this.#byName.has(name)) {
+        const policy = inNamespace(tx, this.#home, () => services.policies.get(tx, name));
+        this.#byName.set(name, policy !== undefined && this.#isRelevant(policy) ? policy : undefined);
+      }
+      return this.#byName.get(name) ?? [];
+    });
+  }
+}
+
+const selectors = new WeakMap<Policy, readonly TemplateSelector[]>();
+
+/** Returns a text that is equal if the policies compile to equal ACLs. */
+export function aclKeyOf(policies: readonly Policy[], templates: TemplateContext): string {
+  return JSON.stringify(
+    policies.map((policy) => {
+      const own = selectors.get(policy) ?? selectorsOf([policy]);
+      selectors.set(policy, own);
+      return [policy.name, ...own.map((selector) => selector.resolve(templates) ?? null)];
+    }),
+  );
+}

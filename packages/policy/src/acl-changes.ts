@@ -1,0 +1,79 @@
+/** Compares two ACLs: on which paths do their capabilities or conditions differ? */
+import type { CompiledAcl } from "./acl.ts";
+import { commonPaths } from "./common-paths.ts";
+import type { AclQuery } from "./decision.ts";
+import type { MergedRule } from "./merged-rule.ts";
+
+export interface AclChange {
+  /** A path with `+` and `*` for any names. A narrower path may have a change of its own, or none. */
+  readonly path: string;
+  readonly gained: readonly string[];
+  readonly lost: readonly string[];
+  /** True if the path stays granted, with other conditions for parameters or wrapping. */
+  readonly conditionsChanged: boolean;
+}
+
+type Resolve = (path: string) => Pick<AclQuery, "path" | "canonicalPath" | "spelling">;
+
+/**
+ * Returns the changes, sorted by path. Only one pattern applies to a path, so a decision changes only where a changed
+ * rule wins or loses against another rule. `spend` receives the number of pairs of rules that are compared next.
+ */
+export function aclChanges(
+  { before, after }: { readonly before: CompiledAcl; readonly after: CompiledAcl },
+  resolve: Resolve,
+  spend: (pairs: number) => void,
+): readonly AclChange[] {
+  const [old, current] = [summaries(before), summaries(after)];
+  const patterns = [
+    ...new Map([...before.rules, ...after.rules].map(({ pattern }) => [pattern.key, pattern])).values(),
+  ];
+  const changed = patterns.filter(({ key }) => old.get(key) !== current.get(key));
+  spend(changed.length * patterns.length);
+  const maxDepth = patterns.reduce((depth, { key }) => Math.max(depth, key.split("/").length), 0) + 1;
+  const changes = new Map<string, AclChange>();
+  for (const pattern of changed) {
+    for (const other of patterns) {
+      let shallower = "";
+      for (const path of commonPaths(pattern, other, maxDepth)) {
+        const change = changeAt(before, after, resolve(path));
+        const text = JSON.stringify(change) ?? "";
+        if (change !== undefined && text !== shallower) changes.set(path, { path, ...change });
+        shallower = text;
+      }
+    }
+  }
+  return [...changes.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+function changeAt(
+  before: CompiledAcl,
+  after: CompiledAcl,
+  asked: ReturnType<Resolve>,
+): Omit<AclChange, "path"> | undefined {
+  const granted = (acl: CompiledAcl): readonly string[] =>
+    acl.capabilities(asked.path, asked.canonicalPath, asked.spelling).filter((capability) => capability !== "deny");
+  const conditions = (acl: CompiledAcl): string =>
+    acl
+      .deciding({ ...asked, operation: "read" })
+      .map(conditionsOf)
+      .join("");
+  const [had, has] = [granted(before), granted(after)];
+  const gained = has.filter((capability) => !had.includes(capability));
+  const lost = had.filter((capability) => !has.includes(capability));
+  const conditionsChanged = has.length > gained.length && conditions(before) !== conditions(after);
+  return gained.length > 0 || lost.length > 0 || conditionsChanged ? { gained, lost, conditionsChanged } : undefined;
+}
+
+function summaries({ rules }: CompiledAcl): ReadonlyMap<string, string> {
+  return new Map(rules.map((rule) => [rule.pattern.key, `${rule.mask}${conditionsOf(rule)}`]));
+}
+
+/** Returns a text that is equal for equal conditions, and empty for none. */
+function conditionsOf(rule: MergedRule): string {
+  const { restrictsParameters, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
+  if (!restrictsParameters && min === 0 && max === 0) return "";
+  return JSON.stringify([rule.parameters, min, max], (_key, value: unknown) =>
+    value instanceof Map ? [...value] : value,
+  );
+}
