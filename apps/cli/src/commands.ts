@@ -3,6 +3,8 @@
  * it runs, so that help and version respond at once.
  */
 import type { Commands } from "./command.ts";
+import { KV_COMMANDS } from "./commands/kv/group.ts";
+import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 
 export const COMMANDS: Commands = {
   completion: {
@@ -143,95 +145,7 @@ export const COMMANDS: Commands = {
     summary: "Print the controller's definitions",
     load: async () => (await import("./commands/kubernetes/crds.ts")).kubernetesCrds,
   },
-  "kv copy": {
-    summary: "Copy secrets with all their versions",
-    load: async () => (await import("./commands/kv/transfer-command.ts")).kvTransferCommand("copy"),
-  },
-  "kv delete": {
-    summary: "Delete versions (see kv undelete)",
-    load: async () => (await import("./commands/kv/delete.ts")).kvDelete,
-  },
-  "kv destroy": {
-    summary: "Permanently remove the data of versions",
-    load: async () => (await import("./commands/kv/destroy.ts")).kvDestroy,
-  },
-  "kv diff": {
-    summary: "Compare versions or secrets",
-    load: async () => (await import("./commands/kv/diff.ts")).kvDiff,
-  },
-  "kv enable-versioning": {
-    summary: "Enable versions for a KV engine",
-    load: async () => (await import("./commands/kv/enable-versioning.ts")).kvEnableVersioning,
-  },
-  "kv get": { summary: "Read a secret", load: async () => (await import("./commands/kv/get.ts")).kvGet },
-  "kv list": {
-    summary: "List the secrets in a folder",
-    load: async () => (await import("./commands/kv/list.ts")).kvList,
-  },
-  "kv metadata delete": {
-    summary: "Permanently remove a secret",
-    load: async () => (await import("./commands/kv/metadata-delete.ts")).kvMetadataDelete,
-  },
-  "kv metadata get": {
-    summary: "Show a secret's metadata",
-    load: async () => (await import("./commands/kv/metadata-get.ts")).kvMetadataGet,
-  },
-  "kv metadata patch": {
-    summary: "Change part of a secret's metadata",
-    load: async () => (await import("./commands/kv/metadata-patch.ts")).kvMetadataPatch,
-  },
-  "kv metadata put": {
-    summary: "Set a secret's metadata",
-    load: async () => (await import("./commands/kv/metadata-put.ts")).kvMetadataPut,
-  },
-  "kv move": {
-    summary: "Move secrets with all their versions",
-    load: async () => (await import("./commands/kv/transfer-command.ts")).kvTransferCommand("move"),
-  },
-  "kv patch": {
-    summary: "Change some keys of a secret",
-    load: async () => (await import("./commands/kv/patch.ts")).kvPatch,
-  },
-  "kv put": {
-    summary: "Write a new version of a secret",
-    load: async () => (await import("./commands/kv/put.ts")).kvPut,
-  },
-  "kv rollback": {
-    summary: "Restore an old version as the newest",
-    load: async () => (await import("./commands/kv/rollback.ts")).kvRollback,
-  },
-  "kv rotate": {
-    summary: "Rotate a secret now",
-    load: async () => (await import("./commands/kv/rotation.ts")).kvRotate,
-  },
-  "kv rotation delete": {
-    summary: "End a secret's rotation",
-    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationDelete,
-  },
-  "kv rotation get": {
-    summary: "Show a secret's rotation",
-    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationGet,
-  },
-  "kv rotation set": {
-    summary: "Rotate a secret on a schedule, or set a due date",
-    load: async () => (await import("./commands/kv/rotation.ts")).kvRotationSet,
-  },
-  "kv scan": {
-    summary: "List secrets, including subfolders",
-    load: async () => (await import("./commands/kv/scan.ts")).kvScan,
-  },
-  "kv search": {
-    summary: "Find secrets by name",
-    load: async () => (await import("./commands/kv/search.ts")).kvSearch,
-  },
-  "kv undelete": {
-    summary: "Restore deleted versions",
-    load: async () => (await import("./commands/kv/undelete.ts")).kvUndelete,
-  },
-  "kv watch": {
-    summary: "Print changes of secrets as they happen",
-    load: async () => (await import("./commands/kv/watch.ts")).kvWatch,
-  },
+  ...KV_COMMANDS,
   "lease lookup": {
     summary: "Show a lease",
     load: async () => (await import("./commands/lease/lookup.ts")).leaseLookup,
@@ -244,54 +158,7 @@ export const COMMANDS: Commands = {
     summary: "Revoke a lease",
     load: async () => (await import("./commands/lease/revoke.ts")).leaseRevoke,
   },
-  "namespace create": {
-    summary: "Create a namespace",
-    load: async () => (await import("./commands/namespace/create.ts")).namespaceCreate,
-  },
-  "namespace delete": {
-    summary: "Delete a namespace with its data",
-    load: async () => (await import("./commands/namespace/delete.ts")).namespaceDelete,
-  },
-  "namespace delete-sealed": {
-    summary: "Delete a sealed namespace without its key",
-    load: async () => (await import("./commands/namespace/delete-sealed.ts")).namespaceDeleteSealed,
-  },
-  "namespace list": {
-    summary: "List child namespaces",
-    load: async () => (await import("./commands/namespace/list.ts")).namespaceList,
-  },
-  "namespace lock": {
-    summary: "Refuse all requests to a namespace",
-    load: async () => (await import("./commands/namespace/lock.ts")).namespaceLock,
-  },
-  "namespace lookup": {
-    summary: "Show a namespace",
-    load: async () => (await import("./commands/namespace/lookup.ts")).namespaceLookup,
-  },
-  "namespace patch": {
-    summary: "Change a namespace's metadata",
-    load: async () => (await import("./commands/namespace/patch.ts")).namespacePatch,
-  },
-  "namespace scan": {
-    summary: "List namespaces recursively",
-    load: async () => (await import("./commands/namespace/list.ts")).namespaceScan,
-  },
-  "namespace seal": {
-    summary: "Seal a namespace",
-    load: async () => (await import("./commands/namespace/seal.ts")).namespaceSeal,
-  },
-  "namespace seal-status": {
-    summary: "Show the status of a namespace's seal",
-    load: async () => (await import("./commands/namespace/seal-status.ts")).namespaceSealStatus,
-  },
-  "namespace unlock": {
-    summary: "Unlock a namespace",
-    load: async () => (await import("./commands/namespace/unlock.ts")).namespaceUnlock,
-  },
-  "namespace unseal": {
-    summary: "Submit a key share of a namespace",
-    load: async () => (await import("./commands/namespace/unseal.ts")).namespaceUnseal,
-  },
+  ...NAMESPACE_COMMANDS,
   "operator diagnose": {
     summary: "Examine a node and name remedies",
     load: async () => (await import("./commands/operator/diagnose.ts")).operatorDiagnose,

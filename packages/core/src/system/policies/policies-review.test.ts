@@ -187,7 +187,8 @@ describe("sys/policies/who-can", () => {
     await write("sys/policies/acl/home", { policy: home });
     await write("sys/policies/acl/wrapped", { policy: rule("home/*", ["read"], 'min_wrapping_ttl = "1m"\n') });
     await write("sys/policies/acl/barred", { policy: rule("home/*", ["deny"]) });
-    for (const name of ["bo", "chen"]) await write(`auth/userpass/users/${name}`, { password_hash: `$2a$10$${"a".repeat(53)}`, policies: "home" });
+    for (const name of ["bo", "chen"])
+      await write(`auth/userpass/users/${name}`, { password_hash: `$2a$10$${"a".repeat(53)}`, policies: "home" });
     await write("auth/ldap/config", { url: "ldap://127.0.0.1:1" });
     await write("auth/ldap/groups/staff", { policies: "home" });
     await write("auth/ldap/users/dee", { groups: "staff", policies: "wrapped" });

@@ -1,0 +1,94 @@
+/** The commands of the group `kv`, for the list in `commands.ts`. */
+import type { Commands } from "../../command.ts";
+
+export const KV_COMMANDS: Commands = {
+  "kv copy": {
+    summary: "Copy secrets with all their versions",
+    load: async () => (await import("./transfer-command.ts")).kvTransferCommand("copy"),
+  },
+  "kv delete": {
+    summary: "Delete versions (see kv undelete)",
+    load: async () => (await import("./delete.ts")).kvDelete,
+  },
+  "kv destroy": {
+    summary: "Permanently remove the data of versions",
+    load: async () => (await import("./destroy.ts")).kvDestroy,
+  },
+  "kv diff": {
+    summary: "Compare versions or secrets",
+    load: async () => (await import("./diff.ts")).kvDiff,
+  },
+  "kv enable-versioning": {
+    summary: "Enable versions for a KV engine",
+    load: async () => (await import("./enable-versioning.ts")).kvEnableVersioning,
+  },
+  "kv get": { summary: "Read a secret", load: async () => (await import("./get.ts")).kvGet },
+  "kv list": {
+    summary: "List the secrets in a folder",
+    load: async () => (await import("./list.ts")).kvList,
+  },
+  "kv metadata delete": {
+    summary: "Permanently remove a secret",
+    load: async () => (await import("./metadata-delete.ts")).kvMetadataDelete,
+  },
+  "kv metadata get": {
+    summary: "Show a secret's metadata",
+    load: async () => (await import("./metadata-get.ts")).kvMetadataGet,
+  },
+  "kv metadata patch": {
+    summary: "Change part of a secret's metadata",
+    load: async () => (await import("./metadata-patch.ts")).kvMetadataPatch,
+  },
+  "kv metadata put": {
+    summary: "Set a secret's metadata",
+    load: async () => (await import("./metadata-put.ts")).kvMetadataPut,
+  },
+  "kv move": {
+    summary: "Move secrets with all their versions",
+    load: async () => (await import("./transfer-command.ts")).kvTransferCommand("move"),
+  },
+  "kv patch": {
+    summary: "Change some keys of a secret",
+    load: async () => (await import("./patch.ts")).kvPatch,
+  },
+  "kv put": {
+    summary: "Write a new version of a secret",
+    load: async () => (await import("./put.ts")).kvPut,
+  },
+  "kv rollback": {
+    summary: "Restore an old version as the newest",
+    load: async () => (await import("./rollback.ts")).kvRollback,
+  },
+  "kv rotate": {
+    summary: "Rotate a secret now",
+    load: async () => (await import("./rotation.ts")).kvRotate,
+  },
+  "kv rotation delete": {
+    summary: "End a secret's rotation",
+    load: async () => (await import("./rotation.ts")).kvRotationDelete,
+  },
+  "kv rotation get": {
+    summary: "Show a secret's rotation",
+    load: async () => (await import("./rotation.ts")).kvRotationGet,
+  },
+  "kv rotation set": {
+    summary: "Rotate a secret on a schedule, or set a due date",
+    load: async () => (await import("./rotation.ts")).kvRotationSet,
+  },
+  "kv scan": {
+    summary: "List secrets, including subfolders",
+    load: async () => (await import("./scan.ts")).kvScan,
+  },
+  "kv search": {
+    summary: "Find secrets by name",
+    load: async () => (await import("./search.ts")).kvSearch,
+  },
+  "kv undelete": {
+    summary: "Restore deleted versions",
+    load: async () => (await import("./undelete.ts")).kvUndelete,
+  },
+  "kv watch": {
+    summary: "Print changes of secrets as they happen",
+    load: async () => (await import("./watch.ts")).kvWatch,
+  },
+};
