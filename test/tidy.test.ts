@@ -91,6 +91,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "port",
     "membership",
     "proof",
+    "heal",
     "replica",
     "duties",
     "offline",

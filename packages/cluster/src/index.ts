@@ -204,3 +204,6 @@ export type { WalDisk } from "./wal/wal-disk.ts";
 export type { WalPort, WalThreadReply, WalThreadRequest } from "./wal/wal-thread.ts";
 export { openThreadWal, runWalThread, WAL_THREAD_IDLE_MS } from "./wal/wal-thread.ts";
 export type { WalBatch } from "./wal/writer.ts";
+export { DamageWatch } from "./heal/damage-watch.ts";
+export { StateFetch, switchTable } from "./heal/replace-table.ts";
+export { damageOf, isTableDamage, noteDamage } from "./heal/table-damage.ts";

@@ -71,3 +71,5 @@ export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotRead
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 export { PAGE_BYTES } from "./table.ts";
 export { Transaction } from "./transaction.ts";
+export { crc32c } from "./crc32c.ts";
+export { findTableDamage } from "./level-check.ts";

@@ -4,15 +4,17 @@
  * lost, so the first failure disables the table. `compactRange` hides its errors, and does nothing beside a write that
  * LevelDB delays, so `flush` checks whether the log was retired and repeats the call between two writes. LevelDB's own
  * log can have holes after a power cut: an owner with its own log opens with `discardLog`, and finds the tables as of
- * the last completed flush or a later one.
+ * the last completed flush or a later one. Reads verify no checksums, so `LevelCheck` confirms their results.
  */
 import { readdir, rm, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { threadId } from "node:worker_threads";
 import { assert, compareBytes } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import { type IteratorOptions, Level } from "level";
-import { TableOpenError, TablePoisonedError, TableReadError, TableWriteError } from "./errors.ts";
+import { TableOpenError, TablePoisonedError, TableWriteError } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
+import { LevelCheck, type LevelCheckOptions } from "./level-check.ts";
 import { LevelImage } from "./level-image.ts";
 import { makePrivateDirectory, syncPath } from "./private-directory.ts";
 import {
@@ -25,7 +27,7 @@ import {
   type TableSnapshot,
 } from "./table.ts";
 
-export interface LevelTableOptions {
+export interface LevelTableOptions extends LevelCheckOptions {
   /**
    * Lets threads of one process share the table, each by opening the same path. The thread that opens first owns the
    * block cache and must close last. Default: false.
@@ -80,6 +82,7 @@ const IMAGES = /^image-\d+$/;
 export class LevelTable implements Table {
   readonly #directory: string;
   readonly #database: Database;
+  readonly #check: LevelCheck;
   #waiting: Waiting[] = [];
   #writing = false;
   /** Runs before the next batch, while no write is in progress. */
@@ -89,7 +92,8 @@ export class LevelTable implements Table {
   #poison: TableWriteError | undefined;
   #closing: Promise<void> | undefined;
 
-  private constructor(directory: string, database: Database) {
+  private constructor(directory: string, database: Database, check: LevelCheck) {
+    this.#check = check;
     this.#directory = directory;
     this.#database = database;
   }
@@ -114,7 +118,7 @@ export class LevelTable implements Table {
       });
       assert(canCompact(database), "level is classic-level in Node");
       await database.open();
-      return new LevelTable(directory, database);
+      return new LevelTable(directory, database, new LevelCheck(directory, options, nodeClock));
     } catch (cause) {
       throw new TableOpenError(`cannot open the table in ${directory}: ${reasonOf(cause)}`, { cause });
     }
@@ -122,7 +126,7 @@ export class LevelTable implements Table {
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     this.#assertUsable();
-    return readSync(this.#database, key, NATIVE);
+    return readSync(this.#database, this.#check, key, NATIVE);
   }
 
   write(ops: readonly TableOp[]): Promise<void> {
@@ -140,7 +144,7 @@ export class LevelTable implements Table {
 
   snapshot(): TableSnapshot {
     this.#assertUsable();
-    return new LevelTableSnapshot(this.#database, (cause) => this.#fail("release a snapshot of", cause));
+    return new LevelTableSnapshot(this.#database, this.#check, (cause) => this.#fail("release a snapshot of", cause));
   }
 
   image(): Promise<TableImage> {
@@ -281,12 +285,14 @@ export class LevelTable implements Table {
 
 class LevelTableSnapshot implements TableSnapshot {
   readonly #database: Database;
+  readonly #check: LevelCheck;
   readonly #snapshot: LevelSnapshot;
   readonly #options: ReadOptions;
   readonly #onCloseError: (cause: unknown) => void;
   #closed = false;
 
-  constructor(database: Database, onCloseError: (cause: unknown) => void) {
+  constructor(database: Database, check: LevelCheck, onCloseError: (cause: unknown) => void) {
+    this.#check = check;
     this.#database = database;
     this.#snapshot = database.snapshot();
     this.#options = { ...NATIVE, snapshot: this.#snapshot };
@@ -295,12 +301,12 @@ class LevelTableSnapshot implements TableSnapshot {
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     assert(!this.#closed, "a closed snapshot is not read");
-    return readSync(this.#database, key, this.#options);
+    return readSync(this.#database, this.#check, key, this.#options);
   }
 
   iterator(range: KeyRange): TableIterator {
     assert(!this.#closed, "a closed snapshot is not read");
-    return new LevelTableIterator(this.#database, this.#options, range);
+    return new LevelTableIterator(this.#database, this.#check, this.#options, range);
   }
 
   close(): void {
@@ -312,11 +318,16 @@ class LevelTableSnapshot implements TableSnapshot {
 
 class LevelTableIterator implements TableIterator {
   readonly #native: ReturnType<typeof openIterator>;
+  readonly #check: LevelCheck;
   readonly #range: KeyRange;
+  /** The next page begins at this key or above it. */
+  #from: Uint8Array;
   /** After a seek, LevelDB's iterator respects the upper end of its range only if it is at or above the lower end. */
   #ended: boolean;
 
-  constructor(database: Database, options: ReadOptions, range: KeyRange) {
+  constructor(database: Database, check: LevelCheck, options: ReadOptions, range: KeyRange) {
+    this.#check = check;
+    this.#from = range.gte;
     this.#range = range;
     this.#ended = compareBytes(range.gte, range.lt) >= 0;
     this.#native = openIterator(database, { ...options, ...range, fillCache: true, highWaterMarkBytes: PAGE_BYTES });
@@ -325,18 +336,24 @@ class LevelTableIterator implements TableIterator {
   async next(count: number): Promise<readonly TableEntry[]> {
     assert(count > 0, "an iterator is asked for something");
     if (this.#ended) return [];
+    this.#check.precheck(this.#from);
+    let entries: [Uint8Array, Uint8Array][];
     try {
-      const entries = await this.#native.nextv(count);
-      return entries.map(([key, value]) => ({ key: plainView(key), value: plainView(value) }));
+      entries = await this.#native.nextv(count);
     } catch (cause) {
-      throw new TableReadError(`cannot continue to read a range of a table: ${reasonOf(cause)}`, { cause });
+      throw this.#check.failed(`cannot continue to read a range of a table: ${reasonOf(cause)}`, cause);
     }
+    const reached = entries.at(-1)?.[0] ?? this.#range.lt;
+    this.#check.confirmRange(this.#from, reached);
+    this.#from = reached;
+    return entries.map(([key, value]) => ({ key: plainView(key), value: plainView(value) }));
   }
 
   seek(key: Uint8Array): void {
     const { gte, lt } = this.#range;
     this.#ended = compareBytes(gte, lt) >= 0 || compareBytes(key, lt) >= 0;
-    if (!this.#ended) this.#native.seek(compareBytes(key, gte) > 0 ? key : gte);
+    this.#from = compareBytes(key, gte) > 0 ? key : gte;
+    if (!this.#ended) this.#native.seek(this.#from);
   }
 
   async close(): Promise<void> {
@@ -351,13 +368,16 @@ function openIterator(
   return database.iterator<Uint8Array, Uint8Array>(options);
 }
 
-function readSync(database: Database, key: Uint8Array, options: ReadOptions): Uint8Array | undefined {
+function readSync(database: Database, check: LevelCheck, key: Uint8Array, options: ReadOptions): Uint8Array | undefined {
+  check.precheck(key);
+  let value: Uint8Array | undefined;
   try {
-    const value = database.getSync<Uint8Array, Uint8Array>(key, options);
-    return value === undefined ? undefined : plainView(value);
+    value = database.getSync<Uint8Array, Uint8Array>(key, options);
   } catch (cause) {
-    throw new TableReadError(`cannot read from a table: ${reasonOf(cause)}`, { cause });
+    throw check.failed(`cannot read from a table: ${reasonOf(cause)}`, cause);
   }
+  check.confirmRow(key, value !== undefined);
+  return value === undefined ? undefined : plainView(value);
 }
 
 /** The native side returns `Buffer`s, whose `slice` shares memory where a `Uint8Array`'s copies. */

@@ -215,14 +215,12 @@ describe("a leader with a wrong digest", () => {
     first.wait(first.put("row", "right"));
     stage.agree([1, 2, 3]);
     const node = stage.node(1);
-    // Its disk changes a row. Overwriting it then removes another hash from the digest than on the other nodes.
+    // Its disk invents a row. Overwriting it then removes another hash from the digest than on the other nodes.
     node.isStateRotten = true;
     node.mayRestart = false;
     const value = encodeRow({ revision: { index: 1_003, position: 0 }, term: 1, value: utf8("wrong") });
-    stage.process(1).table.rot(rowKey("row"), value);
-    stage
-      .process(1)
-      .tell(() => stage.process(1).replica.scrubbed({ index: 1_003, rows: 3, difference: new Uint8Array(32).fill(9) }));
+    stage.process(1).table.rot(rowKey("ghost"), value);
+    second.wait(second.put("ghost", "right"));
     for (let i = 0; i < 40 && stage.process(2).state.milestones.length === 0; i++) second.wait(second.put("x", `${i}`));
     stage.until(() => node.process === undefined, "it has ended");
     expect(node.retired).toBe("its state was quarantined");

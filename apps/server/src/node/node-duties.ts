@@ -29,6 +29,7 @@ import { asError, type PeriodicDuty } from "@strongroom/runtime";
 import { isStaticSeal, type KeyServices } from "@strongroom/seal";
 import { AutoUnseal } from "../seal/auto-unseal.ts";
 import { JoinOpening } from "../seal/join-opening.ts";
+import { unsealAgain } from "../seal/kept-root-key.ts";
 import { KeyServiceDuty } from "../seal/key-service-duty.ts";
 import { MemberUnsealing } from "../seal/member-unsealing.ts";
 import type { NodeSealGate } from "../seal/node-seal-gate.ts";
@@ -169,17 +170,25 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
   const { joinToken } = parts.settings;
   // If the node was sealed after its start, an operator did it.
   const isSealedByStart = barrier.sealed && parts.turnover.number === 0;
-  if (barrier.sealed && !parts.turnover.byOperator) {
+  const closing = new AbortController();
+  const unsealByItself = (): void => {
+    if (!barrier.sealed || parts.turnover.byOperator || closing.signal.aborted) return;
     void autoUnseal.run();
     void memberUnsealing.run();
+  };
+  if (parts.keptRootKey === undefined) unsealByItself();
+  else {
+    const open = (rootKey: Uint8Array): Promise<void> => host.open(rootKey);
+    void unsealAgain(parts.keptRootKey, { barrier, open, signal: closing.signal, timers, logger }).then(unsealByItself);
   }
-  if (joinToken !== undefined && isSealedByStart) {
+  if (joinToken !== undefined && isSealedByStart && parts.keptRootKey === undefined) {
     opening.ask(joinToken).catch((error: unknown) => logger.warn("this node stays sealed", { error: asError(error) }));
   }
   for (const duty of duties) duty.start();
   cluster.serveStatus();
   parts.core.background.start();
   return async () => {
+    closing.abort();
     opening.stop();
     autoUnseal.close();
     memberUnsealing.close();

@@ -8,6 +8,9 @@ import {
   BOOTSTRAP_INDEX,
   bootstrapTable,
   createWal,
+  DamageWatch,
+  isTableDamage,
+  noteDamage,
   DEFAULT_FLUSH_EVERY_BYTES,
   DEFAULT_SCRUB,
   DEFAULT_TAIL_LIMITS,
@@ -44,6 +47,7 @@ import {
 } from "@strongroom/cluster";
 import { toNodeId } from "@strongroom/raft";
 import {
+  asError,
   type Clock,
   type Entropy,
   fromHex,
@@ -55,6 +59,7 @@ import {
 } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 import { withMemberNames } from "./member-names.ts";
+import { healTable } from "./table-healing.ts";
 
 export interface ReplicaHostParts {
   readonly settings: NodeSettings;
@@ -67,7 +72,14 @@ export interface ReplicaHostParts {
   readonly metrics: Metrics;
   /** `directory` has the log's segments. */
   readonly openWal: (directory: string, wal: WalContents, events: WalEvents) => WalHandle;
+  /** The table is damaged, and opening the node again may replace it. Can be called repeatedly. */
+  readonly onDamaged?: () => void;
   readonly onFatal: (error: Error) => void;
+}
+
+/** The table is too damaged to be opened, and no member has sent the state yet. */
+export class AwaitsMemberError extends StrongroomError {
+  readonly code = "unavailable";
 }
 
 /** The data directory cannot be used in its present state; the message says what to do. */
@@ -81,6 +93,7 @@ export class ReplicaHost {
   readonly #shell: ReplicaShell;
   readonly #transport: TlsPeerTransport;
   readonly #settings: NodeSettings;
+  readonly #damageWatch: DamageWatch;
   readonly #onFatal: (error: Error) => void;
 
   private constructor(shell: ReplicaShell, transport: TlsPeerTransport, parts: ReplicaHostParts) {
@@ -88,6 +101,9 @@ export class ReplicaHost {
     this.#transport = transport;
     this.#settings = parts.settings;
     this.#onFatal = parts.onFatal;
+    const onCurable = (): void => parts.onDamaged?.();
+    this.#damageWatch = new DamageWatch({ ...parts, transport, status: () => shell.status(), onCurable });
+    this.#damageWatch.start();
   }
 
   /**
@@ -106,12 +122,14 @@ export class ReplicaHost {
     await giveUpReserveIfFull(diskSpace, settings.disk);
     const transport = new TlsPeerTransport({ listen: settings.clusterListen }, { clock, timers, random, logger });
     const walDirectory = join(directory, "wal");
-    const { wal, members } = await recoverOrBegin({ ...parts, identity, transport, generations, walDirectory });
+    const begin = { ...parts, identity, transport, generations, walDirectory };
+    const { wal: recovered, members } = await recoverOrBegin(begin);
+    const { wal, damage, hasPeers } = await healTable(recovered, begin);
     const authenticator = new SharedCommandAuthenticator(keys);
     const nodeId = wal.identity.nodeId;
     const self = { nodeId, name: settings.name };
     knownMembers = () => [self];
-    const shell = await ReplicaShell.open(
+    const shell: ReplicaShell = await ReplicaShell.open(
       {
         id: nodeId,
         clusterId: () => identity.membership?.clusterId,
@@ -121,6 +139,7 @@ export class ReplicaHost {
         flushEveryBytes: DEFAULT_FLUSH_EVERY_BYTES,
         seeds: members.map((member) => ({ id: toNodeId(member.nodeId), address: member.clusterAddress })),
         supportedVersion: SUPPORTED_VERSION,
+        damage,
         scrub: DEFAULT_SCRUB,
         disk: { ...settings.disk, intervalMs: DISK_INTERVAL_MS },
       },
@@ -143,12 +162,20 @@ export class ReplicaHost {
         },
         incarnations: openIncarnations(wal, parts),
         diskSpace,
+        onTableChecked: (found) => noteDamage(directory, found),
         onFatal: (error) => {
           if (error instanceof QuarantineError) quarantine(directory, error.message);
-          parts.onFatal(error);
+          const isDamage = isTableDamage(error);
+          if (isDamage) noteDamage(directory, error.message);
+          if (isDamage && parts.onDamaged !== undefined && shell.status().members.length > 1) parts.onDamaged();
+          else parts.onFatal(error);
         },
       },
-    );
+    ).catch((cause: unknown) => {
+      if (isTableDamage(cause)) noteDamage(directory, asError(cause).message);
+      if (hasPeers !== true) throw cause;
+      throw new AwaitsMemberError("the damaged table cannot be opened; waiting for a member with the state", { cause });
+    });
     knownMembers = () => [self, ...shell.status().members.filter(({ name }) => name !== ""), ...members];
     const host = new ReplicaHost(shell, transport, parts);
     if (identity.membership !== undefined) await transport.start(identity);
@@ -165,8 +192,10 @@ export class ReplicaHost {
   }
 
   async close(handOverMs: number): Promise<void> {
+    const watched = this.#damageWatch.close();
     await this.#shell.handOver(handOverMs);
     await this.#shell.close();
+    await watched;
   }
 }
 

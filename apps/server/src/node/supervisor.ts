@@ -1,7 +1,7 @@
 /**
  * The main thread of a node: starts, connects and stops the others. If a worker ends unexpectedly, or the replica
  * reports that its state may be inconsistent, the process ends. Sealing replaces all workers, since a thread's copies
- * of keys disappear only with the thread.
+ * of keys disappear only with the thread. A damaged table is replaced while the threads start, so it restarts them all.
  */
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
@@ -93,6 +93,9 @@ export class Supervisor {
   #restarting: Promise<void> = Promise.resolve();
   #closing: Promise<void> | undefined;
   #failed = false;
+  #isHealing = false;
+  /** Held only while the threads restart to replace a damaged table. */
+  #keptRootKey: Uint8Array | undefined;
 
   private constructor(settings: NodeSettings, parts: SupervisorParts) {
     this.#settings = settings;
@@ -111,7 +114,9 @@ export class Supervisor {
       prepareAuditDirectory(settings, parts);
       // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
       setFlagsFromString("--no-memory-reducer");
-      await supervisor.#startWorkers();
+      const started = supervisor.#startWorkers();
+      supervisor.#restarting = started.catch(() => {});
+      await started;
       return supervisor;
     } catch (error) {
       await supervisor.close();
@@ -157,7 +162,39 @@ export class Supervisor {
     return this.#closing;
   }
 
-  #startReplica(): Promise<void> {
+  /** Runs after a change of workers that is in progress. */
+  #heal(): void {
+    if (this.#isHealing) return;
+    this.#isHealing = true;
+    this.#restarting = this.#restarting
+      .then(() => this.#restartThreads())
+      .catch((error: unknown) => this.#fail(asError(error)))
+      .finally(() => {
+        this.#keptRootKey?.fill(0);
+        this.#keptRootKey = undefined;
+      });
+  }
+
+  async #restartThreads(): Promise<void> {
+    if (this.#closing !== undefined) return;
+    this.#parts.logger.warn("this node's table is damaged; restarting its threads to replace it");
+    // The workers end first, so that a request to seal the node is not undone.
+    await this.#endWorkers([...this.#workers], SEALING_GRACE_MS);
+    this.#keptRootKey = this.#keys.isOpen() ? this.#keys.rootKey() : undefined;
+    await this.#stopThreads();
+    this.#isHealing = false;
+    if (this.#closing === undefined) await this.#startReplica();
+    if (this.#closing === undefined) await this.#startWorkers();
+  }
+
+  async #startReplica(): Promise<void> {
+    while ((await this.#spawnReplica()) === "start-again" && this.#closing === undefined) {
+      await this.#replica?.terminate();
+      await this.#wal?.terminate();
+    }
+  }
+
+  #spawnReplica(): Promise<"ready" | "start-again"> {
     const { port1, port2 } = new MessageChannel();
     const directory = join(this.#settings.dataDirectory, "wal");
     this.#wal = this.#spawn("wal-thread", { directory, replicaPort: port2 } satisfies WalThreadData, [port2]);
@@ -171,7 +208,8 @@ export class Supervisor {
     this.#replica = replica;
     return new Promise((resolve, reject) => {
       replica.on("message", (message: FromReplicaThread) => {
-        if (message.type === "ready") resolve();
+        if (message.type === "ready" || message.type === "start-again") resolve(message.type);
+        else if (message.type === "damaged") this.#heal();
         else if (message.type === "metrics") this.#gotMetrics(message.id, message.snapshot);
         else if (message.type === "fatal") {
           const error = new ThreadFailedError(message.message);
@@ -200,6 +238,7 @@ export class Supervisor {
       bodySlot: index + (this.#generation % 2) * this.#settings.workers,
       replicaPort: port1,
       index,
+      keptRootKey: index === 0 ? this.#keptRootKey : undefined,
     };
     const thread = this.#spawn("worker-thread", data, [port1]);
     this.#replica?.postMessage({ type: "attach", port: port2 } satisfies ToReplicaThread, [port2]);
@@ -211,7 +250,7 @@ export class Supervisor {
         else if (message.type === "fatal") {
           const error = new ThreadFailedError(message.message);
           reject(error);
-          this.#fail(error);
+          if (!this.#isHealing) this.#fail(error);
         } else this.#fromWorker(worker, message);
       });
       thread.on("exit", () => {
@@ -332,8 +371,17 @@ export class Supervisor {
       name,
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
-    thread.on("error", (error) => this.#fail(asError(error)));
+    thread.on("error", (error) => this.#threadFailed(thread, asError(error)));
     return thread;
+  }
+
+  /** Damage can surface in any of a worker's timers, and ends that worker. */
+  #threadFailed(thread: Worker, error: Error): void {
+    const worker = [...this.#workers].find((each) => each.thread === thread);
+    if (worker !== undefined && "code" in error && error.code === "table_read_failed") {
+      worker.ending = true;
+      this.#heal();
+    } else this.#fail(error);
   }
 
   #fail(error: Error): void {
@@ -364,6 +412,7 @@ export class Supervisor {
     }
     this.#keys.wipe();
     await replica?.terminate();
+    this.#replica = undefined;
     await this.#wal?.terminate();
   }
 }

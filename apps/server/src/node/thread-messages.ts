@@ -30,6 +30,8 @@ export interface WorkerThreadData {
   readonly replicaPort: MessagePort;
   /** The first worker of a node handles its seal, admits joining nodes, and does the leader's background work. */
   readonly index: number;
+  /** Given to the first worker after a damaged table was replaced, if the node was unsealed before. */
+  readonly keptRootKey: Uint8Array | undefined;
 }
 
 export type ToReplicaThread =
@@ -40,6 +42,10 @@ export type ToReplicaThread =
 
 export type FromReplicaThread =
   | { readonly type: "ready" }
+  /** The node's threads must start again, so that the table is replaced. */
+  | { readonly type: "damaged" }
+  /** Sent instead of `ready`: a new thread must try again. */
+  | { readonly type: "start-again" }
   | { readonly type: "fatal"; readonly message: string }
   | { readonly type: "metrics"; readonly id: number; readonly snapshot: MetricsSnapshot }
   | { readonly type: "closed" };

@@ -11,6 +11,8 @@ export interface WorkerHostParts {
   readonly settings: NodeSettings;
   readonly index: number;
   readonly keys: SharedKeys;
+  /** The root key that the node had before it replaced a damaged table. The worker wipes it. */
+  readonly keptRootKey?: Uint8Array | undefined;
   readonly channel: WorkerChannel;
   readonly clock: Clock;
   readonly timers: Timers;

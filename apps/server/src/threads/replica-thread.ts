@@ -5,7 +5,7 @@ import { openThreadWal, portChannel, withDiskAdvice } from "@strongroom/cluster"
 import { asError, MetricsRegistry, present } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
-import { ReplicaHost } from "../node/replica-host.ts";
+import { AwaitsMemberError, ReplicaHost } from "../node/replica-host.ts";
 import type { FromReplicaThread, ReplicaThreadData, ToReplicaThread } from "../node/thread-messages.ts";
 import { SharedLog } from "../shared-log.ts";
 
@@ -32,6 +32,7 @@ try {
     logger,
     metrics,
     openWal: (_directory, wal, events) => openThreadWal(wal, { schedule: queueMicrotask }, { port: walPort, events }),
+    onDamaged: () => tell({ type: "damaged" }),
     onFatal,
   });
   main.on("message", (message: ToReplicaThread) => {
@@ -57,5 +58,6 @@ try {
 } catch (error) {
   const reason = withDiskAdvice(asError(error));
   logger.error("the replica cannot start", { error: reason });
-  onFatal(reason);
+  if (error instanceof AwaitsMemberError) tell({ type: "start-again" });
+  else onFatal(reason);
 }

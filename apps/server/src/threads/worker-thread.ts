@@ -58,6 +58,7 @@ try {
   const host = await WorkerHost.open({
     settings,
     index,
+    keptRootKey: (workerData as WorkerThreadData).keptRootKey,
     keys: SharedKeys.attach(keysBuffer),
     channel: portChannel(replicaPort),
     clock: nodeClock,

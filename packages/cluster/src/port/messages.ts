@@ -33,7 +33,7 @@ export type WorkerToReplica =
   /** The worker has closed every table older than this generation. */
   | { readonly type: "generation-opened"; readonly generation: string }
   /** A stored row could not be read or has wrong contents. */
-  | { readonly type: "damage-met" }
+  | { readonly type: "damage-met"; readonly proof?: string }
   | { readonly type: "control"; readonly id: number; readonly request: ControlRequest }
   | {
       readonly type: "call";

@@ -118,7 +118,7 @@ export class Leadership {
     if (contact === "ok") log("info", "this node has a leader again and serves requests", { leader: lead, term });
     else if (contact === "lost") log("warn", "this node cannot reach a leader; requests fail until it can", { term });
     else if (contact === "damaged")
-      log("error", "this node's data is damaged and it no longer serves requests; replace it", { term });
+      log("error", "this node's data is damaged and it no longer serves requests", { term });
     else log("warn", REMOVED, {});
     broadcast(this.message());
   }

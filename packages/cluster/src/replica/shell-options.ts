@@ -15,6 +15,8 @@ export interface ReplicaShellOptions extends ReplicaOptions {
   readonly tickMs: number;
   /** See `StateMachineOptions`. */
   readonly milestoneEvery?: number;
+  /** Describes damage of the table that is known at the start. */
+  readonly damage?: string | undefined;
   readonly scrub: ScrubberOptions;
   readonly disk: DiskKeeperOptions;
 }
@@ -37,6 +39,8 @@ export interface ReplicaShellParts {
   readonly incarnations: IncarnationSource;
   /** Disk space of the data directory. */
   readonly diskSpace: DiskSpace;
+  /** Receives each finding about the table: its damage, or undefined after a scrub that found none. */
+  readonly onTableChecked?: (damage: string | undefined) => void;
   /** The process must end. Called once. */
   readonly onFatal: (error: Error) => void;
 }

@@ -10,6 +10,7 @@ import { Alarm, asError, assert, type Cancel, sleep } from "@strongroom/runtime"
 import { type Table, TableReadError } from "@strongroom/storage";
 import { withDiskAdvice } from "../disk/disk-failure.ts";
 import { DiskKeeper } from "../disk/disk-keeper.ts";
+import { serveStateRequests } from "../heal/state-request.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { ReplicaToWorker, WorkerToReplica } from "../port/messages.ts";
 import type { ReplicaChannel } from "../port/worker-port.ts";
@@ -31,7 +32,7 @@ import { Replica } from "./replica.ts";
 import { ReplicaMetrics } from "./replica-metrics.ts";
 import type { ReplicaShellOptions, ReplicaShellParts } from "./shell-options.ts";
 import { SignedSnapshots } from "./signed-snapshots.ts";
-import { receiveSnapshot, sendSnapshot } from "./snapshot-transfer.ts";
+import { receiveSnapshot, sendSnapshot } from "../snapshot/snapshot-transfer.ts";
 import { StallWarning } from "./stall-warning.ts";
 
 interface Worker {
@@ -197,6 +198,9 @@ export class ReplicaShell {
       onRemoved: () => this.#event(() => this.#replica.toldRemoved()),
       onSnapshotStream: (from, stream) => void this.#receiveSnapshot(from, stream),
     });
+    const sendSnapshot = (to: NodeId, term: number): void => void this.#sendSnapshot(to, term);
+    serveStateRequests(transport, { status: () => this.status(), sendSnapshot });
+    if (this.#options.damage !== undefined) this.#scrubFailed(new TableReadError(this.#options.damage));
     this.#stopTicks = timers.every(this.#options.tickMs, () => this.#tick());
     this.#scrubber.start();
     this.#disk.start();
@@ -297,19 +301,26 @@ export class ReplicaShell {
     }
   }
 
-  #scrubbed(result: ScrubResult): void {
+  #scrubbed(result: ScrubResult, damage = "its rows differ from those that it applied"): void {
+    this.#parts.onTableChecked?.(result.difference && damage);
     this.#metrics.scrubbed(result);
     this.#event(() => this.#replica.scrubbed(result));
   }
 
-  /** Unreadable rows count as wrong ones: the node reports them, and the other voters decide. */
+  /** Unreadable rows count as wrong ones. */
   #scrubFailed(error: Error): void {
     if (!(error instanceof TableReadError)) {
       this.#fatal(error);
       return;
     }
+    if (this.status().dataDamaged) return;
     this.#parts.logger.error("rows on this node's disk cannot be read", { error });
-    this.#scrubbed({ index: this.status().appliedIndex, rows: 0, difference: UNREADABLE });
+    this.#scrubbed({ index: this.status().appliedIndex, rows: 0, difference: UNREADABLE }, error.message);
+  }
+
+  #damageMet(proof: string | undefined): void {
+    if (proof === undefined) this.#scrubber.hurry();
+    else this.#scrubFailed(new TableReadError(proof));
   }
 
   #work(promise: Promise<void>, done: () => void): void {
@@ -342,7 +353,7 @@ export class ReplicaShell {
       if (message.type === "call") this.#control.call(worker, message);
       else if (message.type === "serve") this.#control.serve(worker, message.method);
       else if (message.type === "served") this.#control.served(message.id, message.outcome);
-      else if (message.type === "damage-met") this.#scrubber.hurry();
+      else if (message.type === "damage-met") this.#damageMet(message.proof);
       else if (message.type === "generation-opened") this.#generationOpened(worker, message.generation);
     }
     this.#event(() => this.#replica.fromWorker(worker, messages));
@@ -365,6 +376,7 @@ export class ReplicaShell {
       await sendSnapshot(this.#snapshots.source(this.#table).stream(), term, stream);
       ok = true;
     } catch (error) {
+      if (error instanceof TableReadError) this.#scrubFailed(error);
       this.#parts.logger.warn("a snapshot could not be sent; retrying", { to, error: asError(error) });
     }
     this.#event(() => this.#replica.snapshotSent(to, ok));

@@ -59,7 +59,7 @@ describe("StateAgreement", () => {
     ]);
   });
 
-  it("reports the digest of the disk if it differs, so that the others quarantine the node", () => {
+  it("signs nothing on a node with a wrong disk, and quarantines no node for it", () => {
     const { agreements, seen } = nodes(3);
     exchange(agreements, [1, 1, 1]);
     const [, , third] = agreements as [StateAgreement, StateAgreement, StateAgreement];
@@ -69,7 +69,7 @@ describe("StateAgreement", () => {
     expect(third.agreed).toBeUndefined();
     for (const agreement of agreements) agreement.heard(3, third.newest);
     for (const agreement of agreements) agreement.tick(false);
-    expect(seen).toEqual([["alarm"], ["alarm"], ["alarm", "quarantine"]]);
+    expect(seen).toEqual([[], [], ["alarm"]]);
   });
 
   it("refuses writes on a single voter with a wrong disk, and quarantines no node without a comparison", () => {
@@ -84,7 +84,7 @@ describe("StateAgreement", () => {
     expect(three.seen[0]).toEqual(["alarm"]);
     exchange(three.agreements, [1, 1, 1]);
     three.agreements[0]?.tick(false);
-    expect(three.seen[0]).toEqual(["alarm", "quarantine"]);
+    expect(three.seen[0]).toEqual(["alarm"]);
   });
 
   it("considers a state agreed only if most voters have it", () => {

@@ -4,7 +4,6 @@
  */
 import type { LogFields } from "@strongroom/runtime";
 import type { ScrubResult } from "../scrub/scrub-pass.ts";
-import { RowDigest } from "../state/row-digest.ts";
 import type { Milestone } from "../state/types.ts";
 import { DigestWatch, milestoneDigest } from "./digest-watch.ts";
 import type { Effect } from "./effects.ts";
@@ -79,9 +78,8 @@ export class StateAgreement {
   }
 
   /**
-   * The result of reading this node's rows back. From now on the node reports the digest of what its disk holds, so
-   * that the others can decide which is right; a difference from the applied state alone does not prove this node
-   * wrong.
+   * The result of reading this node's rows back. While they differ, the node reports no digests: it knows that its
+   * state is wrong, and its reports could leave the voters without a majority.
    */
   scrubbed({ index, rows, difference }: ScrubResult): void {
     this.#difference = difference;
@@ -91,14 +89,11 @@ export class StateAgreement {
     this.#parts.alarm(text, { index, rows });
     // No other voter can decide which is right.
     if (this.#isOnlyVoter()) this.#parts.refuseWrites();
-    const newest = this.#milestones.at(-1);
-    if (newest !== undefined) this.#report(newest);
   }
 
   #report(milestone: Milestone): void {
-    const digest = RowDigest.from(milestone.digest);
-    if (this.#difference !== undefined) digest.add(String.fromCharCode(...this.#difference));
-    this.#newest = { index: milestone.index, digest: milestoneDigest({ ...milestone, digest: digest.bytes() }) };
+    if (this.isDoubted) return;
+    this.#newest = { index: milestone.index, digest: milestoneDigest(milestone) };
     this.heard(this.#parts.id, this.#newest);
   }
 
@@ -121,6 +116,8 @@ export class StateAgreement {
 
   /** A node with wrong state stops; a leader transfers leadership first. */
   tick(leads: boolean): void {
+    // The disk explains the difference, so the node waits for a member's state instead.
+    if (this.isDoubted) this.#quarantinedAt = undefined;
     if (this.#quarantinedAt === undefined) return;
     this.#quarantinedTicks++;
     if (leads && this.#quarantinedTicks === 1) this.#parts.handOver();

@@ -17,7 +17,7 @@ export interface ScrubResult {
   readonly difference: Uint8Array | undefined;
 }
 
-/** The difference for unreadable rows: it is not zero and equals no other node's. */
+/** The difference for unreadable rows: any value but zero. */
 export const UNREADABLE: Uint8Array = new Uint8Array(HASH_BYTES).fill(0xa5);
 
 const REPLICATED: KeyRange = { gte: Uint8Array.of(FIRST_REPLICATED_KIND), lt: Uint8Array.of(0xff) };

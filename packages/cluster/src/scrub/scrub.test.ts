@@ -266,19 +266,17 @@ describe("damaged rows on a disk", () => {
     await cluster.start(scrubbed, { scrub, sealed: true });
   }
 
-  it("quarantine a follower that differs from the majority; it stops, and the others continue", async () => {
+  it("do not quarantine a follower, which can get the state from a member; the others continue", async () => {
     cluster = new TestCluster();
     await threeWithMilestone(3);
     const third = cluster.node(3);
     const leader = await cluster.leader();
-    const deadline = cluster.within(10_000).deadlineMs;
-    while (third.fatal.length === 0 && cluster.world.clock.monotonicMs() < deadline) await nextTurn();
-    expect(third.fatal).toMatchObject([{ code: "quarantined" }]);
-    third.fatal.length = 0;
-    expect((await put(leader, "after")).outcome).toBe("applied");
+    await cluster.until(async () => third.shell.status().dataDamaged);
+    while (leader.shell.status().appliedIndex < 200) expect((await put(leader, "after")).outcome).toBe("applied");
+    expect(third.fatal).toEqual([]);
   });
 
-  it("take a follower out of service before it is quarantined", async () => {
+  it("take a follower out of service", async () => {
     cluster = new TestCluster();
     // There is no milestone, so the others have nothing to compare.
     cluster.milestoneEvery = 1e6;

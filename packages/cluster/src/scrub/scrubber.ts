@@ -18,8 +18,8 @@ export interface ScrubberOptions {
 }
 
 /**
- * LevelDB does not verify checksums on reads, so a row in a damaged block can appear to be missing until a pass finds
- * it; hence soon and often. A pass over 300,000 small rows, or over 1 GB of large ones, takes 4 to 6 s of one core.
+ * A compaction gives damaged rows valid checksums, and then only a pass finds them; hence soon and often.
+ * A pass over 300,000 small rows, or over 1 GB of large ones, takes 4 to 6 s of one core.
  */
 export const DEFAULT_SCRUB: ScrubberOptions = { delayMs: 10_000, intervalMs: 3_600_000, share: 0.05 };
 

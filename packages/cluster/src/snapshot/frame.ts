@@ -3,7 +3,7 @@
  * each. `docs/formats/snapshot.md` has every byte.
  */
 import { assert, concatBytes, copyBytes, equalBytes, utf8 } from "@strongroom/runtime";
-import { crc32c } from "../wal/crc32c.ts";
+import { crc32c } from "@strongroom/storage";
 import { SnapshotDamagedError, SnapshotRefusedError } from "./errors.ts";
 
 /** The last byte is the version of the rest. */

@@ -18,7 +18,7 @@ const NAME = /^state-(\d+)-(\d+)(\.building)?$/;
 const BUILDING = ".building";
 
 /** For the first to open a table: LevelDB's own log is discarded, since the write-ahead log has all of it. */
-const FIRST_OPEN: LevelTableOptions = { multithreading: true, discardLog: true };
+const FIRST_OPEN: LevelTableOptions = { multithreading: true, discardLog: true, checksValues: true };
 
 export class Generations implements GenerationStore {
   readonly #directory: string;

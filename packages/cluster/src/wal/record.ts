@@ -3,7 +3,7 @@
  * `docs/formats/wal.md` has every byte. This file handles the frame; `payload.ts` handles the contents.
  */
 import { assert } from "@strongroom/runtime";
-import { crc32c } from "./crc32c.ts";
+import { crc32c } from "@strongroom/storage";
 
 const RECORD_FORMAT = 1;
 export const RECORD_HEADER_BYTES = 32;

@@ -1,0 +1,137 @@
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { TableReadError } from "./errors.ts";
+import { findTableDamage } from "./level-check.ts";
+import { LevelTable } from "./level-table.ts";
+import type { TableOp } from "./table.ts";
+
+const ROWS = 600;
+const root = mkdtempSync(join(tmpdir(), "strongroom-check-"));
+const sound = join(root, "sound");
+const numbers = Array.from({ length: ROWS }, (_, n) => n);
+/** The keys have all lengths modulo four, and bytes above 127, which the filter's hash treats differently. */
+const keyOf = (n: number): Uint8Array => utf8(`${String(n).padStart(4, "0")}${"x".repeat(n % 4)}é`);
+const expected = (n: number): string | undefined => (n % 3 === 0 ? undefined : `${n % 3 === 1 ? "new" : "old"} ${n}`);
+let copies = 0;
+
+/** Writes two files: all rows, and then a deletion or a new version for two of three. */
+beforeAll(async () => {
+  const table = await LevelTable.open(sound);
+  await table.write(numbers.map((n) => ({ type: "put", key: keyOf(n), value: utf8(`old ${n}`) })));
+  await table.flush();
+  const change = (n: number): TableOp =>
+    n % 3 === 0 ? { type: "delete", key: keyOf(n) } : { type: "put", key: keyOf(n), value: utf8(`new ${n}`) };
+  await table.write(numbers.filter((n) => n % 3 !== 2).map(change));
+  await table.flush();
+  await table.close();
+});
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+function copy(): { readonly directory: string; readonly files: readonly string[] } {
+  const directory = join(root, String(copies++));
+  cpSync(sound, directory, { recursive: true });
+  const names = readdirSync(directory).filter((name) => name.endsWith(".ldb"));
+  return { directory, files: names.sort().map((name) => join(directory, name)) };
+}
+
+function flip(path: string, at: (bytes: Buffer) => number, bit = 0): void {
+  const bytes = readFileSync(path);
+  bytes.writeUInt8(bytes.readUInt8(at(bytes)) ^ (1 << bit), at(bytes));
+  writeFileSync(path, bytes, { flag: "r+" });
+}
+
+/** The rows whose reads were refused. Every other read must be right. */
+function refusedRows(table: LevelTable): readonly number[] {
+  return numbers.filter((n) => {
+    try {
+      const value = table.getSync(keyOf(n));
+      expect(value && fromUtf8(value), `row ${n}`).toBe(expected(n));
+      return false;
+    } catch (error) {
+      if (error instanceof TableReadError) return true;
+      throw error;
+    }
+  });
+}
+
+async function list(table: LevelTable): Promise<number> {
+  const snapshot = table.snapshot();
+  const iterator = snapshot.iterator({ gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) });
+  try {
+    let count = 0;
+    for (let page = await iterator.next(50); page.length > 0; page = await iterator.next(50)) count += page.length;
+    return count;
+  } finally {
+    await iterator.close();
+    snapshot.close();
+  }
+}
+
+describe("a table with damaged files", () => {
+  it("refuses nothing while it is sound, also beside compactions", async () => {
+    const { directory } = copy();
+    expect(findTableDamage(directory)).toBeUndefined();
+    const table = await LevelTable.open(directory, { checksValues: true });
+    for (let round = 0; round < 12; round++) {
+      await table.write([2, ROWS - 1].map((n) => ({ type: "put", key: keyOf(n), value: utf8(`old ${n}`) })));
+      await table.flush();
+      expect([refusedRows(table), await list(table)]).toEqual([[], (ROWS * 2) / 3]);
+    }
+    await table.close();
+  });
+
+  it("returns no absence, older version, deleted row or short list for a key with a flipped bit", async () => {
+    const row = fc.integer({ min: 0, max: ROWS - 1 }).filter((n) => n % 3 !== 0);
+    await fc.assert(
+      fc.asyncProperty(row, fc.nat(7), async (n, bit) => {
+        const { directory, files } = copy();
+        const reported: Error[] = [];
+        const table = await LevelTable.open(directory, { onDamage: (error) => reported.push(error) });
+        // The last byte of the key stands before its suffix and the value.
+        flip(files[n % 3 === 1 ? 1 : 0] as string, (bytes) => bytes.indexOf(expected(n) as string) - 9, bit);
+        expect(refusedRows(table)).toContain(n);
+        await expect(list(table)).rejects.toThrow(TableReadError);
+        expect(reported[0]?.message).toMatch(/wrong checksum/);
+        await table.close();
+      }),
+      { numRuns: 12 },
+    );
+  });
+
+  it("notices a filter that changes after it was read", async () => {
+    const { directory, files } = copy();
+    const table = await LevelTable.open(directory);
+    expect(refusedRows(table)).toEqual([]);
+    const bytes = readFileSync(files[1] as string);
+    const filters = bytes.indexOf("filter.leveldb");
+    writeFileSync(files[1] as string, bytes.fill(0, filters - 300, filters - 200), { flag: "r+" });
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    expect(refusedRows(table).length).toBeGreaterThan(0);
+    await table.close();
+  });
+
+  it("is recognised before it is opened, wherever a bit is flipped", () => {
+    fc.assert(
+      fc.property(fc.nat(1), fc.nat(), fc.nat(7), (file, at, bit) => {
+        const { directory, files } = copy();
+        // The footer is mostly padding.
+        flip(files[file] as string, (bytes) => at % (bytes.length - 48), bit);
+        expect(findTableDamage(directory)).toMatch(/\.ldb/);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it("is recognised if a file is short or missing", () => {
+    const { directory, files } = copy();
+    truncateSync(files[0] as string, 100);
+    expect(findTableDamage(directory)).toMatch(/too short/);
+    rmSync(files[0] as string);
+    expect(findTableDamage(directory)).toMatch(/ENOENT/);
+    expect(findTableDamage(join(root, "nowhere"))).toMatch(/ENOENT/);
+  });
+});
