@@ -57,6 +57,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   server: [
     "runtime",
+    "network",
+    "backup",
     "x509",
     "raft",
     "storage",

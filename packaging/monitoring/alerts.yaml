@@ -140,6 +140,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} namespaces are sealed: they serve no requests, and revoke and rotate nothing"
+      - alert: StrongroomRestoreHold
+        expr: strongroom_restore_hold > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "This restored cluster revokes, rotates and backs up nothing: see operator raft hold status"
       - alert: StrongroomJobsOverdue
         expr: strongroom_jobs_overdue > 0
         for: 10m

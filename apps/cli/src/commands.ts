@@ -203,6 +203,14 @@ export const COMMANDS: Commands = {
     summary: "Make a voter a learner",
     load: async () => (await import("./commands/operator/raft/demote.ts")).operatorRaftDemote,
   },
+  "operator raft hold release": {
+    summary: "Let a restored cluster revoke and rotate again",
+    load: async () => (await import("./commands/operator/raft/hold-release.ts")).operatorRaftHoldRelease,
+  },
+  "operator raft hold status": {
+    summary: "Show what a restored cluster holds back",
+    load: async () => (await import("./commands/operator/raft/hold-status.ts")).operatorRaftHoldStatus,
+  },
   "operator raft join-token": {
     summary: "Create a token for a new node",
     load: async () => (await import("./commands/operator/raft/join-token.ts")).operatorRaftJoinToken,
@@ -214,6 +222,10 @@ export const COMMANDS: Commands = {
   "operator raft promote": {
     summary: "Make a learner a voter",
     load: async () => (await import("./commands/operator/raft/promote.ts")).operatorRaftPromote,
+  },
+  "operator raft recover": {
+    summary: "Make a new cluster of the best survivor",
+    load: async () => (await import("./commands/operator/raft/recover.ts")).operatorRaftRecover,
   },
   "operator raft remove-peer": {
     summary: "Remove a member from the cluster",

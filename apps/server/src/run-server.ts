@@ -22,7 +22,7 @@ import { Supervisor } from "./node/supervisor.ts";
 import { CertificateReloader } from "./settings/certificate-reloader.ts";
 import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
-import { type NodeSettings, resolveSettings } from "./settings/settings.ts";
+import { foundsCluster, type NodeSettings, resolveSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
 
@@ -77,6 +77,13 @@ export async function runServer(args: ServerArguments): Promise<number> {
   });
   for (const warning of config.warnings) logger.warn(warning);
   refuseInspector();
+  const { restore } = config.storage;
+  if (restore !== undefined && resolved.joinToken === undefined && foundsCluster(config, resolved.apiAddress)) {
+    const { restoreAtStart } = await import("./node/restore-at-start.ts");
+    await restoreAtStart(restore, resolved, { ...world, logger });
+  } else if (restore !== undefined) {
+    logger.info("not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it");
+  }
   const retryJoin = new RetryJoin(resolved, { ...world, logger });
   const settings = retryJoin.isPossible ? { ...resolved, joinToken: await retryJoin.ask() } : resolved;
   await requireFreeAddresses([...settings.listeners, ...settings.grpcListeners]);

@@ -207,3 +207,6 @@ export type { WalBatch } from "./wal/writer.ts";
 export { DamageWatch } from "./heal/damage-watch.ts";
 export { StateFetch, switchTable } from "./heal/replace-table.ts";
 export { damageOf, isTableDamage, noteDamage } from "./heal/table-damage.ts";
+export { abandonRestore, holdsData } from "./offline/restore-directory.ts";
+export type { RestoreOptions } from "./offline/restore.ts";
+export { wasNeverInitialised } from "./replica/recovered.ts";

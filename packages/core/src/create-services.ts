@@ -3,6 +3,7 @@
 import { AuditTable } from "./audit/audit-table.ts";
 import { ConfiguredAuditDevices } from "./audit/configured-devices.ts";
 import type { BackgroundWork } from "./background/background-work.ts";
+import { HoldReporter } from "./background/hold.ts";
 import { createScheduler, ownersOf } from "./create-scheduler.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
@@ -132,6 +133,7 @@ export function createServices(
     new IdempotencySweeper(barrier),
     new FeedSweeper(barrier),
     tokenSweeper,
+    new HoldReporter(dependencies),
     ...createScheduler(scheduled),
     new ExpiringCounter(expiring, metrics),
     new TokenTidier({ tokens: tokens.store, logger }),
@@ -170,6 +172,7 @@ export function createServices(
     policies,
     passwordPolicies,
     leases,
+    jobs,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,

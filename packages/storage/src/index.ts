@@ -73,3 +73,4 @@ export { PAGE_BYTES } from "./table.ts";
 export { Transaction } from "./transaction.ts";
 export { crc32c } from "./crc32c.ts";
 export { findTableDamage } from "./level-check.ts";
+export { decodeHold, encodeHold, HOLD_KEY, HOLD_VERSION } from "./hold-row.ts";

@@ -5,7 +5,7 @@ import { configOverrides } from "./common/config-overrides.ts";
 
 /** Runs the server in this process; all other commands are clients. */
 export const server: Command = defineCommand({
-  usage: "-config=FILE [-join=TOKEN] | -dev [options]",
+  usage: "-config=FILE [-join=TOKEN [-non-voter]] | -dev [options]",
   description: `Runs a server in the foreground until it gets SIGINT or SIGTERM.
 
 Start a node with a configuration file:
@@ -32,6 +32,11 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       value: "TOKEN",
       help: "Join the cluster that created this token.",
       variable: "STRONGROOM_JOIN_TOKEN",
+    },
+    "non-voter": {
+      kind: "switch",
+      help: "Join as a permanent non-voter, which has all data and serves requests, but never counts for a quorum.",
+      variable: "VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER",
     },
     dev: {
       kind: "switch",
@@ -78,7 +83,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       ["log-file", "log-rotate-bytes", "log-rotate-duration", "log-rotate-max-files"],
       "the server logs to standard error. Redirect that, or leave it to systemd or the container runtime.",
     ),
-    ...unsupported(["recovery"], 'see "Lost quorum" in docs/operate/repair.md.'),
+    ...unsupported(["recovery"], 'see operator raft recover.'),
     "log-level": {
       kind: "string",
       value: "LEVEL",
@@ -92,6 +97,8 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
     // Loading the server takes a while on a busy machine.
     terminal.out("==> Strongroom server is starting\n");
     const { runServer } = await import("@strongroom/server");
+    const variable = fromEnvironment(environment, "RAFT_RETRY_JOIN_AS_NON_VOTER") || "false";
+    const nonVoter = flags["non-voter"] || !["false", "0"].includes(variable);
     return runServer({
       configFiles: flags.config,
       joinToken: flags.join || fromEnvironment(environment, "JOIN_TOKEN"),
@@ -103,7 +110,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       devRootTokenId: flags["dev-root-token-id"] ?? fromEnvironment(environment, "DEV_ROOT_TOKEN_ID"),
       devListenAddress: flags["dev-listen-address"] ?? fromEnvironment(environment, "DEV_LISTEN_ADDRESS"),
       logLevel: flags["log-level"] ?? fromEnvironment(environment, "LOG_LEVEL"),
-      overrides: configOverrides(environment),
+      overrides: { ...configOverrides(environment), nonVoter },
     });
   },
 });

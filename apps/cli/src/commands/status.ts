@@ -42,6 +42,7 @@ export const status: Command = defineCommand({
     rows.push(["Storage Type", display(seal["storage_type"])]);
     if (seal["cluster_name"] !== undefined) rows.push(["Cluster Name", display(seal["cluster_name"])]);
     if (seal["cluster_id"] !== undefined) rows.push(["Cluster ID", display(seal["cluster_id"])]);
+    if (seal["restore_hold"] === true) rows.push(["Restore Hold", "true (see operator raft hold status)"]);
     if (leader !== undefined) {
       rows.push(
         ["HA Enabled", display(leader["ha_enabled"])],

@@ -7,3 +7,4 @@ export type { PemSource, RetryJoinConfig } from "./retry-join-config.ts";
 export type { KeyServiceConfig, NodeSealConfig } from "./seal-config.ts";
 export type { ConfigOverrides, ServerConfig } from "./server-config.ts";
 export { parseServerConfigs } from "./server-config.ts";
+export type { RestoreConfig } from "./restore-config.ts";

@@ -69,7 +69,6 @@ export const IGNORED_STORAGE_KEYS: KeyNotes = {
   autopilot_update_interval: AUTOPILOT,
   max_transaction_size: "the limit is fixed",
   performance_multiplier: "set heartbeat_interval and election_timeout",
-  retry_join_as_non_voter: "a node that joined votes once it has caught up; see operator raft demote",
   snapshot_interval: LOG,
   snapshot_threshold: LOG,
   trailing_logs: LOG,

@@ -20,6 +20,7 @@ import {
   REFUSED_KEYS,
   REFUSED_STORAGE_KEYS,
 } from "./other-keys.ts";
+import { type RestoreConfig, readRestore } from "./restore-config.ts";
 import { type RetryJoinConfig, readRetryJoin } from "./retry-join-config.ts";
 import { type NodeSealConfig, readSeal } from "./seal-config.ts";
 
@@ -49,6 +50,9 @@ interface RaftStorageConfig {
   readonly minFreeBytes: number;
   /** Members that a node without a cluster joins if its key services vouch for it. */
   readonly retryJoin: readonly RetryJoinConfig[];
+  /** The node joins as a permanent non-voter, by `retry_join` or by a token. */
+  readonly nonVoter?: boolean | undefined;
+  readonly restore?: RestoreConfig | undefined;
 }
 
 export interface ServerConfig {
@@ -115,6 +119,7 @@ export interface ConfigOverrides {
   readonly clusterAddress?: string | undefined;
   readonly raftPath?: string | undefined;
   readonly raftNodeId?: string | undefined;
+  readonly nonVoter?: boolean | undefined;
 }
 
 /** Parses HCL or JSON. Throws `ConfigError`, whose message begins with line and column. */
@@ -202,6 +207,8 @@ function readStorage(reader: ObjectReader, overrides: ConfigOverrides, warnings:
     electionMs: storage.durationMs("election_timeout") ?? DEFAULT_PACE.electionMs,
     minFreeBytes: storage.integer("min_free_bytes", 0, MIN_FREE_BYTES_MAX) ?? DEFAULT_DISK.lowBytes,
     retryJoin: readRetryJoin(storage.sections("retry_join"), warnings),
+    nonVoter: storage.boolean("retry_join_as_non_voter") || overrides.nonVoter,
+    restore: readRestore(storage.sections("restore"), warnings),
   };
   requirePace(config, block.at);
   storage.ignore(IGNORED_STORAGE_KEYS);

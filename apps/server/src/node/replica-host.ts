@@ -43,6 +43,7 @@ import {
   type WalContents,
   type WalEvents,
   type WalHandle,
+  wasNeverInitialised,
   whileNodeStands,
 } from "@strongroom/cluster";
 import { toNodeId } from "@strongroom/raft";
@@ -263,11 +264,6 @@ async function recoverOrBegin(
   return { wal, members };
 }
 
-/** True if the log belongs to a one-node cluster and contains only the entries of its elections, but no command. */
-function wasNeverInitialised({ base, entries }: WalContents): boolean {
-  return base.index === BOOTSTRAP_INDEX && entries.every(({ data }) => data.length === 0);
-}
-
 /** Interrupted after any step, it leaves a directory that a node can begin with. */
 async function discardLog(disk: NodeWalDisk, generations: Generations): Promise<void> {
   for (const name of disk.list()) disk.remove(name);
@@ -306,9 +302,9 @@ async function joinByToken({
       `${settings.dataDirectory} has the identity of a member but no log. Remove that member from the cluster, empty the directory, and start with a new join token.`,
     );
   }
-  const { name, clusterAddress, apiAddress, grpcAddress } = settings;
+  const { name, clusterAddress, apiAddress, grpcAddress, nonVoter } = settings;
   const joined = await joinCluster(
-    { token: settings.joinToken, identity, name, clusterAddress, apiAddress, grpcAddress, timeoutMs: JOIN_TIMEOUT_MS },
+    { token: settings.joinToken, identity, name, clusterAddress, apiAddress, grpcAddress, nonVoter, timeoutMs: JOIN_TIMEOUT_MS },
     { transport, clock, timers, logger },
   );
   identity.adopt(joined.membership);

@@ -83,7 +83,7 @@ export class RetryJoin {
 }
 
 /** Reads the files each time, since they may appear or change. */
-function leaderOf({ leaderApiAddress, ca, cert, key, serverName }: RetryJoinConfig): JoinLeader {
+export function leaderOf({ leaderApiAddress, ca, cert, key, serverName }: RetryJoinConfig): JoinLeader {
   const read = (source: PemSource | undefined): string | undefined =>
     source === undefined || "pem" in source ? source?.pem : readFileSync(source.file, "utf8");
   return { apiAddress: leaderApiAddress, ca: read(ca), cert: read(cert), key: read(key), serverName };

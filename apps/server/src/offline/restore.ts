@@ -13,6 +13,7 @@ import {
   inspectSnapshot,
   NodeIdentity,
   NodeWalDisk,
+  type RestoreOptions,
   restoreSnapshot,
   type SnapshotHeader,
   SnapshotRefusedError,
@@ -20,12 +21,14 @@ import {
 } from "@strongroom/cluster";
 import { toNodeId } from "@strongroom/raft";
 import { toUuid } from "@strongroom/runtime";
-import { nodeEntropy } from "@strongroom/runtime/node";
+import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 
 export interface RestoreArguments {
   readonly dataDirectory: string;
   readonly file: string;
   readonly acceptUnsigned: boolean;
+  /** The new cluster holds its work in other systems until an operator releases it. Default: false. */
+  readonly hold?: boolean;
 }
 
 export interface RestoredDirectory {
@@ -33,6 +36,7 @@ export interface RestoredDirectory {
   readonly trailer: SnapshotTrailer;
   readonly clusterId: string;
   readonly nodeId: number;
+  readonly held: boolean;
 }
 
 const CLUSTER_ID_BYTES = 16;
@@ -45,23 +49,39 @@ export async function restoreDataDirectory({
   dataDirectory,
   file,
   acceptUnsigned,
+  hold = false,
 }: RestoreArguments): Promise<RestoredDirectory> {
   // LevelDB creates files with mode 0644 unless the umask prevents it.
   process.umask(0o077);
   const directory = resolve(dataDirectory);
   const { trailer } = await inspectSnapshot(createReadStream(file));
-  if (trailer.mac.length === 0 && !acceptUnsigned) {
-    throw new SnapshotRefusedError(
-      "No unsealed node signed this snapshot, so its origin cannot be verified. If you trust its source, restore it with -accept-unsigned.",
-    );
-  }
+  if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
   beginRestore(directory);
+  return buildDataDirectory(directory, createReadStream(file), { hold });
+}
+
+/** Throws `SnapshotRefusedError` for an unsigned snapshot. `option` names the setting that accepts one. */
+export function requireSignature({ mac }: SnapshotTrailer, option: string): void {
+  if (mac.length > 0) return;
+  throw new SnapshotRefusedError(
+    `No unsealed node signed this snapshot, so its origin cannot be verified. If you trust its source, restore it with ${option}.`,
+  );
+}
+
+/** Completes the restore that `beginRestore` has begun. */
+export async function buildDataDirectory(
+  directory: string,
+  snapshot: AsyncIterable<Uint8Array>,
+  { hold, approve }: { readonly hold: boolean } & Pick<RestoreOptions, "approve">,
+): Promise<RestoredDirectory> {
   const clusterId = nodeEntropy.bytes(CLUSTER_ID_BYTES);
   const nodeId = toNodeId(drawNodeId(nodeEntropy));
   const { publicKeySpki } = NodeIdentity.open(directory);
   const restored = await restoreSnapshot(
-    createReadStream(file),
+    snapshot,
     {
+      approve,
+      holdSinceMs: hold ? Math.floor(nodeClock.wallMs()) : undefined,
       nodeId,
       // The first unsealing records the node's addresses.
       node: { name: "", clusterAddress: "", apiAddress: "", grpcAddress: "", identityPublicKey: publicKeySpki },

@@ -51,6 +51,8 @@ export interface NodeSettings {
   readonly joinToken: string | undefined;
   /** Members that this node joins if it has no cluster. */
   readonly retryJoin: readonly RetryJoinConfig[];
+  /** True if this node joins as a permanent non-voter. */
+  readonly nonVoter?: boolean | undefined;
   /** The seal's configuration, with the settings of the environment. */
   readonly seal: NodeSealConfig;
   readonly pace: Pace;
@@ -125,6 +127,7 @@ export function resolveSettings(
     joinToken: overrides.joinToken || config.join || joinTokenInFile(config),
     seal,
     retryJoin: config.storage.retryJoin,
+    nonVoter: config.storage.nonVoter,
     disk: { lowBytes: config.storage.minFreeBytes, reserveBytes: Math.floor(config.storage.minFreeBytes / 4) },
     pace: { heartbeatMs: config.storage.heartbeatMs, electionMs: config.storage.electionMs },
     workers: SHARES_PORTS ? (config.workers ?? availableParallelism()) : 1,
@@ -141,14 +144,15 @@ export function resolveSettings(
     },
     userLockout: config.userLockout,
     configuredAuditDevices: config.auditDevices,
-    initialRequests: foundsCluster(config, apiAddress) ? config.initialRequests : [],
+    initialRequests: foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],
     caFingerprint: generatedCaFingerprint(config, world),
     certificateHosts: generatedHosts(config),
   };
 }
 
 /** Of nodes that join each other with `retry_join`, only the first in the list founds the cluster. */
-function foundsCluster({ storage: { retryJoin } }: ServerConfig, apiAddress: string): boolean {
+export function foundsCluster({ storage: { retryJoin, nonVoter } }: ServerConfig, apiAddress: string): boolean {
+  if (nonVoter === true) return false;
   const [first] = retryJoin;
   return first === undefined || first.leaderApiAddress.replace(/\/$/, "") === apiAddress;
 }

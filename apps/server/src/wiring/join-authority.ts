@@ -13,7 +13,7 @@ import {
   type WorkerStore,
 } from "@strongroom/cluster";
 import { type Clock, type Entropy, StrongroomError, toUuid } from "@strongroom/runtime";
-import type { CommandDraft, Revision } from "@strongroom/storage";
+import { CLUSTER_VERSION_KEY, type CommandDraft, decodeClusterVersion, type Revision } from "@strongroom/storage";
 import type { NodeDirectory } from "./node-directory.ts";
 
 export interface JoinAuthorityParts {
@@ -40,6 +40,14 @@ export function joinAuthority({ store, barrier, manager, nodes, clock, entropy }
       return barrier.sealed;
     },
     logTimeMs: () => store.logTimeMs(),
+    clusterVersion() {
+      const snapshot = store.localSnapshot();
+      try {
+        return decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
+      } finally {
+        snapshot.release();
+      }
+    },
     hashToken: (idAndSecret) => barrier.hashTokenId(idAndSecret),
     async readTokenRow(
       key: Uint8Array,

@@ -14,7 +14,7 @@ import { type Clock, type Logger, StrongroomError, sleep, type Timers } from "@s
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
-import { type JoinedMember, joinProofMessage } from "./join-service.ts";
+import { type JoinedMember, joinProofMessage, TOO_OLD_FOR_NON_VOTERS, WRONG_PROOF } from "./join-service.ts";
 import { decodeJoinToken, type JoinToken } from "./join-token.ts";
 
 /** `join_refused`: the cluster rejected this node or its token. `join_unavailable`: no node could decide in time. */
@@ -35,6 +35,8 @@ export interface JoinOptions {
   readonly clusterAddress: string;
   readonly apiAddress: string;
   readonly grpcAddress: string;
+  /** The node follows the cluster, and autopilot never makes it a voter. */
+  readonly nonVoter?: boolean | undefined;
   /** How long to keep trying nodes that are sealed or unreachable. */
   readonly timeoutMs: number;
 }
@@ -93,9 +95,10 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
           return resultOf(fromBinary(JoinResponseSchema, answer), token, options);
         } catch (error) {
           if (!(error instanceof PeerCallError)) throw error;
-          if (!isTransient(error)) throw new JoinFailedError("join_refused", error.message, { cause: error });
-          logger.info("a node cannot admit this one now; trying another", { address, reason: error.message });
-          last = error;
+          const isTooOld = options.nonVoter === true && error.message === WRONG_PROOF;
+          if (!isTooOld && !isTransient(error)) throw new JoinFailedError("join_refused", error.message, { cause: error });
+          last = isTooOld ? new PeerCallError("peer_refused", TOO_OLD_FOR_NON_VOTERS) : error;
+          logger.info("a node cannot admit this one now; trying another", { address, reason: last.message });
         }
       }
       if (clock.monotonicMs() + pauseMs >= deadlineMs)
@@ -118,13 +121,14 @@ function isTransient(error: PeerCallError): boolean {
 }
 
 function requestPayload(token: JoinToken, options: JoinOptions): Uint8Array {
-  const { identity, name, clusterAddress, apiAddress, grpcAddress } = options;
+  const { identity, name, clusterAddress, apiAddress, grpcAddress, nonVoter = false } = options;
   const publicKey = identity.publicKeySpki;
   const request = create(JoinRequestSchema, {
     tokenId: token.id,
     tokenSecret: token.secret,
     publicKey,
-    proof: identity.sign(joinProofMessage(token.id, publicKey)),
+    proof: identity.sign(joinProofMessage(token.id, publicKey, nonVoter)),
+    nonVoter,
     name,
     clusterAddress,
     apiAddress,

@@ -17,7 +17,8 @@ import type { Entropy, Logger } from "@strongroom/runtime";
 import { concatBytes, equalBytes, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
 import type { CommandDraft, Revision } from "@strongroom/storage";
 import { drawNodeId, verifyIdentitySignature } from "../identity/identity.ts";
-import type { NodeRecord } from "../state/node-record.ts";
+import { VERSION_OF } from "../state/cluster-version.ts";
+import { demotedNodeKey, type NodeRecord } from "../state/node-record.ts";
 import { AddressError, parseHostPort } from "../transport/address.ts";
 import type { Caller } from "../transport/transport.ts";
 import {
@@ -53,6 +54,7 @@ export interface JoinAuthority {
   readonly sealed: boolean;
   /** The log time. */
   logTimeMs(): number;
+  clusterVersion(): number;
   /** The keyed hash under which a token's row is stored; `idAndSecret` is their concatenation. 32 bytes. */
   hashToken(idAndSecret: Uint8Array): Uint8Array;
   /** The current row, read linearizably. */
@@ -72,9 +74,13 @@ export interface JoinAuthority {
 }
 
 /** The message that a joining node signs, to prove that it holds the key to be certified. */
-export function joinProofMessage(tokenId: Uint8Array, publicKeySpki: Uint8Array): Uint8Array {
-  return concatBytes([utf8("strongroom join v1\0"), tokenId, publicKeySpki]);
+export function joinProofMessage(tokenId: Uint8Array, publicKeySpki: Uint8Array, nonVoter = false): Uint8Array {
+  return concatBytes([utf8(nonVoter ? "strongroom join non-voter v1\0" : "strongroom join v1\0"), tokenId, publicKeySpki]);
 }
+
+/** Members of earlier releases also give this answer to a non-voter. */
+export const WRONG_PROOF = "the request to join is not signed with its own key";
+export const TOO_OLD_FOR_NON_VOTERS = "a non-voter can join when all members run release 0.3 or later";
 
 const UNKNOWN_TOKEN =
   "the join token is unknown, expired or already used; create a new one with `operator raft join-token`";
@@ -103,6 +109,8 @@ export class JoinService {
         "this node is sealed and cannot admit other nodes; unseal it, or use another node",
       );
     const request = parseRequest(payload);
+    if (request.nonVoter && this.#authority.clusterVersion() < VERSION_OF.nonVoters)
+      throw new JoinRefusedError("sealed", TOO_OLD_FOR_NON_VOTERS);
     const secret = concatBytes([request.tokenId, request.tokenSecret]);
     const key = joinTokenKey(this.#authority.hashToken(secret));
     secret.fill(0);
@@ -136,10 +144,11 @@ export class JoinService {
       await this.#checkTerms(row, request, remoteAddress);
       const nodeId = drawNodeId(this.#entropy);
       const used = { ...row, used: { nodeId, publicKeySpki: request.publicKey } };
+      const nonVoter = { kind: "put", key: demotedNodeKey(nodeId), term: 0, value: new Uint8Array(0) } as const;
       try {
         await this.#authority.addLearner(nodeId, recordOf(request), {
           guards: [{ kind: "point", key, revision }],
-          mutations: [{ kind: "put", key, term: 0, value: encodeJoinTokenRow(used) }],
+          mutations: [{ kind: "put", key, term: 0, value: encodeJoinTokenRow(used) }, ...(request.nonVoter ? [nonVoter] : [])],
         });
       } catch (error) {
         // Another request won, possibly this caller's own through another node: the row shows the outcome.
@@ -182,8 +191,8 @@ function parseRequest(payload: Uint8Array): JoinRequest {
   }
   const { tokenId, tokenSecret, publicKey, proof, name, clusterAddress, apiAddress, grpcAddress } = request;
   if (tokenId.length !== 16 || tokenSecret.length !== 32) throw refused(UNKNOWN_TOKEN);
-  if (publicKey.length > 256 || !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey), proof))
-    throw refused("the request to join is not signed with its own key");
+  if (publicKey.length > 256 || !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey, request.nonVoter), proof))
+    throw refused(WRONG_PROOF);
   if (!isNodeName(name)) throw refused(NODE_NAME_RULE);
   if (apiAddress.length > 512 || grpcAddress.length > 512) throw refused("an address is too long");
   try {

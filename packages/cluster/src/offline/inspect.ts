@@ -4,6 +4,7 @@ import { decodeRow, SEAL_RECORD_KEY } from "@strongroom/storage";
 import { SnapshotParser } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
+import { decodeNodeRecord, nodeKey } from "../state/node-record.ts";
 import type { SnapshotTrailer } from "../state/origin.ts";
 
 export interface InspectedSnapshot {
@@ -11,6 +12,8 @@ export interface InspectedSnapshot {
   readonly trailer: SnapshotTrailer;
   /** The seal record, which is stored in clear text; absent before the cluster was initialized. */
   readonly sealRecord?: Uint8Array;
+  /** The name of the node that made the snapshot. */
+  readonly name?: string;
 }
 
 /**
@@ -20,9 +23,13 @@ export interface InspectedSnapshot {
 export async function inspectSnapshot(stream: AsyncIterable<Uint8Array>): Promise<InspectedSnapshot> {
   const parser = new SnapshotParser();
   let sealRow: Uint8Array | undefined;
+  let name: string | undefined;
   for await (const bytes of stateOf(stream)) {
     const rows = parser.push(bytes);
     sealRow ??= rows.find(({ key }) => equalBytes(key, SEAL_RECORD_KEY))?.value;
+    const ownKey = name === undefined && parser.header !== undefined ? nodeKey(parser.header.nodeId) : undefined;
+    const own = ownKey && rows.find(({ key }) => equalBytes(key, ownKey));
+    if (own !== undefined) name = decodeNodeRecord(decodeRow(own.value).value)?.name;
   }
-  return { ...parser.finish(), ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
+  return { ...parser.finish(), ...(name && { name }), ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
 }

@@ -7,6 +7,11 @@ import { join } from "node:path";
 import { StrongroomError } from "@strongroom/runtime";
 import { makePrivateDirectory, syncDirectory } from "@strongroom/storage";
 import { writeFileDurably } from "../disk/durable-file.ts";
+import { NodeIdentity } from "../identity/identity.ts";
+import { wasNeverInitialised } from "../replica/recovered.ts";
+import { whileNodeStands } from "../state/node-lock.ts";
+import { NodeWalDisk } from "../wal/node-wal-disk.ts";
+import { recoverWal } from "../wal/recovery.ts";
 
 /** The directory cannot be used for a restore; the message says why, and what to do. */
 class RestoreDirectoryError extends StrongroomError {
@@ -27,12 +32,30 @@ const HARMLESS: ReadonlySet<string> = new Set([
   `${MARKER}.tmp`,
 ]);
 const MADE_BY_RESTORE = /^(?:state-\d+-\d+(?:\.building)?|wal|identity\.key(?:\.tmp)?)$/;
+const STATE = /^(?:state-\d+-\d+(?:\.building)?|wal)$/;
 
-/** Durable on return. If the directory may contain a node, throws `RestoreDirectoryError` and changes nothing. */
-export function beginRestore(directory: string): void {
+/**
+ * False if a server would start a new cluster with the directory, or has only waited in it for its initialisation.
+ * Throws `DirectoryInUseError` while such a server runs.
+ */
+export async function holdsData(directory: string): Promise<boolean> {
+  if (!existsSync(directory) || existsSync(join(directory, MARKER))) return false;
+  if (NodeIdentity.open(directory).membership !== undefined) return true;
+  if (!existsSync(join(directory, "wal"))) return readdirSync(directory).some((name) => STATE.test(name));
+  const read = () => recoverWal(new NodeWalDisk(join(directory, "wal")));
+  const log = await whileNodeStands(directory, read, { optional: true });
+  if (log.status !== "empty") return log.status === "damaged" || !wasNeverInitialised(log);
+  return readdirSync(directory).some((name) => name !== "wal" && STATE.test(name));
+}
+
+/**
+ * Durable on return. If the directory may contain a node, throws `RestoreDirectoryError` and changes nothing.
+ * `replacesEmptyNode` is for a caller that has asked `holdsData`: only log and table are removed, and other files stay.
+ */
+export function beginRestore(directory: string, { replacesEmptyNode = false } = {}): void {
   makePrivateDirectory(directory);
-  const found = readdirSync(directory).filter((name) => !HARMLESS.has(name));
-  const again = found.includes(MARKER);
+  const found = readdirSync(directory).filter((name) => (replacesEmptyNode ? STATE.test(name) : !HARMLESS.has(name)));
+  const again = replacesEmptyNode || found.includes(MARKER);
   const foreign = found.filter((name) => !again || (name !== MARKER && !MADE_BY_RESTORE.test(name)));
   if (foreign.length > 0) {
     throw new RestoreDirectoryError(
@@ -42,6 +65,13 @@ export function beginRestore(directory: string): void {
   writeFileDurably(join(directory, MARKER), "A snapshot is being restored here.\n");
   for (const name of found) if (name !== MARKER) rmSync(join(directory, name), { recursive: true, force: true });
   syncDirectory(directory);
+}
+
+/** Removes what an unfinished restore has written, if there is one. */
+export function abandonRestore(directory: string): void {
+  if (!existsSync(join(directory, MARKER))) return;
+  beginRestore(directory, { replacesEmptyNode: true });
+  endRestore(directory);
 }
 
 /** Allows a server to start with the directory. Durable on return. */

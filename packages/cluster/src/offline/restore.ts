@@ -9,7 +9,10 @@ import { assert, equalBytes, present } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
   decodeRow,
+  encodeHold,
   encodeRow,
+  HOLD_KEY,
+  HOLD_VERSION,
   FIRST_REPLICATED_KIND,
   KEY_KIND,
   KEYRING_KEY,
@@ -21,7 +24,7 @@ import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
 import { CHECKPOINT_KEY } from "../state/checkpoint.ts";
-import { CLUSTER_VERSION_KEY, decodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
+import { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
 import { CHAIN_START } from "../state/entry-chain.ts";
 import type { GenerationBuild, GenerationStore } from "../state/generation-store.ts";
 import { MEMBERSHIP_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
@@ -39,6 +42,17 @@ export interface RestoreOptions {
   readonly node: NodeRecord;
   /** Returns the cluster's row with a new id. */
   readonly renewCluster: (clusterRecord: Uint8Array) => Uint8Array;
+  /** If set, the new cluster starts on hold, and records this time of the restore. A snapshot's own hold always stays. */
+  readonly holdSinceMs?: number | undefined;
+  /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
+  readonly approve?: ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>) | undefined;
+}
+
+export interface Restored {
+  readonly header: SnapshotHeader;
+  readonly trailer: SnapshotTrailer;
+  /** True if the new cluster starts on hold. */
+  readonly held: boolean;
 }
 
 export interface RestoreParts {
@@ -59,7 +73,7 @@ export async function restoreSnapshot(
   stream: AsyncIterable<Uint8Array>,
   options: RestoreOptions,
   parts: RestoreParts,
-): Promise<{ readonly header: SnapshotHeader; readonly trailer: SnapshotTrailer }> {
+): Promise<Restored> {
   const restore = new Restore(options, parts);
   try {
     for await (const bytes of stateOf(stream)) await restore.write(bytes);
@@ -81,7 +95,10 @@ class Restore {
   /** Rows that the new ones are derived from. */
   #state: Uint8Array | undefined;
   #cluster: Uint8Array | undefined;
-  #sealed = { sealRecord: false, keyring: false };
+  #sealRecord: Uint8Array | undefined;
+  #hasKeyring = false;
+  #isHeld = false;
+  #knowsHolds = false;
 
   constructor(options: RestoreOptions, parts: RestoreParts) {
     this.#options = options;
@@ -97,12 +114,13 @@ class Restore {
     if (this.#opsBytes >= BATCH_BYTES) await this.#writeBatch(this.#build);
   }
 
-  async finish(): Promise<{ readonly header: SnapshotHeader; readonly trailer: SnapshotTrailer }> {
+  async finish(): Promise<Restored> {
     const { header, trailer } = this.#parser.finish();
     const build = present(this.#build, "a snapshot with a header is being built");
     const confState: ConfState = { ...EMPTY_CONF_STATE, voters: [this.#options.nodeId] };
     const metadata = { index: toIndex(header.metadata.index + 1), term: header.metadata.term, confState };
     this.#beginAnew(metadata, header, trailer);
+    await this.#options.approve?.({ trailer, sealRecord: present(this.#sealRecord, "the cluster was initialised") });
     await this.#writeBatch(build);
     await build.complete();
     createWal(
@@ -110,7 +128,7 @@ class Restore {
       { nodeId: this.#options.nodeId, clusterId: new Uint8Array(0) },
       { installed: { metadata, generation: build.name } },
     );
-    return { header, trailer };
+    return { header, trailer, held: this.#isHeld };
   }
 
   async abort(): Promise<void> {
@@ -124,14 +142,21 @@ class Restore {
     }
     if (DROPPED_KINDS.has(key[0] as number) || equalBytes(key, MEMBERSHIP_KEY) || equalBytes(key, CHECKPOINT_KEY))
       return;
+    if (equalBytes(key, CLUSTER_VERSION_KEY)) {
+      const version = decodeClusterVersion(decodeRow(value).value);
+      requireKnown(version);
+      this.#knowsHolds = version >= HOLD_VERSION;
+      if (!this.#knowsHolds && this.#options.holdSinceMs !== undefined) return;
+    }
+    if (equalBytes(key, HOLD_KEY) && this.#options.holdSinceMs !== undefined) return;
     if (equalBytes(key, CLUSTER_KEY)) this.#cluster = decodeRow(value).value;
     else this.#keep(key, value);
   }
 
   #keep(key: Uint8Array, value: Uint8Array): void {
-    if (equalBytes(key, CLUSTER_VERSION_KEY)) requireKnown(decodeClusterVersion(decodeRow(value).value));
-    if (equalBytes(key, SEAL_RECORD_KEY)) this.#sealed.sealRecord = true;
-    if (equalBytes(key, KEYRING_KEY)) this.#sealed.keyring = true;
+    if (equalBytes(key, SEAL_RECORD_KEY)) this.#sealRecord = decodeRow(value).value;
+    this.#hasKeyring ||= equalBytes(key, KEYRING_KEY);
+    this.#isHeld ||= equalBytes(key, HOLD_KEY);
     this.#digest.add(hashRow(key, value));
     this.#put(key, value);
   }
@@ -142,16 +167,20 @@ class Restore {
     { logTimeMs }: SnapshotHeader,
     trailer: SnapshotTrailer,
   ): void {
-    const { sealRecord, keyring } = this.#sealed;
-    if (this.#cluster === undefined || !sealRecord || !keyring) {
+    if (this.#cluster === undefined || this.#sealRecord === undefined || !this.#hasKeyring) {
       throw new SnapshotRefusedError(
         "The snapshot comes from a cluster that was never initialised: there is nothing to restore.",
       );
     }
-    const { nodeId, node, renewCluster } = this.#options;
+    const { nodeId, node, renewCluster, holdSinceMs } = this.#options;
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
+    if (holdSinceMs !== undefined) {
+      this.#keep(HOLD_KEY, row(encodeHold({ snapshotMs: logTimeMs, restoredMs: holdSinceMs })));
+      // A member of an earlier release would ignore the hold, so none may join.
+      if (!this.#knowsHolds) this.#keep(CLUSTER_VERSION_KEY, row(encodeClusterVersion(HOLD_VERSION)));
+    }
     const { epochRevision } = decodeReplicaState(present(this.#state, "a valid snapshot has its replica's position"));
     const state = {
       appliedIndex: index,

@@ -4,6 +4,8 @@ export interface ClusterMember {
   readonly nodeId: number;
   readonly name: string;
   readonly voter: boolean;
+  /** True if the member joined as a non-voter or was demoted, so that autopilot does not promote it. */
+  readonly permanentNonVoter?: boolean;
   readonly clusterAddress: string;
   readonly apiAddress: string;
   readonly grpcAddress: string;

@@ -6,7 +6,7 @@
 import type { ConfChangeV2, ConfState, NodeId, Status } from "@strongroom/raft";
 import { decodeRow } from "@strongroom/storage";
 import type { ClusterMember } from "../port/cluster-status.ts";
-import { decodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
+import { decodeNodeRecord, demotedNodeKey, type NodeRecord, nodeKey } from "../state/node-record.ts";
 import { isReachableAddress } from "../transport/address.ts";
 import type { NodeStatusMessage } from "../transport/message.ts";
 import type { Peer } from "../transport/transport.ts";
@@ -32,6 +32,7 @@ export class PeerRegistry {
   /** Removed nodes, and those that will be removed when a joint configuration is left. */
   readonly #removed: Set<NodeId>;
   #members: ReadonlySet<NodeId> = new Set();
+  #nonVoters: ReadonlySet<NodeId> = new Set();
   readonly #up = new Set<NodeId>();
   readonly #heardAtMs = new Map<NodeId, number>();
   readonly #statuses = new Map<NodeId, NodeStatusMessage>();
@@ -54,6 +55,7 @@ export class PeerRegistry {
       if (record !== undefined) records.set(id, record);
     }
     this.#records = records;
+    this.#nonVoters = new Set(conf.learners.filter((id) => get(demotedNodeKey(id)) !== undefined));
     this.#members = new Set(members(conf));
     this.#changed = true;
   }
@@ -144,6 +146,7 @@ export class PeerRegistry {
         nodeId,
         name: record?.name ?? "",
         voter: voters.has(nodeId),
+        ...(this.#nonVoters.has(nodeId) ? { permanentNonVoter: true } : {}),
         clusterAddress: this.#addressOf(nodeId) ?? "",
         apiAddress: record?.apiAddress ?? "",
         grpcAddress: record?.grpcAddress ?? "",

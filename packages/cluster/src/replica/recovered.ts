@@ -82,3 +82,8 @@ export async function readRemoved(table: Table): Promise<readonly NodeId[]> {
     snapshot.close();
   }
 }
+
+/** True if the log belongs to a one-node cluster and contains only the entries of its elections, but no command. */
+export function wasNeverInitialised({ base, entries }: WalContents): boolean {
+  return base.index === BOOTSTRAP_INDEX && entries.every(({ data }) => data.length === 0);
+}

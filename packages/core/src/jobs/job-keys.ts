@@ -5,7 +5,7 @@ import { concatBytes, equalBytes, toHex } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { DueIndex } from "../background/due-index.ts";
 import type { Owned } from "../common/namespace.ts";
-import { ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
+import { IDENTITY_MOUNT_UUID, ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
 
 const INDEX = { switch: 0x10, job: 0x11, due: 0x12, failing: 0x13 } as const;
 const NAMESPACE_BYTES = 4;
@@ -34,6 +34,11 @@ export function backfillIdOf(scope: Scope): JobId {
 
 export function isBackfill(id: JobId): boolean {
   return equalBytes(id.subarray(-HASH_BYTES), BACKFILL_HASH);
+}
+
+/** True if a hold stops the job. Backfills and the jobs of identity stores never act outside. */
+export function isHeldJob(id: JobId): boolean {
+  return !isBackfill(id) && mountOfJob(id).uuid !== IDENTITY_MOUNT_UUID;
 }
 
 /** The mount that has the job's row. */

@@ -5,9 +5,10 @@
 import type { Timers } from "@strongroom/runtime";
 import { type Invalidation, type KeyedRow, mapKey } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
+import { isHeld } from "../background/hold.ts";
 import { Lanes, searchRange } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { DUE_JOBS } from "./job-keys.ts";
+import { DUE_JOBS, isHeldJob } from "./job-keys.ts";
 import type { DueJob, JobRunner } from "./job-runner.ts";
 import type { JobUpgrade } from "./job-upgrade.ts";
 
@@ -37,7 +38,7 @@ export class Scheduler implements BackgroundTask {
     const lanes = new Lanes<DueJob>(store, timers, (jobs) => runner.run(store, jobs));
     const offer = (jobs: readonly DueJob[]): Promise<void> =>
       store.readLocally((tx) => {
-        for (const job of jobs) {
+        for (const job of isHeld(tx) ? jobs.filter(({ id }) => !isHeldJob(id)) : jobs) {
           const id = mapKey(job.id);
           if (!lanes.has(id)) lanes.offer(runner.laneOf(tx, job, store.nowMs()), id, job);
         }

@@ -231,7 +231,7 @@ export class LeaseRevoker {
   #endWithoutClaim(tx: Transaction, table: MountTable, { ref, entry, mount, nowMs }: EndedLease): Ending | undefined {
     const { rows, mounts, parked } = this.#parts;
     const obstacle = entry.kind === "secret" ? parked.obstacleOf(tx, ref) : undefined;
-    if (obstacle === "sealed" || (obstacle === "no-engine" && !entry.force)) {
+    if (obstacle === "sealed" || ((obstacle === "no-engine" || obstacle === "held") && !entry.force)) {
       parked.park(tx, ref, entry, obstacle);
       return obstacle;
     }

@@ -1,11 +1,13 @@
 /**
- * Leases that end while the leader cannot revoke them: their namespace is sealed, or the leader's release lacks their
- * engine. They are parked at the end of the index of due leases, where they cost nothing and use up no attempts. This task
+ * Leases that end while the leader cannot revoke them: their namespace is sealed, the leader's release lacks their
+ * engine, or a restored cluster is on hold.
+ * They are parked at the end of the index of due leases, where they cost nothing and use up no attempts. This task
  * counts them, and makes them due again.
  */
 import { type Invalidation, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { PARKED_MS } from "../background/due-index.ts";
+import { isHeld } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
@@ -23,6 +25,7 @@ const MANY = 100_000;
 export const OBSTACLES = {
   sealed: "the lease's namespace is sealed",
   "no-engine": "the leader has no engine for the lease's mount: upgrade all members",
+  held: "this restored cluster holds revocations until an operator runs operator raft hold release",
 } as const;
 
 export type Obstacle = keyof typeof OBSTACLES;
@@ -51,7 +54,9 @@ export class ParkedLeases implements BackgroundTask {
     const namespace = namespaces.tree(tx, "read").ownerOf(leaseOwner(ref.path));
     if (namespace === undefined || namespace.discarded) return "discarded";
     if (!keys.isOpen(namespace)) return "sealed";
-    return mounts.all(tx, "read").of(namespace.id).byUuid.get(ref.mountUuid) === undefined ? "no-engine" : undefined;
+    const mount = mounts.all(tx, "read").of(namespace.id).byUuid.get(ref.mountUuid);
+    if (mount === undefined) return "no-engine";
+    return mount.backend.revoke !== undefined && isHeld(tx) ? "held" : undefined;
   }
 
   park(tx: Transaction, ref: LeaseRef, entry: LeaseEntry, obstacle: Obstacle): void {

@@ -4,6 +4,7 @@ import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
 import type { Identities } from "../identity/identities.ts";
+import type { JobRows } from "../jobs/job-rows.ts";
 import type { Leases } from "../lease/leases.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { KeyKeeper } from "../namespaces/key-keeper.ts";
@@ -43,6 +44,7 @@ export interface CoreServices {
   readonly policies: PolicyStore;
   readonly passwordPolicies: PasswordPolicyStore;
   readonly leases: Leases;
+  readonly jobs: JobRows;
   readonly wrapper: ResponseWrapper;
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;

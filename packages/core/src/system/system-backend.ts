@@ -66,6 +66,7 @@ import { raftAutopilotConfigurationPath, raftAutopilotStatePath } from "./raft/r
 import { raftBootstrapPaths } from "./raft/raft-bootstrap.ts";
 import { raftConfigurationPath } from "./raft/raft-configuration.ts";
 import { raftDigestPath } from "./raft/raft-digest.ts";
+import { raftHoldPath } from "./raft/raft-hold.ts";
 import { raftJoinPath } from "./raft/raft-join.ts";
 import { raftJoinTokenPath } from "./raft/raft-join-token.ts";
 import { raftDemotePath, raftPromotePath, raftTransferLeaderPath } from "./raft/raft-members.ts";
@@ -153,6 +154,7 @@ const SYSTEM_PATHS = [
   raftConfigurationPath,
   raftDemotePath,
   raftDigestPath,
+  raftHoldPath,
   raftJoinPath,
   raftJoinTokenPath,
   raftPromotePath,

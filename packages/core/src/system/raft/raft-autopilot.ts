@@ -143,11 +143,13 @@ function stateBody(status: ClusterSummary, settings: AutopilotSettings): JsonMem
       version: "",
     },
   ]);
+  const nonVoters = status.members.filter(({ permanentNonVoter }) => permanentNonVoter);
   const leader = status.members.find((member) => member.leader);
   return {
     failure_tolerance: tolerance,
     healthy: status.members.every(healthy),
     leader: leader === undefined ? "" : memberName(leader),
+    ...(nonVoters.length === 0 ? {} : { non_voters: nonVoters.map(memberName) }),
     optimistic_failure_tolerance: tolerance,
     servers: Object.fromEntries(servers),
     voters: voters.map(memberName),

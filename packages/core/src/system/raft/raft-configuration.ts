@@ -23,6 +23,7 @@ export function raftConfigurationPath({ dependencies }: CoreServices): SystemPat
             api_address: member.apiAddress,
             leader: member.leader,
             voter: member.voter,
+            ...(member.permanentNonVoter === true ? { permanent_non_voter: true } : {}),
             protocol_version: "1",
             id: String(member.nodeId),
             ...memberProgress(member, status.commitIndex),

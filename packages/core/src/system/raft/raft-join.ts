@@ -20,7 +20,7 @@ export function raftJoinPath(_services: CoreServices): SystemPath {
           throw new LogicalError(
             "invalid_request",
             "nodes join with a token: create one with `strongroom operator raft join-token` on the cluster and start this node with " +
-              "it (-join=TOKEN or STRONGROOM_JOIN_TOKEN) and an empty data directory",
+              "it (-join=TOKEN or STRONGROOM_JOIN_TOKEN) and an empty data directory; add -non-voter for a node that never votes",
           );
         },
       },

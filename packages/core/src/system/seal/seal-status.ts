@@ -1,4 +1,5 @@
 /** `sys/seal-status`: the seal's state and the progress of an unseal. */
+import { HOLD_KEY, type ReplicatedStore } from "@strongroom/storage";
 import type { StaticKeyStatus } from "../../node/seal-gate.ts";
 import type { JsonMembers } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
@@ -6,7 +7,7 @@ import { defineSystemPath, type SystemPath } from "../system-path.ts";
 import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 
 export function sealStatusPath({ dependencies }: CoreServices): SystemPath {
-  const { seal } = dependencies;
+  const { seal, store } = dependencies;
   return defineSystemPath({
     pattern: "seal-status",
     access: "open",
@@ -19,7 +20,10 @@ export function sealStatusPath({ dependencies }: CoreServices): SystemPath {
         handler: async () => {
           const status = await seal.status();
           const ceremony = await runningUnseal(seal, status);
-          const body = sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies);
+          const body = {
+            ...sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies),
+            ...(hasHold(store) ? { restore_hold: true } : {}),
+          };
           const keys = (await seal.staticKeys?.()) ?? [];
           return { kind: "data", data: keys.length === 0 ? body : { ...body, static_keys: keys.map(staticKeyBody) } };
         },
@@ -28,6 +32,15 @@ export function sealStatusPath({ dependencies }: CoreServices): SystemPath {
     synopsis: "The state of this node's seal.",
     description: "Only an unsealed node shows the name and the ID of the cluster.",
   });
+}
+
+function hasHold(store: ReplicatedStore): boolean {
+  const snapshot = store.localSnapshot();
+  try {
+    return snapshot.get(HOLD_KEY) !== undefined;
+  } finally {
+    snapshot.release();
+  }
 }
 
 function staticKeyBody({ name, keyId, next }: StaticKeyStatus): JsonMembers {

@@ -29,7 +29,7 @@ export const operatorRaftListPeers: Command = defineCommand({
       display(server["node_id"]),
       display(server["address"]),
       server["leader"] === true ? "leader" : "follower",
-      display(server["voter"]),
+      server["permanent_non_voter"] === true ? "false (permanent)" : display(server["voter"]),
     ]);
     return print(context, formatFrom(context, flags.format), {
       body,

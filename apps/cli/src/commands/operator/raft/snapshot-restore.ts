@@ -28,6 +28,10 @@ Then start the server with DIR, unseal it with the key shares or the key service
       kind: "switch",
       help: "Accept a snapshot without a signature, such as one from a stopped node. Use it only if you trust where the file comes from.",
     },
+    hold: {
+      kind: "switch",
+      help: "Hold revocations, rotations and backups until `operator raft hold release`. Use it for a test copy, and whenever leases may have been renewed since FILE was saved.",
+    },
     ...FORMAT_FLAG,
     ...unsupported(
       ["force"],
@@ -43,7 +47,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     const { sealRecord } = await readSnapshot(file);
     const seal = sealRecord && sealFacts(sealRecord);
     const { restoreDataDirectory } = await import("@strongroom/server/offline");
-    const restored = await restoreDataDirectory({ dataDirectory, file, acceptUnsigned });
+    const restored = await restoreDataDirectory({ dataDirectory, file, acceptUnsigned, hold: flags.hold });
     const { index, log_time, rows, signed } = snapshotFacts(restored);
     const facts = {
       cluster_id: restored.clusterId,
@@ -52,6 +56,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       log_time,
       rows,
       signed,
+      ...(restored.held ? { held: true } : {}),
       ...seal,
     };
     const next =

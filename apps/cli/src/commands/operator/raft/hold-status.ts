@@ -1,0 +1,36 @@
+import { type Command, defineCommand } from "../../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { ServerApi } from "../../../http/server-api.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { display, keyValueTable, print, table } from "../../../output/output.ts";
+
+type Json = Readonly<Record<string, unknown>>;
+
+export const operatorRaftHoldStatus: Command = defineCommand({
+  usage: "[options]",
+  description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations and backups, and the leases whose credentials would be revoked.
+
+To keep the credential of a listed lease, delete the lease with "lease revoke -force -prefix LEASE_ID" before the release.
+
+  strongroom operator raft hold status`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const api = new ServerApi(connectionFrom(context, flags));
+    const data = (await api.call({ method: "GET", path: "sys/storage/raft/hold" })).json?.data ?? {};
+    const { jobs, leases, ...summary } = data;
+    const sections = () => [
+      keyValueTable(summary),
+      ...listed(jobs, { Namespace: "namespace", Mount: "mount", Job: "name", Due: "due_time" }),
+      ...listed(leases, { Namespace: "namespace", Lease: "lease_id", Expiry: "expire_time" }),
+    ];
+    const shown = { body: data, fields: data, table: () => sections().join("\n") };
+    return print(context, formatFrom(context, flags.format), shown, flags.field);
+  },
+});
+
+/** `columns` maps each heading to a member of the items. */
+function listed(items: unknown, columns: Readonly<Record<string, string>>): readonly string[] {
+  const rows = ((items ?? []) as readonly Json[]).map((item) => Object.values(columns).map((key) => display(item[key])));
+  return rows.length === 0 ? [] : [table(Object.keys(columns), rows)];
+}

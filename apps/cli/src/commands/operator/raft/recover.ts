@@ -1,0 +1,102 @@
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { type Command, defineCommand } from "../../../command.ts";
+import { LocalError } from "../../../errors.ts";
+import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { display, print, table } from "../../../output/output.ts";
+import { coversEveryMajority, type Survey, type Survivor, surveySurvivors } from "./survivors.ts";
+
+export const operatorRaftRecover: Command = defineCommand({
+  usage: "[options] SURVIVOR...",
+  description: `Recovers a cluster that has lost the majority of its voters for good. Shows how far each survivor has come and what may be lost. With -data-dir it also creates the first node of a new cluster from the most advanced one. It contacts no server, and keeps the survivors' data.
+
+A SURVIVOR is the data directory of a stopped node, voter or not. For a node on another machine, run "operator raft snapshot save -data-dir" there and name the file. No key is available to verify any of them, so name only what you trust.
+
+Then start the server with the new directory, unseal it, and let other nodes join with empty directories. The new cluster refuses all nodes of the old one.
+
+  strongroom operator raft recover /srv/node-3 node-4.snap
+  strongroom operator raft recover -data-dir=/srv/node-3-new /srv/node-3 node-4.snap`,
+  flags: {
+    "data-dir": {
+      kind: "string",
+      value: "DIR",
+      help: "The data directory of the new cluster's first node; it must be missing or empty. Without it, nothing is created.",
+    },
+    hold: { kind: "switch", help: "Hold revocations and scheduled jobs until `operator raft hold release`." },
+    "skip-unusable": { kind: "switch", help: "Create the cluster even if a SURVIVOR cannot be read." },
+    ...FORMAT_FLAG,
+  },
+  positional: { min: 1, max: 64 },
+  async run(context, { flags, positional }) {
+    const { "data-dir": dataDirectory, hold } = flags;
+    const format = formatFrom(context, flags.format);
+    // LevelDB creates files with mode 0644 unless the umask forbids it.
+    process.umask(0o077);
+    const work = workDirectory(dataDirectory);
+    try {
+      const survey = await surveySurvivors(positional, work);
+      const [best] = survey.survivors;
+      const problems = survey.unusable.map(({ source, problem }) => `${display(source)} is unusable: ${problem}\n`).join("");
+      if (best === undefined) throw new LocalError(`${problems}No survivor is usable. Restore a backup.`);
+      if (dataDirectory !== undefined && problems !== "" && !flags["skip-unusable"])
+        throw new LocalError(`${problems}It may be the most advanced one. Remove the cause, or add -skip-unusable.`);
+      const { restoreDataDirectory } = await import("@strongroom/server/offline");
+      const restored =
+        dataDirectory === undefined
+          ? undefined
+          : await restoreDataDirectory({ dataDirectory, file: best.file, acceptUnsigned: true, hold });
+      const body = { ...report(best, survey), ...(restored && { cluster_id: restored.clusterId, held: restored.held }) };
+      const next =
+        restored === undefined
+          ? "Nothing was created. Add -data-dir=DIR to make a new cluster of it."
+          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. Start the server with this directory and unseal it. Keep clients away from the old nodes.`;
+      const text = () => `${survivorTable(body.survivors)}${problems}\nThe most advanced survivor is ${display(best.source)}.\n${body.loss}\n${next}\n`;
+      return await print(context, format, { body, table: text });
+    } finally {
+      rmSync(work, { recursive: true, force: true });
+    }
+  },
+});
+
+/** The copies are as large as the state, so they go to the disk that is meant for it, if that can be written. */
+function workDirectory(dataDirectory: string | undefined): string {
+  try {
+    const parent = dataDirectory === undefined ? tmpdir() : dirname(resolve(dataDirectory));
+    mkdirSync(parent, { recursive: true });
+    return mkdtempSync(join(parent, "strongroom-recover-"));
+  } catch {
+    return mkdtempSync(join(tmpdir(), "strongroom-recover-"));
+  }
+}
+
+function report(best: Survivor, { survivors, unusable }: Survey) {
+  const isComplete = coversEveryMajority(best, survivors);
+  const { logTimeMs, metadata } = best.header;
+  const lost = isComplete
+    ? "No acknowledged write is lost: every majority of the voters includes a survivor."
+    : `Writes after index ${metadata.index} (${new Date(logTimeMs).toISOString()}) may be lost, including acknowledged revocations and rotations.`;
+  return {
+    best: best.source,
+    may_lose_writes: !isComplete,
+    loss: `${lost} The last entries may include writes whose clients got no response.`,
+    survivors: survivors.map(({ source, header, name }) => ({
+      source,
+      name: name ?? String(header.nodeId),
+      voter: header.metadata.confState.voters.includes(header.nodeId),
+      term: header.metadata.term,
+      index: header.metadata.index,
+      entries_behind: Math.max(0, metadata.index - header.metadata.index),
+      log_time: new Date(header.logTimeMs).toISOString(),
+    })),
+    unusable,
+  };
+}
+
+function survivorTable(survivors: readonly Readonly<Record<string, unknown>>[]): string {
+  const header = ["Survivor", "Node", "Voter", "Term", "Index", "Entries Behind", "Last Write"];
+  return table(
+    header,
+    survivors.map((survivor) => Object.values(survivor).map(display)),
+  );
+}

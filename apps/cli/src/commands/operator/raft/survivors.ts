@@ -1,0 +1,58 @@
+/** Compares the nodes that are left of a cluster without a quorum. */
+import { createReadStream, statSync } from "node:fs";
+import { join } from "node:path";
+import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
+import { asError, toHex } from "@strongroom/runtime";
+import { LocalError } from "../../../errors.ts";
+import { saveSnapshot, snapshotTarget } from "./snapshot-file.ts";
+
+type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
+
+export interface Survivor extends Inspected {
+  /** The directory or file that the operator named. */
+  readonly source: string;
+  /** A snapshot of its state. */
+  readonly file: string;
+}
+
+export interface Survey {
+  /** The most advanced one comes first. */
+  readonly survivors: readonly Survivor[];
+  readonly unusable: readonly { readonly source: string; readonly problem: string }[];
+}
+
+/** Reads data directories and snapshot files. Throws `LocalError` if they belong to different clusters. */
+export async function surveySurvivors(sources: readonly string[], workDirectory: string): Promise<Survey> {
+  const survivors: Survivor[] = [];
+  const unusable: Survey["unusable"][number][] = [];
+  for (const [n, source] of sources.entries()) {
+    try {
+      survivors.push(await readSurvivor(source, join(workDirectory, String(n))));
+    } catch (error) {
+      unusable.push({ source, problem: asError(error).message });
+    }
+  }
+  if (new Set(survivors.map(({ header }) => toHex(header.clusterId))).size > 1)
+    throw new LocalError("These nodes belong to different clusters. Name only the survivors of one.");
+  // The log that ends with the later term has every committed entry of the others (Raft thesis §3.6.1).
+  survivors.sort(({ header: { metadata: a } }, { header: { metadata: b } }) => b.term - a.term || b.index - a.index);
+  return { survivors, unusable };
+}
+
+async function readSurvivor(source: string, file: string): Promise<Survivor> {
+  if (!statSync(source).isDirectory())
+    return { source, file: source, ...(await inspectSnapshot(createReadStream(source))) };
+  const save = (stream: AsyncIterable<Uint8Array>) => saveSnapshot(stream, snapshotTarget(file), async () => {});
+  return { source, file, ...(await readStoppedNode({ directory: source, workDirectory: `${file}.work` }, save)) };
+}
+
+/**
+ * True if the survivors include a member of every majority, so that each acknowledged write has reached one of them. A
+ * signed snapshot comes from a running node, which may have acknowledged more afterwards.
+ */
+export function coversEveryMajority(best: Survivor, survivors: readonly Survivor[]): boolean {
+  const { voters, votersOutgoing } = best.header.metadata.confState;
+  const stopped = new Set(survivors.filter(({ trailer }) => trailer.mac.length === 0).map(({ header }) => header.nodeId));
+  const isCovered = (ids: typeof voters): boolean => 2 * ids.filter((id) => stopped.has(id)).length >= ids.length;
+  return isCovered(voters) && isCovered(votersOutgoing);
+}

@@ -1,0 +1,44 @@
+/**
+ * The hold of a restored cluster: the leader does nothing by itself that acts outside, until an operator releases it.
+ * The restore writes the row, so no state of the cluster is older than the hold, and a local read never misses it.
+ */
+import type { Gauge, Logger, Metrics } from "@strongroom/runtime";
+import { HOLD_KEY, type Transaction } from "@strongroom/storage";
+import type { BackgroundTask } from "./background-work.ts";
+import type { LeaderStore } from "./leader-store.ts";
+
+/** Reads without a guard: a release that overtakes the transaction only delays the work until the next pass. */
+export function isHeld(tx: Transaction): boolean {
+  return tx.peek(HOLD_KEY) !== undefined;
+}
+
+/** Reports the hold in the leader's metrics and log. */
+export class HoldReporter implements BackgroundTask {
+  readonly name = "hold";
+  readonly everyMs = 1_000;
+  readonly #logger: Logger;
+  readonly #gauge: Gauge;
+  #wasHeld = false;
+
+  constructor({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }) {
+    this.#logger = logger;
+    this.#gauge = metrics.gauge(
+      "strongroom_restore_hold",
+      "1 while a restored cluster holds its revocations and scheduled jobs; reported by the leader.",
+    );
+  }
+
+  async run(store: LeaderStore): Promise<void> {
+    const held = await store.readLocally(isHeld);
+    this.#gauge.set(held ? 1 : 0);
+    if (held === this.#wasHeld) return;
+    this.#wasHeld = held;
+    if (held) this.#logger.warn("this restored cluster holds its revocations and jobs; see operator raft hold status");
+    else this.#logger.info("the hold was released");
+  }
+
+  standBy(): void {
+    this.#wasHeld = false;
+    this.#gauge.set(0);
+  }
+}
