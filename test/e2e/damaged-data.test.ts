@@ -26,7 +26,8 @@ async function put(index: number, name: string, value: string): Promise<void> {
 }
 
 /** Undefined while the node does not listen. */
-const get = (index: number, path: string) => cluster.request(index, { method: "GET", path }).catch(() => undefined);
+const get = (index: number, path: string) =>
+  cluster.request(index, { method: path.endsWith("/") ? "LIST" : "GET", path }).catch(() => undefined);
 const directoryOf = (index: number): string => cluster.nodes[index]?.dataDir ?? "";
 
 function filesOf(index: number, pattern: RegExp): readonly string[] {
@@ -64,7 +65,7 @@ async function refusals(index: number): Promise<number> {
     check(answer.json?.data ?? {});
     return false;
   };
-  const refused = [await isRefused("secret/metadata/small?list=true", ({ keys }) => expect(keys).toHaveLength(400))];
+  const refused = [await isRefused("secret/metadata/small/", ({ keys }) => expect(keys).toHaveLength(400))];
   for (const name of SECRETS)
     refused.push(await isRefused(`secret/data/small/${name}`, ({ data }) => expect(data).toEqual({ value: name })));
   return refused.filter(Boolean).length;
@@ -86,7 +87,8 @@ async function healed(index: number): Promise<void> {
 
 /** LevelDB may abort the process. A service manager then restarts it, and custodians unseal it. */
 async function afterDamage(index: number): Promise<void> {
-  const isBack = async () => cluster.nodes[index]?.pid === undefined || (await get(index, "sys/health"))?.status === 200;
+  const isBack = async () =>
+    cluster.nodes[index]?.pid === undefined || (await get(index, "sys/health"))?.status === 200;
   await expect.poll(isBack, PATIENCE).toBe(true);
   if (cluster.nodes[index]?.pid === undefined) await start(index);
   await healed(index);
@@ -102,11 +104,9 @@ it.each(["follower", "leader"])(
   async (role) => {
     const leader = await cluster.leader();
     const index = role === "leader" ? leader : (leader + 1) % 3;
-    const { pid } = cluster.nodes[index] ?? {};
     flipBits(index);
     expect(await refusals(index)).toBeGreaterThan(0);
     await afterDamage(index);
-    console.log("KEPT", pid === cluster.nodes[index]?.pid, cluster.lastLogLines(index));
   },
   300_000,
 );

@@ -1,33 +1,12 @@
 /** Nodes with `retry_join`, as a StatefulSet of Kubernetes starts them: all at once, and only one is initialised. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { portBlock } from "./port-block.ts";
+import type { LocalCluster } from "@strongroom/cli";
+import { describe, expect, it } from "vitest";
+import { joiningNodes } from "./joining-nodes.ts";
 
-const basePort = portBlock({ nodes: 4 });
-const directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
 let cluster: LocalCluster;
-
-beforeAll(async () => {
-  const seal = [{ static: { current_key: "61".repeat(32), current_key_id: "one" } }];
-  cluster = await LocalCluster.create({ directory, nodes: 4, basePort: await basePort(), config: { seal } });
-  const leaders = cluster.nodes.map(({ apiAddress }) => ({
-    leader_api_addr: apiAddress,
-    leader_ca_cert_file: cluster.caCertificateFile,
-  }));
-  for (const { configFile } of cluster.nodes) {
-    const config = JSON.parse(readFileSync(configFile, "utf8")) as { readonly storage: { readonly raft: object } };
-    const storage = { raft: { ...config.storage.raft, retry_join: leaders } };
-    writeFileSync(configFile, JSON.stringify({ ...config, storage }));
-  }
-}, 60_000);
-
-afterAll(async () => {
-  await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
-}, 60_000);
+joiningNodes(4, (created) => {
+  cluster = created;
+});
 
 describe("nodes with retry_join", () => {
   it("join and unseal themselves once one of them is initialised", async () => {

@@ -82,7 +82,9 @@ export async function runServer(args: ServerArguments): Promise<number> {
     const { restoreAtStart } = await import("./node/restore-at-start.ts");
     await restoreAtStart(restore, resolved, { ...world, logger });
   } else if (restore !== undefined) {
-    logger.info("not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it");
+    logger.info(
+      "not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it",
+    );
   }
   const retryJoin = new RetryJoin(resolved, { ...world, logger });
   const settings = retryJoin.isPossible ? { ...resolved, joinToken: await retryJoin.ask() } : resolved;

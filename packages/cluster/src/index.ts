@@ -23,6 +23,9 @@ export type { CheckpointKeeperOptions, CheckpointKeeperParts } from "./duties/ch
 export { CheckpointKeeper, DEFAULT_CHECKPOINTS } from "./duties/checkpoint-keeper.ts";
 export type { VersionKeeperOptions, VersionKeeperParts } from "./duties/version-keeper.ts";
 export { DEFAULT_VERSION_KEEPING, VersionKeeper } from "./duties/version-keeper.ts";
+export { DamageWatch } from "./heal/damage-watch.ts";
+export { StateFetch, switchTable } from "./heal/replace-table.ts";
+export { damageOf, isTableDamage, noteDamage } from "./heal/table-damage.ts";
 export type { ClusterCa, HttpsCa, NodeName, ServerCertificates } from "./identity/certificates.ts";
 export {
   CertificateError,
@@ -70,8 +73,15 @@ export {
 export type { MembershipParts } from "./membership/manager.ts";
 export { isCaughtUp, MembershipError, MembershipManager } from "./membership/manager.ts";
 export { inspectSnapshot } from "./offline/inspect.ts";
+export type { RestoreOptions } from "./offline/restore.ts";
 export { restoreSnapshot } from "./offline/restore.ts";
-export { beginRestore, endRestore, refuseUnfinishedRestore } from "./offline/restore-directory.ts";
+export {
+  abandonRestore,
+  beginRestore,
+  endRestore,
+  holdsData,
+  refuseUnfinishedRestore,
+} from "./offline/restore-directory.ts";
 export { readStoppedNode } from "./offline/stopped-node.ts";
 export type { Channel, PortLike, Transferable } from "./port/channel.ts";
 export { localChannelPair, portChannel } from "./port/channel.ts";
@@ -103,7 +113,14 @@ export {
   timingsFor,
 } from "./replica/options.ts";
 export { QuarantineError, quarantine, refuseQuarantined } from "./replica/quarantine.ts";
-export { BOOTSTRAP_INDEX, bootstrapRows, bootstrapTable, logStart, RecoveryError } from "./replica/recovered.ts";
+export {
+  BOOTSTRAP_INDEX,
+  bootstrapRows,
+  bootstrapTable,
+  logStart,
+  RecoveryError,
+  wasNeverInitialised,
+} from "./replica/recovered.ts";
 export { Replica } from "./replica/replica.ts";
 export { ReplicaShell } from "./replica/shell.ts";
 export type { ReplicaShellOptions, ReplicaShellParts } from "./replica/shell-options.ts";
@@ -204,9 +221,3 @@ export type { WalDisk } from "./wal/wal-disk.ts";
 export type { WalPort, WalThreadReply, WalThreadRequest } from "./wal/wal-thread.ts";
 export { openThreadWal, runWalThread, WAL_THREAD_IDLE_MS } from "./wal/wal-thread.ts";
 export type { WalBatch } from "./wal/writer.ts";
-export { DamageWatch } from "./heal/damage-watch.ts";
-export { StateFetch, switchTable } from "./heal/replace-table.ts";
-export { damageOf, isTableDamage, noteDamage } from "./heal/table-damage.ts";
-export { abandonRestore, holdsData } from "./offline/restore-directory.ts";
-export type { RestoreOptions } from "./offline/restore.ts";
-export { wasNeverInitialised } from "./replica/recovered.ts";

@@ -23,6 +23,7 @@ export {
   isMalformed,
   MAC_BYTES,
 } from "./command-codec.ts";
+export { crc32c } from "./crc32c.ts";
 export type { EntryBody, MalformedEntry } from "./entry-codec.ts";
 export { decodeEntryBody, ENTRY_OVERHEAD, ENTRY_VERSION, encodeEntryBody } from "./entry-codec.ts";
 export type { TableFailure } from "./errors.ts";
@@ -40,6 +41,7 @@ export {
   TooLargeError,
   UnavailableError,
 } from "./errors.ts";
+export { decodeHold, encodeHold, HOLD_KEY, HOLD_VERSION } from "./hold-row.ts";
 export type { KeyKind, KeyRange } from "./keys.ts";
 export {
   CLUSTER_KEY,
@@ -55,6 +57,7 @@ export {
   prefixRange,
   SEAL_RECORD_KEY,
 } from "./keys.ts";
+export { findTableDamage } from "./level-check.ts";
 export type { LevelTableOptions } from "./level-table.ts";
 export { LevelTable } from "./level-table.ts";
 export { LIMITS } from "./limits.ts";
@@ -71,6 +74,3 @@ export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotRead
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 export { PAGE_BYTES } from "./table.ts";
 export { Transaction } from "./transaction.ts";
-export { crc32c } from "./crc32c.ts";
-export { findTableDamage } from "./level-check.ts";
-export { decodeHold, encodeHold, HOLD_KEY, HOLD_VERSION } from "./hold-row.ts";

@@ -1,4 +1,14 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
@@ -45,8 +55,8 @@ function flip(path: string, at: (bytes: Buffer) => number, bit = 0): void {
 }
 
 /** The rows whose reads were refused. Every other read must be right. */
-function refusedRows(table: LevelTable): readonly number[] {
-  return numbers.filter((n) => {
+function refusedRows(table: LevelTable, rows: readonly number[] = numbers): readonly number[] {
+  return rows.filter((n) => {
     try {
       const value = table.getSync(keyOf(n));
       expect(value && fromUtf8(value), `row ${n}`).toBe(expected(n));
@@ -91,9 +101,11 @@ describe("a table with damaged files", () => {
         const { directory, files } = copy();
         const reported: Error[] = [];
         const table = await LevelTable.open(directory, { onDamage: (error) => reported.push(error) });
+        // These reads use up the sample that is checked beforehand.
+        for (let i = 0; i < 300; i++) table.getSync(utf8("z"));
         // The last byte of the key stands before its suffix and the value.
         flip(files[n % 3 === 1 ? 1 : 0] as string, (bytes) => bytes.indexOf(expected(n) as string) - 9, bit);
-        expect(refusedRows(table)).toContain(n);
+        expect(refusedRows(table, [n])).toEqual([n]);
         await expect(list(table)).rejects.toThrow(TableReadError);
         expect(reported[0]?.message).toMatch(/wrong checksum/);
         await table.close();
@@ -105,13 +117,30 @@ describe("a table with damaged files", () => {
   it("notices a filter that changes after it was read", async () => {
     const { directory, files } = copy();
     const table = await LevelTable.open(directory);
-    expect(refusedRows(table)).toEqual([]);
+    const rewritten = numbers.filter((n) => n % 3 === 1);
+    expect(refusedRows(table, rewritten)).toEqual([]);
     const bytes = readFileSync(files[1] as string);
     const filters = bytes.indexOf("filter.leveldb");
     writeFileSync(files[1] as string, bytes.fill(0, filters - 300, filters - 200), { flag: "r+" });
     await new Promise((resolve) => setTimeout(resolve, 20));
-    expect(refusedRows(table).length).toBeGreaterThan(0);
+    expect(refusedRows(table, rewritten).length).toBeGreaterThan(0);
     await table.close();
+  });
+
+  it("reports a damaged file that a compaction has replaced by one with valid checksums", async () => {
+    const { directory, files } = copy();
+    const reasons: string[] = [];
+    const table = await LevelTable.open(directory, { onCompactedDamage: (reason) => reasons.push(reason) });
+    const descriptors = () => readdirSync("/proc/self/fd").map((fd) => `/proc/self/fd/${fd}`);
+    const isOpen = (path: string) => descriptors().some((fd) => existsSync(fd) && readlinkSync(fd) === path);
+    await expect.poll(() => files.every(isOpen)).toBe(true);
+    await new Promise((resolve) => setTimeout(resolve, 200));
+    flip(files[0] as string, (bytes) => bytes.indexOf("old 599"));
+    // LevelDB compacts a file that many reads have searched in vain.
+    for (let i = 0; i < 300; i++) table.getSync(keyOf(2));
+    await expect.poll(() => reasons).toEqual([expect.stringContaining(files[0] as string)]);
+    await table.close();
+    expect(findTableDamage(directory)).toBeUndefined();
   });
 
   it("is recognised before it is opened, wherever a bit is flipped", () => {

@@ -10,8 +10,9 @@ import { readdir, rm, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { threadId } from "node:worker_threads";
 import { assert, compareBytes } from "@strongroom/runtime";
-import { nodeClock } from "@strongroom/runtime/node";
+import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { type IteratorOptions, Level } from "level";
+import { CompactionWatch } from "./compaction-watch.ts";
 import { TableOpenError, TablePoisonedError, TableWriteError } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
 import { LevelCheck, type LevelCheckOptions } from "./level-check.ts";
@@ -38,6 +39,8 @@ export interface LevelTableOptions extends LevelCheckOptions {
    * for the thread that opens first.
    */
   readonly discardLog?: boolean;
+  /** Called soon after a compaction has read a damaged file. One thread of a process is enough. */
+  readonly onCompactedDamage?: ((reason: string) => void) | undefined;
   /** Default: true. */
   readonly createIfMissing?: boolean;
   /** Cache of uncompressed blocks. Default: 32 MiB. */
@@ -83,6 +86,7 @@ export class LevelTable implements Table {
   readonly #directory: string;
   readonly #database: Database;
   readonly #check: LevelCheck;
+  readonly #compactions: CompactionWatch | undefined;
   #waiting: Waiting[] = [];
   #writing = false;
   /** Runs before the next batch, while no write is in progress. */
@@ -92,8 +96,11 @@ export class LevelTable implements Table {
   #poison: TableWriteError | undefined;
   #closing: Promise<void> | undefined;
 
-  private constructor(directory: string, database: Database, check: LevelCheck) {
-    this.#check = check;
+  private constructor(directory: string, database: Database, options: LevelTableOptions) {
+    const { onCompactedDamage } = options;
+    this.#check = new LevelCheck(directory, options, nodeClock);
+    this.#compactions = onCompactedDamage && new CompactionWatch(directory, onCompactedDamage, nodeTimers);
+    this.#compactions?.start();
     this.#directory = directory;
     this.#database = database;
   }
@@ -118,7 +125,7 @@ export class LevelTable implements Table {
       });
       assert(canCompact(database), "level is classic-level in Node");
       await database.open();
-      return new LevelTable(directory, database, new LevelCheck(directory, options, nodeClock));
+      return new LevelTable(directory, database, options);
     } catch (cause) {
       throw new TableOpenError(`cannot open the table in ${directory}: ${reasonOf(cause)}`, { cause });
     }
@@ -260,6 +267,7 @@ export class LevelTable implements Table {
   async #close(): Promise<void> {
     await this.#writes;
     await this.#flushes;
+    await this.#compactions?.close();
     await this.#database.close();
   }
 
@@ -368,7 +376,12 @@ function openIterator(
   return database.iterator<Uint8Array, Uint8Array>(options);
 }
 
-function readSync(database: Database, check: LevelCheck, key: Uint8Array, options: ReadOptions): Uint8Array | undefined {
+function readSync(
+  database: Database,
+  check: LevelCheck,
+  key: Uint8Array,
+  options: ReadOptions,
+): Uint8Array | undefined {
   check.precheck(key);
   let value: Uint8Array | undefined;
   try {

@@ -83,7 +83,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       ["log-file", "log-rotate-bytes", "log-rotate-duration", "log-rotate-max-files"],
       "the server logs to standard error. Redirect that, or leave it to systemd or the container runtime.",
     ),
-    ...unsupported(["recovery"], 'see operator raft recover.'),
+    ...unsupported(["recovery"], "see operator raft recover."),
     "log-level": {
       kind: "string",
       value: "LEVEL",

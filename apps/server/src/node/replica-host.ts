@@ -9,8 +9,6 @@ import {
   bootstrapTable,
   createWal,
   DamageWatch,
-  isTableDamage,
-  noteDamage,
   DEFAULT_FLUSH_EVERY_BYTES,
   DEFAULT_SCRUB,
   DEFAULT_TAIL_LIMITS,
@@ -23,11 +21,13 @@ import {
   FileIncarnations,
   Generations,
   INITIAL_GENERATION,
+  isTableDamage,
   type JoinedMember,
   joinCluster,
   NodeDiskSpace,
   NodeIdentity,
   NodeWalDisk,
+  noteDamage,
   QuarantineError,
   quarantine,
   REPLACE_NODE,
@@ -130,6 +130,8 @@ export class ReplicaHost {
     const nodeId = wal.identity.nodeId;
     const self = { nodeId, name: settings.name };
     knownMembers = () => [self];
+    // The shell is open before any file can have changed.
+    generations.onCompactedDamage = (reason) => shell.damageMet(reason);
     const shell: ReplicaShell = await ReplicaShell.open(
       {
         id: nodeId,
@@ -304,7 +306,16 @@ async function joinByToken({
   }
   const { name, clusterAddress, apiAddress, grpcAddress, nonVoter } = settings;
   const joined = await joinCluster(
-    { token: settings.joinToken, identity, name, clusterAddress, apiAddress, grpcAddress, nonVoter, timeoutMs: JOIN_TIMEOUT_MS },
+    {
+      token: settings.joinToken,
+      identity,
+      name,
+      clusterAddress,
+      apiAddress,
+      grpcAddress,
+      nonVoter,
+      timeoutMs: JOIN_TIMEOUT_MS,
+    },
     { transport, clock, timers, logger },
   );
   identity.adopt(joined.membership);

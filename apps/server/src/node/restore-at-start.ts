@@ -22,7 +22,11 @@ const PEER_TIMEOUT_MS = 5_000;
 const NEVER: AbortSignal = new AbortController().signal;
 
 /** Throws if the backup cannot be restored; the node must then not start a cluster without it. */
-export async function restoreAtStart(config: RestoreConfig, settings: NodeSettings, parts: RetryJoinParts): Promise<void> {
+export async function restoreAtStart(
+  config: RestoreConfig,
+  settings: NodeSettings,
+  parts: RetryJoinParts,
+): Promise<void> {
   const { dataDirectory } = settings;
   const { logger } = parts;
   if (await holdsData(dataDirectory)) {
@@ -46,10 +50,15 @@ export async function restoreAtStart(config: RestoreConfig, settings: NodeSettin
         await requireKey(sealRecord, settings, parts);
         // A large restore takes minutes.
         const late = await initialisedPeer(settings);
-        if (late !== undefined) throw new RestoreError(`${late} is initialised by now. Start this node again to join it.`);
+        if (late !== undefined)
+          throw new RestoreError(`${late} is initialised by now. Start this node again to join it.`);
       },
     });
-    logger.warn("restored a backup as a new cluster", { taken: new Date(header.logTimeMs).toISOString(), clusterId, held });
+    logger.warn("restored a backup as a new cluster", {
+      taken: new Date(header.logTimeMs).toISOString(),
+      clusterId,
+      held,
+    });
   } catch (cause) {
     abandonRestore(dataDirectory);
     throw new RestoreError(`Cannot restore ${url}: ${asError(cause).message}`, { cause });

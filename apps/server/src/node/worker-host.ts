@@ -67,7 +67,11 @@ export class WorkerHost {
       clock,
       timers,
       logger,
-      openTable: (generation) => LevelTable.open(join(settings.dataDirectory, generation), { multithreading: true, onDamage: ({ message }) => cluster.damageMet(message) }),
+      openTable: (generation) =>
+        LevelTable.open(join(settings.dataDirectory, generation), {
+          multithreading: true,
+          onDamage: ({ message }) => cluster.damageMet(message),
+        }),
       onFatal: parts.onFatal,
     });
     const identity = NodeIdentity.open(settings.dataDirectory);

@@ -144,7 +144,8 @@ export function resolveSettings(
     },
     userLockout: config.userLockout,
     configuredAuditDevices: config.auditDevices,
-    initialRequests: foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],
+    initialRequests:
+      foundsCluster(config, apiAddress) && config.storage.restore === undefined ? config.initialRequests : [],
     caFingerprint: generatedCaFingerprint(config, world),
     certificateHosts: generatedHosts(config),
   };

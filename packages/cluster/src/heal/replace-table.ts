@@ -90,7 +90,9 @@ export class StateFetch {
   #heard(from: NodeId, status: NodeStatusMessage): void {
     if (!isReachableAddress(status.clusterAddress)) return;
     this.#members.set(from, status);
-    this.#parts.transport.setPeers([...this.#members].map(([id, { clusterAddress }]) => ({ id, address: clusterAddress })));
+    this.#parts.transport.setPeers(
+      [...this.#members].map(([id, { clusterAddress }]) => ({ id, address: clusterAddress })),
+    );
   }
 
   async #fetch(from: NodeId): Promise<ReceivedSnapshot> {

@@ -96,7 +96,8 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
         } catch (error) {
           if (!(error instanceof PeerCallError)) throw error;
           const isTooOld = options.nonVoter === true && error.message === WRONG_PROOF;
-          if (!isTooOld && !isTransient(error)) throw new JoinFailedError("join_refused", error.message, { cause: error });
+          if (!isTooOld && !isTransient(error))
+            throw new JoinFailedError("join_refused", error.message, { cause: error });
           last = isTooOld ? new PeerCallError("peer_refused", TOO_OLD_FOR_NON_VOTERS) : error;
           logger.info("a node cannot admit this one now; trying another", { address, reason: last.message });
         }

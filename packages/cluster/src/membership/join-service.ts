@@ -75,7 +75,11 @@ export interface JoinAuthority {
 
 /** The message that a joining node signs, to prove that it holds the key to be certified. */
 export function joinProofMessage(tokenId: Uint8Array, publicKeySpki: Uint8Array, nonVoter = false): Uint8Array {
-  return concatBytes([utf8(nonVoter ? "strongroom join non-voter v1\0" : "strongroom join v1\0"), tokenId, publicKeySpki]);
+  return concatBytes([
+    utf8(nonVoter ? "strongroom join non-voter v1\0" : "strongroom join v1\0"),
+    tokenId,
+    publicKeySpki,
+  ]);
 }
 
 /** Members of earlier releases also give this answer to a non-voter. */
@@ -148,7 +152,10 @@ export class JoinService {
       try {
         await this.#authority.addLearner(nodeId, recordOf(request), {
           guards: [{ kind: "point", key, revision }],
-          mutations: [{ kind: "put", key, term: 0, value: encodeJoinTokenRow(used) }, ...(request.nonVoter ? [nonVoter] : [])],
+          mutations: [
+            { kind: "put", key, term: 0, value: encodeJoinTokenRow(used) },
+            ...(request.nonVoter ? [nonVoter] : []),
+          ],
         });
       } catch (error) {
         // Another request won, possibly this caller's own through another node: the row shows the outcome.
@@ -191,7 +198,10 @@ function parseRequest(payload: Uint8Array): JoinRequest {
   }
   const { tokenId, tokenSecret, publicKey, proof, name, clusterAddress, apiAddress, grpcAddress } = request;
   if (tokenId.length !== 16 || tokenSecret.length !== 32) throw refused(UNKNOWN_TOKEN);
-  if (publicKey.length > 256 || !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey, request.nonVoter), proof))
+  if (
+    publicKey.length > 256 ||
+    !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey, request.nonVoter), proof)
+  )
     throw refused(WRONG_PROOF);
   if (!isNodeName(name)) throw refused(NODE_NAME_RULE);
   if (apiAddress.length > 512 || grpcAddress.length > 512) throw refused("an address is too long");

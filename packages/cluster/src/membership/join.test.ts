@@ -49,6 +49,10 @@ class MemoryAuthority implements JoinAuthority {
     this.#nodes = nodes;
   }
 
+  version = 8;
+  clusterVersion(): number {
+    return this.version;
+  }
   logTimeMs(): number {
     return this.nowMs;
   }
@@ -160,6 +164,23 @@ describe("a join over the network", () => {
     const again = await joinCluster(options, dependencies());
     expect(again.membership.nodeId).toBe(result.membership.nodeId);
     expect(authority.members.length).toBe(1);
+  });
+
+  it("lets a non-voter wait for members that would not promote it", async () => {
+    const first = await member(1);
+    const old = await nodes.start(nodes.identity(2));
+    // A member of an earlier release does not know the field.
+    old.transport.serve(JOIN_METHOD, (payload, caller) => service.handle(payload.subarray(0, -2), caller));
+    authority.version = 7;
+    for (const { transport } of [first, old]) {
+      const options = { ...newcomer(), token: authority.token([transport.address]), nonVoter: true, timeoutMs: 1_500 };
+      await expect(joinCluster(options, dependencies())).rejects.toThrow(/all members run release 0.3/);
+    }
+    expect(authority.members).toEqual([]);
+    authority.version = 8;
+    const token = authority.token([old.transport.address, first.transport.address]);
+    await joinCluster({ ...newcomer(), token, nonVoter: true }, dependencies());
+    expect(authority.members).toHaveLength(1);
   });
 
   it("skips nodes that are down or sealed", async () => {

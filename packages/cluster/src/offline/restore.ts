@@ -11,9 +11,9 @@ import {
   decodeRow,
   encodeHold,
   encodeRow,
+  FIRST_REPLICATED_KIND,
   HOLD_KEY,
   HOLD_VERSION,
-  FIRST_REPLICATED_KIND,
   KEY_KIND,
   KEYRING_KEY,
   SEAL_RECORD_KEY,
@@ -24,7 +24,12 @@ import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
 import { CHECKPOINT_KEY } from "../state/checkpoint.ts";
-import { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion, SUPPORTED_VERSION } from "../state/cluster-version.ts";
+import {
+  CLUSTER_VERSION_KEY,
+  decodeClusterVersion,
+  encodeClusterVersion,
+  SUPPORTED_VERSION,
+} from "../state/cluster-version.ts";
 import { CHAIN_START } from "../state/entry-chain.ts";
 import type { GenerationBuild, GenerationStore } from "../state/generation-store.ts";
 import { MEMBERSHIP_KEY, REPLICA_STATE_KEY } from "../state/keys.ts";
@@ -45,7 +50,9 @@ export interface RestoreOptions {
   /** If set, the new cluster starts on hold, and records this time of the restore. A snapshot's own hold always stays. */
   readonly holdSinceMs?: number | undefined;
   /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
-  readonly approve?: ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>) | undefined;
+  readonly approve?:
+    | ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>)
+    | undefined;
 }
 
 export interface Restored {

@@ -143,7 +143,8 @@ export class ClusterClient {
 
   /** Reports a stored row that could not be read: the replica now checks all of them, unless `proof` names a wrong checksum. */
   damageMet(proof?: string): void {
-    if (!this.#parts.port.isClosed) this.#parts.port.post({ type: "damage-met", ...(proof === undefined ? {} : { proof }) });
+    if (!this.#parts.port.isClosed)
+      this.#parts.port.post({ type: "damage-met", ...(proof === undefined ? {} : { proof }) });
   }
 
   /** Retires this node permanently because its state is wrong. */

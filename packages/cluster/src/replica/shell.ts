@@ -16,6 +16,7 @@ import type { ReplicaToWorker, WorkerToReplica } from "../port/messages.ts";
 import type { ReplicaChannel } from "../port/worker-port.ts";
 import { type ScrubResult, UNREADABLE } from "../scrub/scrub-pass.ts";
 import { Scrubber } from "../scrub/scrubber.ts";
+import { receiveSnapshot, sendSnapshot } from "../snapshot/snapshot-transfer.ts";
 import type { ReceivedSnapshot } from "../snapshot/types.ts";
 import { NewerClusterError } from "../state/cluster-version.ts";
 import { INITIAL_GENERATION } from "../state/generation-store.ts";
@@ -32,7 +33,6 @@ import { Replica } from "./replica.ts";
 import { ReplicaMetrics } from "./replica-metrics.ts";
 import type { ReplicaShellOptions, ReplicaShellParts } from "./shell-options.ts";
 import { SignedSnapshots } from "./signed-snapshots.ts";
-import { receiveSnapshot, sendSnapshot } from "../snapshot/snapshot-transfer.ts";
 import { StallWarning } from "./stall-warning.ts";
 
 interface Worker {
@@ -160,6 +160,12 @@ export class ReplicaShell {
     return this.#replica.status();
   }
 
+  /** Reports a row that could not be read. Without a `proof`, such as a wrong checksum, a scrub decides. */
+  damageMet(proof: string | undefined): void {
+    if (proof === undefined) this.#scrubber.hurry();
+    else this.#scrubFailed(new TableReadError(proof));
+  }
+
   /** Transfers leadership before a planned stop if this node leads, and waits up to `timeoutMs` for it. */
   async handOver(timeoutMs: number): Promise<void> {
     if (this.status().state !== "leader" || !this.#replica.handOver()) return;
@@ -200,7 +206,7 @@ export class ReplicaShell {
     });
     const sendSnapshot = (to: NodeId, term: number): void => void this.#sendSnapshot(to, term);
     serveStateRequests(transport, { status: () => this.status(), sendSnapshot });
-    if (this.#options.damage !== undefined) this.#scrubFailed(new TableReadError(this.#options.damage));
+    if (this.#options.damage !== undefined) this.damageMet(this.#options.damage);
     this.#stopTicks = timers.every(this.#options.tickMs, () => this.#tick());
     this.#scrubber.start();
     this.#disk.start();
@@ -318,11 +324,6 @@ export class ReplicaShell {
     this.#scrubbed({ index: this.status().appliedIndex, rows: 0, difference: UNREADABLE }, error.message);
   }
 
-  #damageMet(proof: string | undefined): void {
-    if (proof === undefined) this.#scrubber.hurry();
-    else this.#scrubFailed(new TableReadError(proof));
-  }
-
   #work(promise: Promise<void>, done: () => void): void {
     this.#underWay++;
     promise.then(
@@ -353,7 +354,7 @@ export class ReplicaShell {
       if (message.type === "call") this.#control.call(worker, message);
       else if (message.type === "serve") this.#control.serve(worker, message.method);
       else if (message.type === "served") this.#control.served(message.id, message.outcome);
-      else if (message.type === "damage-met") this.#damageMet(message.proof);
+      else if (message.type === "damage-met") this.damageMet(message.proof);
       else if (message.type === "generation-opened") this.#generationOpened(worker, message.generation);
     }
     this.#event(() => this.#replica.fromWorker(worker, messages));

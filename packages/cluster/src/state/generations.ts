@@ -21,6 +21,8 @@ const BUILDING = ".building";
 const FIRST_OPEN: LevelTableOptions = { multithreading: true, discardLog: true, checksValues: true };
 
 export class Generations implements GenerationStore {
+  /** Receives the damage that compactions meet in the tables that are opened from now on. */
+  onCompactedDamage: ((reason: string) => void) | undefined;
   readonly #directory: string;
 
   private constructor(directory: string) {
@@ -50,7 +52,7 @@ export class Generations implements GenerationStore {
 
   async #openTable(name: string): Promise<Table> {
     try {
-      return await LevelTable.open(this.path(name), FIRST_OPEN);
+      return await LevelTable.open(this.path(name), { ...FIRST_OPEN, onCompactedDamage: this.onCompactedDamage });
     } catch (cause) {
       if (!(cause instanceof TableOpenError)) throw cause;
       if (cause.reason === "locked") throw new DirectoryInUseError(this.#directory, { cause });

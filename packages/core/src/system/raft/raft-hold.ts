@@ -9,6 +9,7 @@ import type { JsonMembers } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
+const SYSTEM_UUID = "00000000-0000-0000-0000-000000000000";
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
 const ROWS_PER_PAGE = 512;
@@ -63,10 +64,10 @@ async function firstOf(
   const rows: KeyedRow[] = [];
   let count = 0;
   const iterator = tx.iterate(range);
-    for (let page = await iterator.next(ROWS_PER_PAGE); page.length > 0; page = await iterator.next(ROWS_PER_PAGE)) {
-      for (const row of page.filter(counts)) if (++count <= MAX_LISTED) rows.push(row);
-      if (count >= MAX_COUNTED) break;
-    }
+  for (let page = await iterator.next(ROWS_PER_PAGE); page.length > 0; page = await iterator.next(ROWS_PER_PAGE)) {
+    for (const row of page.filter(counts)) if (++count <= MAX_LISTED) rows.push(row);
+    if (count >= MAX_COUNTED) break;
+  }
   return { rows, count: Math.min(count, MAX_COUNTED) };
 }
 
@@ -78,7 +79,7 @@ function jobBody(services: CoreServices, tx: Transaction, { key }: KeyedRow): Js
   const isReadable = namespace !== undefined && !isBehindSeal(namespace) && namespaceKeys.isOpen(namespace);
   return {
     namespace: namespace?.path ?? "",
-    mount: mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ?? "",
+    mount: mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ?? (owner.uuid === SYSTEM_UUID ? "sys/" : ""),
     name: isReadable ? jobs.pathOf(tx, id) : "",
     due_time: formatTimestamp(jobs.get(tx, id)?.dueMs ?? 0),
   };

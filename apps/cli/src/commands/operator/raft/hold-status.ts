@@ -31,6 +31,8 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
 
 /** `columns` maps each heading to a member of the items. */
 function listed(items: unknown, columns: Readonly<Record<string, string>>): readonly string[] {
-  const rows = ((items ?? []) as readonly Json[]).map((item) => Object.values(columns).map((key) => display(item[key])));
+  const rows = ((items ?? []) as readonly Json[]).map((item) =>
+    Object.values(columns).map((key) => display(item[key])),
+  );
   return rows.length === 0 ? [] : [table(Object.keys(columns), rows)];
 }

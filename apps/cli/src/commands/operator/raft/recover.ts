@@ -37,7 +37,9 @@ Then start the server with the new directory, unseal it, and let other nodes joi
     try {
       const survey = await surveySurvivors(positional, work);
       const [best] = survey.survivors;
-      const problems = survey.unusable.map(({ source, problem }) => `${display(source)} is unusable: ${problem}\n`).join("");
+      const problems = survey.unusable
+        .map(({ source, problem }) => `${display(source)} is unusable: ${problem}\n`)
+        .join("");
       if (best === undefined) throw new LocalError(`${problems}No survivor is usable. Restore a backup.`);
       if (dataDirectory !== undefined && problems !== "" && !flags["skip-unusable"])
         throw new LocalError(`${problems}It may be the most advanced one. Remove the cause, or add -skip-unusable.`);
@@ -46,12 +48,16 @@ Then start the server with the new directory, unseal it, and let other nodes joi
         dataDirectory === undefined
           ? undefined
           : await restoreDataDirectory({ dataDirectory, file: best.file, acceptUnsigned: true, hold });
-      const body = { ...report(best, survey), ...(restored && { cluster_id: restored.clusterId, held: restored.held }) };
+      const body = {
+        ...report(best, survey),
+        ...(restored && { cluster_id: restored.clusterId, held: restored.held }),
+      };
       const next =
         restored === undefined
           ? "Nothing was created. Add -data-dir=DIR to make a new cluster of it."
           : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. Start the server with this directory and unseal it. Keep clients away from the old nodes.`;
-      const text = () => `${survivorTable(body.survivors)}${problems}\nThe most advanced survivor is ${display(best.source)}.\n${body.loss}\n${next}\n`;
+      const text = () =>
+        `${survivorTable(body.survivors)}${problems}\nThe most advanced survivor is ${display(best.source)}.\n${body.loss}\n${next}\n`;
       return await print(context, format, { body, table: text });
     } finally {
       rmSync(work, { recursive: true, force: true });

@@ -52,7 +52,9 @@ async function readSurvivor(source: string, file: string): Promise<Survivor> {
  */
 export function coversEveryMajority(best: Survivor, survivors: readonly Survivor[]): boolean {
   const { voters, votersOutgoing } = best.header.metadata.confState;
-  const stopped = new Set(survivors.filter(({ trailer }) => trailer.mac.length === 0).map(({ header }) => header.nodeId));
+  const stopped = new Set(
+    survivors.filter(({ trailer }) => trailer.mac.length === 0).map(({ header }) => header.nodeId),
+  );
   const isCovered = (ids: typeof voters): boolean => 2 * ids.filter((id) => stopped.has(id)).length >= ids.length;
   return isCovered(voters) && isCovered(votersOutgoing);
 }

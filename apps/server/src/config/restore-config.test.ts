@@ -1,0 +1,35 @@
+import { describe, expect, it } from "vitest";
+import { parseServerConfig } from "./server-config.ts";
+
+const parse = (keys: string) =>
+  parseServerConfig(`storage "raft" { path = "/data"\n restore { ${keys} } }\nlistener "tcp" {}`).storage.restore;
+
+describe("the restore block", () => {
+  it("names a file, and holds unless it says otherwise", () => {
+    expect(parse('file = "/b.snap"')).toMatchObject({ source: { file: "/b.snap" }, hold: true, acceptUnsigned: false });
+    expect(parse('file = "/b.snap"\n hold = false')).toMatchObject({ hold: false });
+  });
+
+  it("names a folder or a bucket with the keys of a schedule", () => {
+    expect(parse('storage_type = "local"\n path_prefix = "/b"\n file_prefix = "daily"')).toMatchObject({
+      source: { folder: "/b" },
+      filePrefix: "daily",
+      backup: undefined,
+    });
+    expect(parse('storage_type = "aws-s3"\n aws_s3_bucket = "b"\n backup = "one.snap"')).toMatchObject({
+      source: { bucket: { bucket: "b", pathPrefix: "" } },
+      backup: "one.snap",
+    });
+  });
+
+  it.each([
+    ["", /either file or storage_type/],
+    ['file = "a"\n storage_type = "local"', /either file or storage_type/],
+    ['file = "a"\n backup = "b"', /backup/],
+    ['storage_type = "local"', /path_prefix/],
+    ['storage_type = "aws-s3"', /aws_s3_bucket/],
+    ['storage_type = "local"\n path_prefix = "/b"\n backup = "../a"', /file name/],
+  ])("refuses { %s }", (keys, message) => {
+    expect(() => parse(keys)).toThrow(message);
+  });
+});

@@ -1,0 +1,40 @@
+/** Nodes that unseal and join by themselves, as those of a StatefulSet do. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LocalCluster } from "@strongroom/cli";
+import { afterAll, beforeAll } from "vitest";
+import { portBlock } from "./port-block.ts";
+
+/** Call at the top of a test file. `use` gets the cluster before any node has started. */
+export function joiningNodes(nodes: number, use: (cluster: LocalCluster, directory: string) => void): void {
+  const basePort = portBlock({ nodes });
+  let directory = "";
+  let cluster: LocalCluster | undefined;
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
+    const seal = [{ static: { current_key: "61".repeat(32), current_key_id: "one" } }];
+    cluster = await LocalCluster.create({ directory, nodes, basePort: await basePort(), workers: 1, config: { seal } });
+    const { caCertificateFile: leader_ca_cert_file } = cluster;
+    const retry_join = cluster.nodes.map(({ apiAddress }) => ({ leader_api_addr: apiAddress, leader_ca_cert_file }));
+    for (const { index } of cluster.nodes) configure(cluster, index, { retry_join });
+    use(cluster, directory);
+  }, 60_000);
+  afterAll(async () => {
+    await cluster?.close();
+    rmSync(directory, { recursive: true, force: true });
+  }, 60_000);
+}
+
+/** Changes keys of a node's storage, and others of its configuration. */
+export function configure(cluster: LocalCluster, index: number, storage: object, others: object = {}): void {
+  const file = cluster.nodes[index]?.configFile ?? "";
+  const config = JSON.parse(readFileSync(file, "utf8")) as { readonly storage: { readonly raft: object } };
+  writeFileSync(file, JSON.stringify({ ...config, ...others, storage: { raft: { ...config.storage.raft, ...storage } } }));
+}
+
+/** Kills the nodes and removes their data. */
+export async function destroy(cluster: LocalCluster, indices: readonly number[]): Promise<void> {
+  await Promise.all(indices.map((index) => cluster.kill(index)));
+  for (const index of indices) rmSync(cluster.nodes[index]?.dataDir ?? "", { recursive: true, force: true });
+}
