@@ -89,7 +89,9 @@ it("brings back all that the last backup held, and leaves the bucket alone until
 it("does not restore again when the first node loses its disk while the others run", async () => {
   const id = await clusterId(1);
   await destroy(cluster, [0]);
-  await expect.poll(() => commandAt(cluster, 1, "operator raft remove-peer node-0").catch(() => undefined)).toBeDefined();
+  await expect
+    .poll(() => commandAt(cluster, 1, "operator raft remove-peer node-0").catch(() => undefined))
+    .toBeDefined();
   await start([0]);
   expect(logOf(0)).toContain("not restoring: the cluster exists");
   expect(await clusterId(0)).toBe(id);

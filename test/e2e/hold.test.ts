@@ -19,8 +19,10 @@ joiningNodes(1, (created, directory) => {
 const command = (line: string) => commandAt(cluster, 0, line);
 const json = async (line: string) => JSON.parse(await command(line.replace("JSON", "-format=json")));
 const dataDir = (): string => cluster.nodes[0]?.dataDir ?? "";
-const metric = async () => (await cluster.request(0, { method: "GET", path: "sys/metrics", query: { format: "prometheus" } })).text;
-const seal = (id: string, byte: string) => ({ seal: [{ static: { current_key: byte.repeat(32), current_key_id: id } }] });
+const metric = () => command("read -format=raw sys/metrics format=prometheus");
+const seal = (id: string, byte: string) => ({
+  seal: [{ static: { current_key: byte.repeat(32), current_key_id: id } }],
+});
 let leases: readonly { readonly lease_id: string; readonly data: { readonly username: string } }[];
 let password: string;
 
@@ -50,11 +52,13 @@ it("starts an interrupted restore over, and holds revocations and rotations", as
   configure(cluster, 0, {}, seal("one", "61"));
   await cluster.startNode(0);
   await cluster.waitUntilServing(0);
-  await expect.poll(() => json("operator raft hold status JSON")).toMatchObject({
-    held: true,
-    jobs: [{ mount: "database/", name: expect.stringContaining("batch") }],
-    lease_count: 2,
-  });
+  await expect
+    .poll(() => json("operator raft hold status JSON"))
+    .toMatchObject({
+      held: true,
+      jobs: [{ mount: "database/", name: expect.stringContaining("batch") }],
+      lease_count: 2,
+    });
   expect(await command("operator raft hold status")).toContain(leases[0]?.lease_id);
   expect(await command("status")).toMatch(/Restore Hold +true/);
   await expect.poll(metric).toContain("strongroom_restore_hold 1");

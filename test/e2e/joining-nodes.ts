@@ -30,7 +30,10 @@ export function joiningNodes(nodes: number, use: (cluster: LocalCluster, directo
 export function configure(cluster: LocalCluster, index: number, storage: object, others: object = {}): void {
   const file = cluster.nodes[index]?.configFile ?? "";
   const config = JSON.parse(readFileSync(file, "utf8")) as { readonly storage: { readonly raft: object } };
-  writeFileSync(file, JSON.stringify({ ...config, ...others, storage: { raft: { ...config.storage.raft, ...storage } } }));
+  writeFileSync(
+    file,
+    JSON.stringify({ ...config, ...others, storage: { raft: { ...config.storage.raft, ...storage } } }),
+  );
 }
 
 /** Kills the nodes and removes their data. */

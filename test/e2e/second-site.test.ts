@@ -28,7 +28,10 @@ it("non-voters serve requests, are not promoted, and do not count for the quorum
   await new Promise((resolve) => setTimeout(resolve, 3_000));
   expect((await commandAt(cluster, 1, "operator raft list-peers")).match(/false \(permanent\)/g)).toHaveLength(2);
   const state = await cluster.request(2, { method: "GET", path: "sys/storage/raft/autopilot/state" });
-  expect(state.json?.data).toMatchObject({ voters: ["node-0"], non_voters: expect.arrayContaining(["node-1", "node-2"]) });
+  expect(state.json?.data).toMatchObject({
+    voters: ["node-0"],
+    non_voters: expect.arrayContaining(["node-1", "node-2"]),
+  });
 
   await cluster.kill(1);
   await commandAt(cluster, 2, "kv put secret/late value=2");
@@ -42,8 +45,10 @@ it("one command compares the survivors, says what may be lost, and makes a new c
   await commandAt(cluster, 1, `operator raft snapshot save -data-dir=${dataDir(1)} ${file}`);
   const compared = await commandAt(cluster, 2, `operator raft recover ${file} ${dataDir(2)}`);
   expect(compared).toMatch(/node-2 +false .*\n.*node-1 +false/);
-  expect(compared).toMatch(/Writes after index \d+ .* may be lost[^]*Nothing was created/);
-  expect(await commandAt(cluster, 2, `operator raft recover ${dataDir(0)} ${file}`)).toContain("No acknowledged write is lost");
+  expect(compared).toMatch(/Writes after index \d+ .* may be lost.*Nothing was created/s);
+  expect(await commandAt(cluster, 2, `operator raft recover ${dataDir(0)} ${file}`)).toContain(
+    "No acknowledged write is lost",
+  );
 
   const path = join(directory, "new");
   const mistyped = await run(["operator", "raft", "recover", `-data-dir=${path}`, file, `${dataDir(2)}x`]);

@@ -19,7 +19,12 @@ export function maskedCrc(bytes: Uint8Array): number {
 }
 
 /** Reads into `buffer` if one is given. The file is not kept open, so that LevelDB's deletion frees its space. */
-export function readAt(path: string, offset: number, length: number, buffer: Buffer = Buffer.allocUnsafeSlow(length)): Buffer {
+export function readAt(
+  path: string,
+  offset: number,
+  length: number,
+  buffer: Buffer = Buffer.allocUnsafeSlow(length),
+): Buffer {
   const file = openSync(path, "r");
   try {
     if (readSync(file, buffer, 0, length, offset) < length) throw new FileDamage(`${path} is too short`);

@@ -123,16 +123,10 @@ export class LevelCheck {
   #check(listed: ListedFile, from: Uint8Array, to: Uint8Array, nowMs: number): void {
     this.#use(listed, (file) => {
       file.checkTail(nowMs, nowMs - FRESH_MS);
-      for (let block = file.blockOf(from), last = file.blockOf(to); block <= last; block++) {
-        try {
-          file.checkBlock(block, nowMs, nowMs - FRESH_MS);
-        } catch (error) {
-          if (!(error instanceof FileDamage)) throw error;
-          const first = block === 0 ? listed.smallest : file.limitOf(block - 1);
-          throw this.#doubt({ from: first, to: file.limitOf(block), reason: error.message });
-        }
-      }
-      return true;
+      const block = file.findDamagedBlock(file.blockOf(from), file.blockOf(to), nowMs, nowMs - FRESH_MS);
+      if (block === undefined) return true;
+      const first = block === 0 ? listed.smallest : file.limitOf(block - 1);
+      throw this.#doubt({ from: first, to: file.limitOf(block), reason: wrongBlockIn(listed) });
     });
   }
 
@@ -178,13 +172,17 @@ export function findTableDamage(directory: string): string | undefined {
   try {
     for (const listed of new LevelManifest(directory).files) {
       const file = new LevelFile(listed);
-      for (let block = 0; block < file.blocks; block++) file.checkBlock(block, 0, 0);
+      if (file.findDamagedBlock(0, file.blocks - 1, 0, 0) !== undefined) return wrongBlockIn(listed);
     }
     return undefined;
   } catch (error) {
     if (isDamage(error)) return asError(error).message;
     throw error;
   }
+}
+
+function wrongBlockIn({ path }: ListedFile): string {
+  return `a block of ${path} has a wrong checksum`;
 }
 
 function isDamage(error: unknown): boolean {

@@ -4,7 +4,7 @@
  * checksums on request. All methods throw `FileDamage` and the disk's errors.
  */
 import { crc32 } from "node:zlib";
-import { FileDamage, KEY_SUFFIX_BYTES, LevelReader, maskedCrc, readAt, userKey } from "./level-bytes.ts";
+import { FileDamage, KEY_SUFFIX_BYTES, LevelReader, maskedCrc, readAt } from "./level-bytes.ts";
 import type { ListedFile } from "./level-manifest.ts";
 
 interface Extent {
@@ -16,6 +16,7 @@ const FOOTER_BYTES = 48;
 const MAGIC = "57fb808b247547db";
 /** The type of compression and the checksum follow each block. */
 const TRAILER_BYTES = 5;
+const MEMORY_BYTES_PER_BLOCK = 24;
 const SCRATCH_BYTES = 128 * 1024;
 
 let scratch: Buffer<ArrayBuffer> | undefined;
@@ -26,6 +27,10 @@ export class LevelFile {
   readonly #tail: Buffer;
   readonly #index: Buffer;
   readonly #filter: Buffer;
+  /** The start of each block in the file, and then the end of the last one. */
+  readonly #offsets: Uint32Array;
+  /** For each block, the start and the end of its limit in the index. */
+  readonly #limits: Uint32Array;
   /** The CRC-32 of each block that has matched its CRC-32C, or 0. Node computes the former ten times as fast. */
   readonly #sums: Uint32Array;
   /** The time of the last check of each block, and then that of the tail. */
@@ -48,34 +53,58 @@ export class LevelFile {
     this.#filter = part(filter);
     this.#index = part(index);
     this.blocks = this.#index.readUInt32LE(this.#index.length - 4);
+    this.#offsets = new Uint32Array(this.blocks + 1).fill(filter.offset);
+    this.#limits = new Uint32Array(2 * this.blocks);
+    for (let block = 0, position = 0; block < this.blocks; block++) {
+      const { keyStart, keyEnd, extent, end } = entryAt(this.#index, position);
+      this.#offsets[block] = extent.offset;
+      this.#limits[2 * block] = keyStart;
+      this.#limits[2 * block + 1] = keyEnd - KEY_SUFFIX_BYTES;
+      position = end;
+    }
     this.#sums = new Uint32Array(this.blocks);
     this.#checkedMs = new Float64Array(this.blocks + 1).fill(Number.NEGATIVE_INFINITY);
   }
 
   get memoryBytes(): number {
-    return this.#tail.length + this.#sums.byteLength + this.#checkedMs.byteLength;
+    return this.#tail.length + this.blocks * MEMORY_BYTES_PER_BLOCK;
   }
 
   /** The first block that may hold `key` or a greater one, or else the last block. */
   blockOf(key: Uint8Array): number {
-    let [low, high] = [0, this.blocks - 1];
+    const index = this.#index;
+    let low = 0;
+    let high = this.blocks - 1;
+    // The key shares this many bytes with the limits on either side, and so with all limits between them.
+    let sharedBelow = 0;
+    let sharedAbove = 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#endsBelow(middle, key)) low = middle + 1;
-      else high = middle;
+      const start = this.#limits[2 * middle] as number;
+      const length = (this.#limits[2 * middle + 1] as number) - start;
+      const most = Math.min(length, key.length);
+      let i = Math.min(sharedBelow, sharedAbove);
+      while (i < most && index[start + i] === key[i]) i++;
+      if (i < most ? (index[start + i] as number) < (key[i] as number) : length < key.length) {
+        low = middle + 1;
+        sharedBelow = i;
+      } else {
+        high = middle;
+        sharedAbove = i;
+      }
     }
     return low;
   }
 
   /** No key of the block is greater than this one, and no key of a later block is smaller. */
   limitOf(block: number): Uint8Array {
-    return userKey(this.#entry(block).key);
+    return this.#index.subarray(this.#limits[2 * block], this.#limits[2 * block + 1]);
   }
 
   /** False if the filter shows that the block has neither a row nor a deletion with the key of this `filterHash`. */
   mayHold(block: number, keyHash: number): boolean {
     const filter = this.#filter;
-    const place = Math.floor(this.#entry(block).extent.offset / 2 ** (filter[filter.length - 1] as number));
+    const place = (this.#offsets[block] as number) >>> (filter[filter.length - 1] as number);
     const at = filter.readUInt32LE(filter.length - 5) + 4 * place;
     const [start, end] = [filter.readUInt32LE(at), filter.readUInt32LE(at + 4)];
     const bits = (end - start - 1) * 8;
@@ -96,15 +125,25 @@ export class LevelFile {
     this.#checkedMs[this.blocks] = nowMs;
   }
 
-  /** Checks a block, unless that was done after `sinceMs`. */
-  checkBlock(block: number, nowMs: number, sinceMs: number): void {
-    if ((this.#checkedMs[block] as number) > sinceMs) return;
-    const { offset, length } = this.#entry(block).extent;
-    const bytes = this.#read(offset, length + TRAILER_BYTES);
-    const sum = crc32(bytes);
-    if (sum === 0 || sum !== this.#sums[block]) this.#verified(bytes);
-    this.#sums[block] = sum;
-    this.#checkedMs[block] = nowMs;
+  /** Checks blocks, except those that were checked after `sinceMs`. Returns the first one with a wrong checksum. */
+  findDamagedBlock(first: number, last: number, nowMs: number, sinceMs: number): number | undefined {
+    const offsets = this.#offsets;
+    let bytes: Buffer | undefined;
+    let start = 0;
+    for (let block = first; block <= last; block++) {
+      if ((this.#checkedMs[block] as number) > sinceMs) continue;
+      const [from, to] = [offsets[block] as number, offsets[block + 1] as number];
+      if (bytes === undefined || to > start + bytes.length) {
+        start = from;
+        bytes = this.#read(from, Math.max(to - from, Math.min((offsets[last + 1] as number) - from, SCRATCH_BYTES)));
+      }
+      const own = bytes.subarray(from - start, to - start);
+      const sum = crc32(own);
+      if ((sum === 0 || sum !== this.#sums[block]) && !hasItsChecksum(own)) return block;
+      this.#sums[block] = sum;
+      this.#checkedMs[block] = nowMs;
+    }
+    return undefined;
   }
 
   /** The result is valid until the next call. */
@@ -115,29 +154,9 @@ export class LevelFile {
 
   /** Returns the block without its trailer. */
   #verified(block: Buffer): Buffer {
-    if (maskedCrc(block.subarray(0, -4)) !== block.readUInt32LE(block.length - 4))
+    if (!hasItsChecksum(block))
       throw new FileDamage(`a block of ${this.listed.path} has a wrong checksum`);
     return block.subarray(0, -TRAILER_BYTES);
-  }
-
-  /** The index stores each key in full, and ends with the positions of its entries. */
-  #positionOf(block: number): number {
-    return this.#index.readUInt32LE(this.#index.length - 4 * (1 + this.blocks - block));
-  }
-
-  #entry(block: number): ReturnType<typeof entryAt> {
-    return entryAt(this.#index, this.#positionOf(block));
-  }
-
-  /** Compares in place, since every search calls it about ten times. */
-  #endsBelow(block: number, key: Uint8Array): boolean {
-    const index = this.#index;
-    const reader = new LevelReader(index, this.#positionOf(block) + 1);
-    const length = reader.number() - KEY_SUFFIX_BYTES;
-    reader.number();
-    for (let i = 0, at = reader.offset; i < length && i < key.length; i++, at++)
-      if (index[at] !== key[i]) return (index[at] as number) < (key[i] as number);
-    return length < key.length;
   }
 }
 
@@ -154,6 +173,10 @@ export function filterHash(key: Uint8Array): number {
   return hash >>> 0;
 }
 
+function hasItsChecksum(block: Buffer): boolean {
+  return maskedCrc(block.subarray(0, -4)) === block.readUInt32LE(block.length - 4);
+}
+
 function readExtent(reader: LevelReader): Extent {
   return { offset: reader.number(), length: reader.number() };
 }
@@ -163,11 +186,11 @@ function endOf({ offset, length }: Extent): number {
 }
 
 /** Reads an entry that shares no bytes with the key before it, and whose value names a block. */
-function entryAt(block: Uint8Array, position: number): { readonly key: Uint8Array; readonly extent: Extent } {
+function entryAt(block: Uint8Array, position: number): { keyStart: number; keyEnd: number; extent: Extent; end: number } {
   const reader = new LevelReader(block, position + 1);
   const length = reader.number();
   reader.number();
-  const key = block.subarray(reader.offset, reader.offset + length);
+  const keyStart = reader.offset;
   reader.offset += length;
-  return { key, extent: readExtent(reader) };
+  return { keyStart, keyEnd: reader.offset, extent: readExtent(reader), end: reader.offset };
 }

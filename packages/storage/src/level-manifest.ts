@@ -49,7 +49,8 @@ export class LevelManifest {
   covering(from: Uint8Array, to: Uint8Array): readonly ListedFile[] {
     const found: ListedFile[] = [];
     for (const run of this.#runs) {
-      let [low, high] = [0, run.length];
+      let low = 0;
+      let high = run.length;
       while (low < high) {
         const middle = (low + high) >>> 1;
         if (compareBytes((run[middle] as ListedFile).largest, from) < 0) low = middle + 1;

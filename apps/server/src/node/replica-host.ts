@@ -9,6 +9,7 @@ import {
   bootstrapTable,
   createWal,
   DamageWatch,
+  damageOf,
   DEFAULT_FLUSH_EVERY_BYTES,
   DEFAULT_SCRUB,
   DEFAULT_TAIL_LIMITS,
@@ -176,7 +177,8 @@ export class ReplicaHost {
       },
     ).catch((cause: unknown) => {
       if (isTableDamage(cause)) noteDamage(directory, asError(cause).message);
-      if (hasPeers !== true) throw cause;
+      const isNewDamage = damage === undefined && isTableDamage(cause) && damageOf(directory, wal) !== undefined;
+      if (hasPeers !== true && !isNewDamage) throw cause;
       throw new AwaitsMemberError("the damaged table cannot be opened; waiting for a member with the state", { cause });
     });
     knownMembers = () => [self, ...shell.status().members.filter(({ name }) => name !== ""), ...members];

@@ -52,7 +52,10 @@ export async function holdsData(directory: string): Promise<boolean> {
  * Durable on return. If the directory may contain a node, throws `RestoreDirectoryError` and changes nothing.
  * `replacesEmptyNode` is for a caller that has asked `holdsData`: only log and table are removed, and other files stay.
  */
-export function beginRestore(directory: string, { replacesEmptyNode = false }: { readonly replacesEmptyNode?: boolean } = {}): void {
+export function beginRestore(
+  directory: string,
+  { replacesEmptyNode = false }: { readonly replacesEmptyNode?: boolean } = {},
+): void {
   makePrivateDirectory(directory);
   const found = readdirSync(directory).filter((name) => (replacesEmptyNode ? STATE.test(name) : !HARMLESS.has(name)));
   const again = replacesEmptyNode || found.includes(MARKER);

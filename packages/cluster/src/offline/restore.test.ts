@@ -5,9 +5,11 @@ import { type ConfState, EMPTY_CONF_STATE, toIndex, toNodeId, toTerm } from "@st
 import { utf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
+  decodeHold,
   decodeRow,
   EPOCH_KEY,
   encodeRow,
+  HOLD_KEY,
   KEY_KIND,
   KEYRING_KEY,
   MemoryTable,
@@ -105,10 +107,10 @@ interface Restored {
   readonly walDisk: MemoryWalDisk;
 }
 
-async function restored(stream: AsyncIterable<Uint8Array>): Promise<Restored> {
+async function restored(stream: AsyncIterable<Uint8Array>, more: Partial<RestoreOptions> = {}): Promise<Restored> {
   const generations = new MemoryGenerations();
   const walDisk = new MemoryWalDisk();
-  await restoreSnapshot(stream, options, { generations, walDisk });
+  await restoreSnapshot(stream, { ...options, ...more }, { generations, walDisk });
   const wal = recoverWal(walDisk);
   if (wal.status !== "ok" || wal.installed === undefined)
     throw new Error("a restore leaves a log that begins above it");
@@ -116,6 +118,20 @@ async function restored(stream: AsyncIterable<Uint8Array>): Promise<Restored> {
 }
 
 describe("a restored state", () => {
+  it.each([7, 8])(
+    "of cluster version %i has the hold from the start, and admits no member that ignores it",
+    async (version) => {
+      const old = await clusterState([CLUSTER_VERSION_KEY, encodeClusterVersion(version)]);
+      const { table } = await restored(streamOf(old), { holdSinceMs: 1_800_000_000_000 });
+      expect(StateMachine.open(table, { authenticator: sealedAuthenticator }).clusterVersion).toBe(8);
+      // A second restore verifies the digest of the first.
+      const again = await restored(streamOf(table));
+      const hold = decodeHold(decodeRow(again.table.getSync(HOLD_KEY) ?? new Uint8Array(0)).value);
+      expect(hold).toEqual({ snapshotMs: 1_700_000_000_000, restoredMs: 1_800_000_000_000 });
+      expect((await restored(streamOf(old))).table.getSync(HOLD_KEY)).toBeUndefined();
+    },
+  );
+
   it("belongs to one node and starts above the snapshot's index, without members, tokens, proposers and checkpoint", async () => {
     const { table, walDisk } = await restored(streamOf(await clusterState()));
     const wal = recoverWal(walDisk);

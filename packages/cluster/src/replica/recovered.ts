@@ -1,7 +1,7 @@
 /** Builds a replica's initial state from the disk, and the first state of a new cluster. */
 import { type ConfState, type NodeId, toIndex, toTerm } from "@strongroom/raft";
 import { StrongroomError } from "@strongroom/runtime";
-import { KEY_KIND, prefixRange, type Table } from "@strongroom/storage";
+import { KEY_KIND, prefixRange, type Table, TableReadError } from "@strongroom/storage";
 import { REPLACE_NODE } from "../state/errors.ts";
 import { INITIAL_GENERATION } from "../state/generation-store.ts";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
@@ -51,6 +51,8 @@ export function logStart(wal: WalContents, state: AppliedState): LogTailStart {
   if (state.appliedIndex < wal.base.index || state.appliedIndex > lastIndex)
     throw new RecoveryError(
       `the state is at index ${state.appliedIndex}, but the log covers ${wal.base.index} to ${lastIndex}: they do not belong to the same node. ${REPLACE_NODE}`,
+      // A table that has lost its latest files can be replaced. A log that has lost entries cannot.
+      state.appliedIndex < wal.base.index ? { cause: new TableReadError("the table is older than the log") } : {},
     );
   const { hardState } = wal;
   // Applied entries were committed, even if the hard state that says so was not synced.

@@ -52,7 +52,10 @@ export class Generations implements GenerationStore {
 
   async #openTable(name: string): Promise<Table> {
     try {
-      return await LevelTable.open(this.path(name), { ...FIRST_OPEN, onCompactedDamage: this.onCompactedDamage });
+      // LevelDB would take a directory without the file CURRENT for a new one, and delete its table files.
+      const createIfMissing = !(await readdir(this.path(name)).catch(() => [])).some((file) => file.endsWith(".ldb"));
+      const { onCompactedDamage } = this;
+      return await LevelTable.open(this.path(name), { ...FIRST_OPEN, createIfMissing, onCompactedDamage });
     } catch (cause) {
       if (!(cause instanceof TableOpenError)) throw cause;
       if (cause.reason === "locked") throw new DirectoryInUseError(this.#directory, { cause });
