@@ -61,7 +61,7 @@ async function refusals(index: number): Promise<number> {
   const isRefused = async (path: string, check: (data: Record<string, unknown>) => void): Promise<boolean> => {
     const answer = await get(index, path);
     if (answer === undefined || answer.status === 503) return true;
-    expect(answer.status, `${path}: ${answer.json?.errors}`).toBe(200);
+    expect(answer.status, `${path}: ${answer.text}`).toBe(200);
     check(answer.json?.data ?? {});
     return false;
   };

@@ -154,8 +154,7 @@ export class LevelFile {
 
   /** Returns the block without its trailer. */
   #verified(block: Buffer): Buffer {
-    if (!hasItsChecksum(block))
-      throw new FileDamage(`a block of ${this.listed.path} has a wrong checksum`);
+    if (!hasItsChecksum(block)) throw new FileDamage(`a block of ${this.listed.path} has a wrong checksum`);
     return block.subarray(0, -TRAILER_BYTES);
   }
 }
@@ -186,7 +185,10 @@ function endOf({ offset, length }: Extent): number {
 }
 
 /** Reads an entry that shares no bytes with the key before it, and whose value names a block. */
-function entryAt(block: Uint8Array, position: number): { keyStart: number; keyEnd: number; extent: Extent; end: number } {
+function entryAt(
+  block: Uint8Array,
+  position: number,
+): { keyStart: number; keyEnd: number; extent: Extent; end: number } {
   const reader = new LevelReader(block, position + 1);
   const length = reader.number();
   reader.number();
