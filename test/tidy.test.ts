@@ -166,9 +166,9 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "passwords",
     "wiring",
     "seal",
+    "offline",
     "node",
     "threads",
-    "offline",
   ],
 };
 
@@ -253,7 +253,7 @@ describe("the layers", () => {
       ({ owner, file, specifier }) =>
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
-        !/commands\/(server|operator\/(diagnose|raft\/snapshot-restore|validate-config))\.ts$/.test(file),
+        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-restore)|validate-config))\.ts$/.test(file),
     );
     expect(broken.map(({ file }) => file)).toEqual([]);
   });
