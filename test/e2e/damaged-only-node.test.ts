@@ -31,7 +31,8 @@ it("serves the reads that it can confirm, and refuses the others and all writes"
   await cluster.restart(0);
   await cluster.waitUntilServing(0);
   const statuses = new Set<number>();
-  for (let n = 0; n < 50; n++) statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
+  for (let n = 0; n < 50; n++)
+    statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
   expect([...statuses].toSorted((a, b) => a - b)).toEqual([200, 503]);
   expect((await put(50)).status).toBe(503);
 });
