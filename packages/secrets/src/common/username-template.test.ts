@@ -24,6 +24,7 @@ describe("makeUsername", () => {
     ['{{ timestamp "2006-01-02T15:04:05Z07:00" }}', "2030-02-03T16:05:06Z"],
     ['{{ timestamp "Mon Jan _2 3:04PM 06 .000 MST" }}', "Sun Feb  3 4:05PM 30 .070 UTC"],
     ['{{ "a" | sha256 | truncate 8 }}', "ca978112"],
+    ['{{ utf16le "a" }} {{ utf16le "é€" | base64 }}', "a\0 6QCsIA=="],
     ["{{ base64 `a}}b` }}", "YX19Yg=="],
     ['{{ truncate_sha256 12 "0123456789abcdef" }}', "0123d48c9adc"],
     ["{{ $role := .RoleName }}{{ range 2 }}{{ slice $role 0 2 }}{{ . }}{{ end }}", "re0re1"],

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { LogicalError } from "@strongroom/logical";
 import { type Budget, type Entropy, fromUtf8, randomUuid, utf8 } from "@strongroom/runtime";
 import {
+  bytesOf,
   type Call,
   FunctionError,
   type Functions,
@@ -14,6 +15,7 @@ import {
   Struct,
   type Template,
   TemplateError,
+  textOf,
   type Value,
   variadic,
 } from "@strongroom/template";
@@ -60,7 +62,7 @@ export function renderTemplate(template: string, input: UsernameInput, maxLength
   const parsed = parseUsernameTemplate(template, maxLength);
   const data = new Struct("input", { DisplayName: input.displayName, RoleName: input.roleName, ...input.fields });
   const limits = { steps: MAX_STEPS, bytes: BYTES_PER_CHARACTER * maxLength };
-  return asField(() => renderText(parsed, data, { context: input, limits })).toWellFormed();
+  return bytesOf(asField(() => renderText(parsed, data, { context: input, limits }))).toString();
 }
 
 /** Throws `UsernameTemplateError` for a template that is too long or malformed. */
@@ -99,7 +101,7 @@ const FUNCTIONS: Functions<UsernameInput> = {
   ),
   sha256: fn(["string"], (_call, text) => sha256(text)),
   base64: fn(["bytes"], (_call, bytes) => Buffer.from(bytes).toString("base64")),
-  utf16le: fn(["string"], (_call, text) => Buffer.from(text, "utf16le")),
+  utf16le: fn(["string"], (_call, text) => textOf(Buffer.from(text, "utf16le"))),
   unix_time: fn([], ({ context }: Run) => String(Math.floor(context.nowMs / 1000))),
   unix_time_millis: fn([], ({ context }: Run) => String(Math.floor(context.nowMs))),
   timestamp: fn(["string"], ({ context }: Run, layout) => formatGoLayout(context.nowMs, layout)),
@@ -147,7 +149,7 @@ function format(layout: string, values: readonly Value[], budget: Budget): strin
     const fits =
       verb === "v" || (verb === "s" && typeof value === "string") || (verb === "d" && typeof value === "bigint");
     if (value === undefined || !fits) throw new FunctionError('the verbs of "printf" do not fit its values');
-    const whole = value instanceof Uint8Array ? fromUtf8(value) : print(value, budget);
+    const whole = print(value, budget);
     const shown = precision === undefined || verb === "d" ? whole : cut(whole, Number(precision));
     budget.spend(1, Number(width));
     return flag === "-" ? shown.padEnd(Number(width)) : shown.padStart(Number(width), flag === "0" ? "0" : " ");
