@@ -45,6 +45,7 @@ export class RetryJoin {
     const keyServices = openKeyServices(settings.seal, parts);
     try {
       for (const config of settings.retryJoin) {
+        if (config.leaderApiAddress === settings.apiAddress) continue;
         try {
           return await requestJoinToken(leaderOf(config), { ...parts, nodeName: settings.name, keyServices });
         } catch (thrown) {
@@ -61,7 +62,8 @@ export class RetryJoin {
   async untilAdmitted(): Promise<string | undefined> {
     while (!this.#isClosed && this.isPossible) {
       const token = await this.ask();
-      if (token !== undefined) return token;
+      // A name for all members may lead to this node, which admits itself once it is initialised or restored.
+      if (token !== undefined) return this.isPossible ? token : undefined;
       const pause = Promise.withResolvers<void>();
       const cancel = this.#parts.timers.after(PAUSE_MS, pause.resolve);
       await Promise.race([pause.promise, this.#closed.promise]);
