@@ -1,5 +1,6 @@
 /** `static-creds/:name` and `rotate-role/:name`: the password of a static role, and its rotation on request. */
 import { definePath, type LogicalError, type PathDefinition, refused } from "@strongroom/logical";
+import { PAUSED_TTL_S, pausedError } from "../common/paused-role.ts";
 import { activeUser } from "./alternate-user.ts";
 import type { Connections } from "./connections.ts";
 import { shownSecret } from "./credentials.ts";
@@ -25,7 +26,8 @@ export const pathStaticCreds: PathDefinition = definePath({
         if (role === undefined) throw refuse(`unknown role: ${name}`);
         const { password, credential, rotation, alternate } = role;
         if (password === "") throw refuse("the password of the role is not known yet: rotate it with rotate-role");
-        const ttl = rotation ? ROTATING_TTL_S : Math.max(0, Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000));
+        const leftS = role.paused ? PAUSED_TTL_S : Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000);
+        const ttl = rotation ? ROTATING_TTL_S : Math.max(0, leftS);
         const data = { username: activeUser(role), ...shownSecret(credential, password), ttl, ...shownTimes(role) };
         return { kind: "data", data, ...(rotation && !alternate && { warnings: [ROTATING] }) };
       },
@@ -48,6 +50,7 @@ export function pathRotateRole(connections: Connections): PathDefinition {
           if (role === undefined) {
             throw refused("no static role found for role name");
           }
+          if (role.paused) throw pausedError();
           return rotationEffect((effect, warn) => rotateStatic(effect, role, { name, connections, warn }));
         },
       },

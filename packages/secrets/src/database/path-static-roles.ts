@@ -15,7 +15,9 @@ import {
   type PrepareContext,
   type RequestContext,
   refused,
+  rotationBusyError,
 } from "@strongroom/logical";
+import { PAUSED_FIELD, requirePausable } from "../common/paused-role.ts";
 import { hasVersion8 } from "../common/version.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
@@ -62,7 +64,11 @@ const FIELDS = {
     size: "large",
     description: "The statements that set the {{password}} of {{username}} (default: the database's).",
   },
-  password: { type: "string", description: "The user's password, if the first rotation is skipped." },
+  password: {
+    type: "string",
+    description: "The user's password, if the first rotation is skipped or the role is paused.",
+  },
+  paused: PAUSED_FIELD,
   skip_import_rotation: {
     type: "bool",
     description:
@@ -164,11 +170,28 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {
     addOwner(context, accountNames(row, role), prepared?.owners);
   }
+  if (fields.get("paused") === true) requirePausable(context);
+  if (fields.get("password") && role.credential.type !== "password" && (before === undefined || before.paused)) {
+    throw invalidField(`a role with the credential_type ${role.credential.type} has no password`);
+  }
   if (before !== undefined) {
-    STATIC_ROLES.write(storage, name, role);
+    const changed = withPause(role, fields, context.nowMs);
+    STATIC_ROLES.write(storage, name, changed);
+    if (changed.password !== before.password) {
+      storage.announce?.([{ name, kind: "put", operation: "rotate" }], context.nowMs);
+    }
     return { kind: "empty" };
   }
   return create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections });
+}
+
+/** Begins or ends the pause of an existing role, and takes the password that a paused role is given. */
+function withPause({ paused, ...role }: StaticRoleRow, fields: Given, nowMs: number): StaticRoleRow {
+  const pauses = fields.get("paused") ?? paused === true;
+  if (!pauses && !paused) return role;
+  if (role.rotation !== undefined) throw rotationBusyError();
+  const password = (role.credential.type === "password" && fields.get("password")) || role.password;
+  return { ...role, password, ...(pauses ? { paused: true } : { rotatedMs: nowMs, imported: true }) };
 }
 
 /** A name is that of a role or of a static role, never of both. */
@@ -188,12 +211,10 @@ function create(
 ): LogicalResponse {
   const { storage, nowMs } = context;
   const password = fields.get("password") ?? "";
-  if (password !== "" && role.credential.type !== "password") {
-    throw invalidField(`a role with the credential_type ${role.credential.type} has no password`);
-  }
   const skips = fields.get("skip_import_rotation") ?? row.details["skip_static_role_import_rotation"] === true;
-  const created = { ...role, password, rotatedMs: nowMs };
-  if (skips) {
+  const paused = fields.get("paused") === true;
+  const created: StaticRoleRow = { ...role, password, rotatedMs: nowMs, ...(paused && { paused }) };
+  if (skips || paused) {
     STATIC_ROLES.write(storage, name, created);
     if (password !== "") storage.announce?.([{ name, kind: "put", operation: "static-role-create" }], nowMs);
     return { kind: "empty" };
@@ -291,6 +312,7 @@ export function shownTimes(role: StaticRoleRow): { readonly [name: string]: Json
   return {
     last_vault_rotation: imported ? null : formatTimestamp(rotatedMs),
     ...(schedule === "" ? { rotation_period: periodSeconds } : { rotation_schedule: schedule }),
+    ...(role.paused && { paused: true }),
     ...(windowSeconds === 0 ? {} : { rotation_window: windowSeconds }),
   };
 }

@@ -108,5 +108,6 @@ describe("a static role with two users", () => {
   it("waits for cluster version 8", async () => {
     mount.clusterVersion = 7;
     expect(await pair()).toMatchObject(refusal("cluster version 8"));
+    expect(await role({ username: "blue", paused: true })).toMatchObject(refusal("paused needs cluster version 8"));
   });
 });

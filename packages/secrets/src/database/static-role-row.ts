@@ -23,6 +23,8 @@ export interface StaticRoleRow {
   readonly rotatedMs: number;
   /** Whether the engine has not rotated the password yet. */
   readonly imported: boolean;
+  /** No rotation begins. */
+  readonly paused?: true;
   readonly rotation?: StaticRotation;
   /** The requests that may be setting the password. Only members of earlier releases count with it. */
   readonly requests: number;
@@ -44,7 +46,7 @@ export const STATIC_ROLES: NamedRows<StaticRoleRow> = new NamedRows({
   noun: "static role",
   format: 2,
   older: { 1: (stored) => stored as StaticRoleRow },
-  versionOf: ({ alternate }) => (alternate === undefined ? 1 : 2),
+  versionOf: ({ alternate, paused }) => (alternate === undefined && paused === undefined ? 1 : 2),
   cached: true,
 });
 
@@ -83,6 +85,7 @@ export function staticRow(
 
 /** When the next rotation is due; it may be in the past. */
 export function nextRotationMs(role: StaticRoleRow, nowMs: number): number {
+  if (role.paused) return Infinity;
   if (role.schedule === "") return role.rotatedMs + role.periodSeconds * 1000;
   // A rotation whose window has passed is left out.
   const fromMs = role.windowSeconds === 0 ? 0 : nowMs - role.windowSeconds * 1000;

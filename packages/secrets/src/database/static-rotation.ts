@@ -43,7 +43,7 @@ export async function rotateStatic(context: EngineTransactions, role: StaticRole
   const row = await context.read((storage) => requireConnection(storage, role.connection));
   const password = await newSecretLater(context, row, role.credential);
   const isWanted = (now: StaticRoleRow): boolean =>
-    now.password === role.password && now.credential.type === role.credential.type;
+    now.paused !== true && now.password === role.password && now.credential.type === role.credential.type;
   await rotatePassword(context, staticPassword(context, parts), { password, isWanted });
 }
 

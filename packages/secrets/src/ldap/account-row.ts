@@ -32,6 +32,8 @@ export interface AccountRow extends AccountName {
   readonly periodSeconds?: number;
   /** When the leader rotates the password. */
   readonly dueMs?: number;
+  /** No rotation begins. Only the account of a static role is paused. */
+  readonly paused?: true;
   /** A password that the directory may have received. Until `busyUntilMs` a node may still be sending it. */
   readonly pending?: { readonly password: string; readonly busyUntilMs: number };
   /** Present while an account of a library is checked out. A rotation ends it. */
@@ -55,7 +57,9 @@ export function accountId(dn: string): string {
 export const ACCOUNTS: NamedRows<AccountRow> = new NamedRows({
   folder: "accounts/",
   noun: "account",
-  format: 1,
+  format: 2,
+  older: { 1: (stored) => stored as AccountRow },
+  versionOf: ({ paused }) => (paused === undefined ? 1 : 2),
   cached: true,
 });
 
@@ -73,11 +77,11 @@ export function requireAccount(storage: RowReader, id: string): AccountRow {
 export function addAccount(
   storage: LogicalStorage,
   id: string,
-  account: Omit<AccountRow, "password" | "lastPassword">,
+  account: Omit<AccountRow, "password" | "lastPassword"> & { readonly password?: string },
 ): void {
   const owner = ACCOUNTS.read(storage, id)?.owner;
   if (owner !== undefined) throw refused(`${JSON.stringify(account.username)} is already managed by ${owner}`);
-  ACCOUNTS.write(storage, id, { ...account, password: "", lastPassword: "" });
+  ACCOUNTS.write(storage, id, { password: "", ...account, lastPassword: "" });
 }
 
 /** The entry keeps its password. Throws `LogicalError` while the account is checked out or being rotated. */

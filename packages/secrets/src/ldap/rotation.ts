@@ -76,5 +76,6 @@ export const accountJob: JobKind = {
 };
 
 function dueMs(account: AccountRow | undefined): number {
+  if (account?.paused) return Infinity;
   return account?.pending?.busyUntilMs ?? account?.dueMs ?? Infinity;
 }

@@ -1,5 +1,6 @@
 /** `static-cred/NAME` and `rotate-role/NAME`: the password of a static role. */
 import { definePath, type PathDefinition } from "@strongroom/logical";
+import { PAUSED_TTL_S, pausedError } from "../../common/paused-role.ts";
 import { requireAccount } from "../account-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
 import { rotate } from "../rotation.ts";
@@ -17,7 +18,8 @@ export const pathStaticCred: PathDefinition = definePath({
       handler: ({ storage, nowMs }, _request, fields) => {
         const account = requireAccount(storage, STATIC_ROLES.require(storage, nameOf(fields)).accountId);
         const { password, lastPassword, pending, dueMs = nowMs } = account;
-        const ttl = pending === undefined ? Math.max(0, Math.floor((dueMs - nowMs) / 1000)) : 0;
+        const leftS = account.paused ? PAUSED_TTL_S : Math.floor((dueMs - nowMs) / 1000);
+        const ttl = pending === undefined ? Math.max(0, leftS) : 0;
         const data = { ...roleBody(account), last_password: lastPassword, password, ttl };
         return { kind: "data", data, ...(pending && { warnings: [ROTATING] }) };
       },
@@ -36,7 +38,11 @@ export const pathRotateRole: PathDefinition = definePath({
       summary: "Rotate the password now.",
       handler: ({ storage }, _request, fields) => {
         const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
-        return { kind: "effect", run: (effect) => rotate(effect, accountId).then(() => ({ kind: "empty" })) };
+        if (requireAccount(storage, accountId).paused) throw pausedError();
+        return {
+          kind: "effect",
+          run: (effect) => rotate(effect, accountId, ({ paused }) => !paused).then(() => ({ kind: "empty" })),
+        };
       },
     },
   },

@@ -10,14 +10,16 @@ import {
   PreparedStaleError,
   type RequestContext,
   refused,
+  rotationBusyError,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { PAUSED_FIELD, requirePausable } from "../../common/paused-role.ts";
 import { ACCOUNTS, type AccountName, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { CONFIG } from "../config-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
 import { identifyAccounts } from "../root-session.ts";
 import { rotate } from "../rotation.ts";
-import { roleBody, STATIC_ROLES } from "./role-row.ts";
+import { announceRotation, roleBody, STATIC_ROLES } from "./role-row.ts";
 
 const FIELDS = {
   ...NAME_FIELD,
@@ -25,6 +27,8 @@ const FIELDS = {
   dn: { type: "string", description: "The account's entry; by default found by username. Cannot be changed." },
   rotation_period: { type: "duration", description: "Time between rotations, at least 5s." },
   skip_import_rotation: { type: "bool", description: "Keep the existing password for the first period." },
+  paused: PAUSED_FIELD,
+  password: { type: "string", description: "The current password of a paused role's account." },
 } as const;
 
 type RoleFields = Fields<typeof FIELDS>;
@@ -51,7 +55,7 @@ export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
       prepare: (context, _request, fields) => identifyAccounts(context, [accountOf(fields)]),
       handler: create,
     },
-    update: { summary: "Change the rotation period.", handler: update },
+    update: { summary: "Change the rotation period, or begin or end a pause.", handler: update },
     delete: {
       summary: "Delete a static role. The entry keeps its password.",
       handler: (context, _request, fields) => {
@@ -65,18 +69,19 @@ export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
   description: "An entry belongs to one static role or library set at most.",
 });
 
-function create(
-  { storage, nowMs, prepared }: RequestContext,
-  _request: LogicalRequest,
-  fields: RoleFields,
-): LogicalResponse {
+function create(context: RequestContext, _request: LogicalRequest, fields: RoleFields): LogicalResponse {
+  const { storage, nowMs, prepared } = context;
   const name = nameOf(fields);
   const account = accountOf(fields);
   const accountId = (prepared as ReadonlyMap<string, string> | undefined)?.get(account.username);
   if (accountId === undefined) throw new PreparedStaleError();
-  const skips = fields.get("skip_import_rotation") ?? CONFIG.require(storage).skip_static_role_import_rotation;
+  const paused = fields.get("paused") === true;
+  if (paused) requirePausable(context);
+  const pause = paused && { paused, password: fields.get("password") ?? "" };
+  const skips =
+    paused || (fields.get("skip_import_rotation") ?? CONFIG.require(storage).skip_static_role_import_rotation);
   const dueMs = skips ? nowMs + account.periodSeconds * 1000 : nowMs;
-  addAccount(storage, accountId, { ...account, owner: STATIC_ROLES.path(name), dueMs });
+  addAccount(storage, accountId, { ...account, ...pause, owner: STATIC_ROLES.path(name), dueMs });
   STATIC_ROLES.write(storage, name, { accountId });
   return skips ? { kind: "empty" } : { kind: "effect", run: (effect) => rotateFirst(effect, { name, accountId }) };
 }
@@ -99,9 +104,10 @@ async function rotateFirst(
   }
 }
 
-function update({ storage }: RequestContext, _request: LogicalRequest, fields: RoleFields): LogicalResponse {
+function update(context: RequestContext, _request: LogicalRequest, fields: RoleFields): LogicalResponse {
+  const { storage, nowMs } = context;
   const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
-  const account = requireAccount(storage, accountId);
+  const { paused, ...account } = requireAccount(storage, accountId);
   for (const fixed of ["username", "dn"] as const) {
     if (fields.has(fixed) && fields.get(fixed) !== account[fixed])
       throw refused(`cannot update static account ${fixed}`);
@@ -109,7 +115,17 @@ function update({ storage }: RequestContext, _request: LogicalRequest, fields: R
   const before = present(account.periodSeconds, "a static role has a period");
   const periodSeconds = checkPeriod(fields.get("rotation_period") ?? before);
   const dueMs = present(account.dueMs, "a static role has a next rotation") + (periodSeconds - before) * 1000;
-  ACCOUNTS.write(storage, accountId, { ...account, periodSeconds, dueMs });
+  const pauses = fields.get("paused") ?? paused === true;
+  if (!pauses && !paused) {
+    ACCOUNTS.write(storage, accountId, { ...account, periodSeconds, dueMs });
+    return { kind: "empty" };
+  }
+  requirePausable(context);
+  if (account.pending !== undefined) throw rotationBusyError();
+  const password = fields.get("password") || account.password;
+  const changed = { ...account, password, periodSeconds, dueMs: nowMs + periodSeconds * 1000 };
+  ACCOUNTS.write(storage, accountId, pauses ? { ...changed, paused: true } : changed);
+  if (password !== account.password) announceRotation(storage, account, nowMs);
   return { kind: "empty" };
 }
 

@@ -9,9 +9,15 @@ export const STATIC_ROLES: NamedRows<{ readonly accountId: string }> = new Named
   cached: true,
 });
 
-export function roleBody({ dn, username, periodSeconds = 0, rotatedMs }: AccountRow): Record<string, JsonValue> {
+export function roleBody({
+  dn,
+  username,
+  periodSeconds = 0,
+  rotatedMs,
+  paused,
+}: AccountRow): Record<string, JsonValue> {
   const rotation = rotatedMs === undefined ? "0001-01-01T00:00:00Z" : formatTimestamp(rotatedMs);
-  return { dn, last_vault_rotation: rotation, rotation_period: periodSeconds, username };
+  return { dn, last_vault_rotation: rotation, rotation_period: periodSeconds, username, ...(paused && { paused }) };
 }
 
 /** Notifies watchers if the account belongs to a static role. */

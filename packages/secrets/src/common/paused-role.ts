@@ -1,0 +1,20 @@
+/** The pause of a static role: another server still rotates the password, so this one only hands it out. */
+import { type FieldSchema, type LogicalError, type RequestContext, refused } from "@strongroom/logical";
+import { hasVersion8 } from "./version.ts";
+
+export const PAUSED_FIELD: FieldSchema & { readonly type: "bool" } = {
+  type: "bool",
+  description: "Whether the role never rotates, and accepts a new password. When the pause ends, a period begins.",
+};
+
+/** The `ttl` of a paused role's password. Clients read again after it, and so find a password that an operator wrote. */
+export const PAUSED_TTL_S = 60;
+
+/** Throws `LogicalError` while a member of an earlier release, which would rotate the password, may lead. */
+export function requirePausable(context: Pick<RequestContext, "clusterVersion">): void {
+  if (!hasVersion8(context)) throw refused("paused needs cluster version 8: upgrade all members first");
+}
+
+export function pausedError(): LogicalError {
+  return refused("the role is paused: end the pause with paused=false, or with `strongroom cut-over`");
+}
