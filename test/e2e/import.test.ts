@@ -213,8 +213,22 @@ describe("what import leaves behind", () => {
 
   it("is listed in the plan and in the result, which is no success", async () => {
     const plan = await run(["import", "-plan", "-rate=0", bao.address]);
-    const done = await run(["import", "-rate=0", bao.address]);
+    const done = await run(["import", "-rate=0", "-replace", bao.address]);
     const [, result = ""] = done.output.split("The copy is incomplete.");
+    for (const line of [
+      "policies: for-a-day. It expires",
+      "keys of transit/: cards. The source does not hand them out",
+      "sys/policies/acl/rule-ends: failed to parse policy",
+    ]) {
+      expect(plan.output).toContain(line);
+      expect(result).toContain(line);
+    }
+    expect(done.code).toBe(2);
+    expect(done.output).not.toContain("equal");
+  });
+
+  it("is more for an export", async () => {
+    const { output } = await run(["export", "-plan", "-rate=0", join(home, "more.age")]);
     for (const line of [
       "namespaces: team/.",
       "entities with their aliases: ada.",
@@ -226,26 +240,17 @@ describe("what import leaves behind", () => {
       "password policies: long.",
       "rate limit quotas: global.",
       "CORS settings: enabled.",
-      "policy default: It was edited",
-      "policy for-a-day: It expires",
-      "accessors in the templates of sys/policies/acl/own: auth_userpass_",
       "transit/ (transit): Strongroom has this engine",
-      "keys of transit/: cards.",
       "roles of pki/: web.",
       "auth/cert/ (cert): Strongroom has this auth method",
-      "sys/policies/acl/rule-ends: failed to parse policy",
     ]) {
-      expect(plan.output).toContain(line);
-      expect(result).toContain(line);
+      expect(output).toContain(line);
     }
-    expect(done.code).toBe(2);
-    expect(done.output).not.toContain("equal");
   });
 
   it("is nothing for a namespace that is copied by itself", async () => {
     await bao.ask("POST", "team/sys/mounts/kv", { type: "kv" });
     await bao.ask("POST", "team/kv/a", { value: VALUE });
-    await strongroom.ask("POST", "sys/namespaces/team", {});
     const done = await run(["import", "-rate=0", "-remote-namespace=team", "-namespace=team", bao.address]);
     expect(done).toMatchObject({ code: 0, output: expect.stringContaining("2 settings and secrets are equal") });
   });

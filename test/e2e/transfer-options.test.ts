@@ -151,7 +151,7 @@ describe("export and import", () => {
     ]);
     expect(await valueAt(`${namespace}/kv/data/open/a`)).toBe("open/a");
     expect(Object.keys(JSON.parse((await imported("-plan")).out).data.will_fail)).toEqual(
-      expect.arrayContaining(["kv/closed/", "sys/mounts", "sys/auth", "sys/policies/acl", "identity/group/name"]),
+      expect.arrayContaining(["kv/closed/", "sys/mounts", "sys/auth", "sys/policies/acl", "identity/group/id"]),
     );
     expect(await imported("-plan", "wrong")).toMatchObject({
       code: 2,

@@ -11,6 +11,10 @@ export const COMMANDS: Commands = {
     summary: "Print a script for completion in a shell",
     load: async () => (await import("./commands/completion/completion.ts")).completion(COMMANDS),
   },
+  "cut-over": {
+    summary: "End the pause of imported static roles",
+    load: async () => (await import("./commands/cut-over.ts")).cutOver,
+  },
   debug: {
     summary: "Collect a support bundle",
     load: async () => (await import("./commands/debug.ts")).debug,

@@ -11,6 +11,8 @@ import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { ExportFileSource, ExportFileTarget, type FileKeys } from "../transfer/export-file.ts";
 import type { Source, Target } from "../transfer/items.ts";
+import { move, planMove } from "../transfer/move/move.ts";
+import { movePlanReport, moveReport } from "../transfer/move/move-report.ts";
 import { PacedApi } from "../transfer/paced-api.ts";
 import { outcomeReport, planReport } from "../transfer/report.ts";
 import { Selection } from "../transfer/selection.ts";
@@ -37,7 +39,7 @@ const FLAGS = {
   only: {
     kind: "list",
     value: "PATH",
-    help: 'Transfer only this mount, such as secret/ or auth/approle/, or "policies". May be given more than once.',
+    help: 'Transfer only this mount, such as secret/ or auth/approle/, a namespace, or "policies". May be given more than once.',
   },
   rate: { kind: "integer", help: "Requests a second to each server; 0 for no limit.", default: DEFAULT_RATE },
   "remote-ca-cert": { kind: "string", value: "FILE", help: "PEM file with the CA of the other server." },
@@ -54,22 +56,45 @@ const FLAGS = {
 type Given = FlagValues<typeof FLAGS>;
 type Kind = "export" | "import";
 
-const CONTENTS = `the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings`;
+/** The exit code of an import after which a client has more access than at the source. */
+const EXIT_ACCESS_GAINED = 3;
+
+const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN or prompted for, and the passphrase for a file from VAULT_PASSPHRASE.`;
+
+const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
+  import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command.
+
+It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
+
+The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails or differs; -only asks for less.
+
+${REMOTE}
+
+  strongroom import -plan https://old-vault:8200
+  strongroom import https://old-vault:8200
+  strongroom import -replace https://old-vault:8200`,
+  export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. To continue after an interruption, repeat the command.
+
+Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for fails or differs; -only asks for less.
+
+Servers do not hand out passwords and secret IDs: set new passwords for the users, and issue new secret IDs for the roles.
+
+${REMOTE}
+
+  strongroom export -only=secret/ https://other:8200
+  strongroom export backup.age`,
+};
+
+const REPLACE_FLAG = {
+  replace: { kind: "switch", help: "Also bring changes to what an earlier import copied, unless it was changed here." },
+} as const;
 
 export function transferCommand(kind: Kind): Command {
   const imports = kind === "import";
   return defineCommand({
     usage: `[options] (URL | FILE)`,
-    description: `${imports ? "Copies from another Vault, OpenBao or Strongroom, or from a file of `strongroom export`," : "Copies to another Vault, OpenBao or Strongroom, or to an encrypted file,"} ${CONTENTS}. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed ${imports ? "at the source" : "here"}. To continue after an interruption, repeat the command.
-
-Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for ${imports ? "is left out, " : ""}fails or differs; -only asks for less.
-
-Servers do not hand out passwords and secret IDs: set new passwords for the users, and issue new secret IDs for the roles.
-
-The token for the other server is read from VAULT_REMOTE_TOKEN or prompted for, and the passphrase for a file from VAULT_PASSPHRASE.
-
-${imports ? "  strongroom import -plan https://old-vault:8200\n  strongroom import https://old-vault:8200" : "  strongroom export -only=secret/ https://other:8200\n  strongroom export backup.age"}`,
-    flags: FLAGS,
+    description: DESCRIPTIONS[kind],
+    flags: (imports ? { ...FLAGS, ...REPLACE_FLAG } : FLAGS) as typeof FLAGS & typeof REPLACE_FLAG,
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
       const [place = ""] = positional;
@@ -80,13 +105,18 @@ ${imports ? "  strongroom import -plan https://old-vault:8200\n  strongroom impo
       const remote = /^https?:\/\//.test(place)
         ? new PacedApi(await remoteConnection(context, flags, place), rate)
         : undefined;
+      if (imports && remote !== undefined) {
+        const plan = await planMove({ source: remote, target: own, replace: flags.replace }, new Selection(flags.only));
+        if (flags.plan) return print(context, format, movePlanReport(plan));
+        if (format === "table") context.terminal.out(`${movePlanReport(plan).table()}\n`);
+        const { report, complete, gained } = moveReport(plan, await move(plan, context.terminal));
+        await print(context, format, report);
+        return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
+      }
+      if (flags.replace) throw new LocalError("-replace needs a server as the source, not a file.");
       // The plan of an export writes no file.
       const keys = remote === undefined && (imports || !flags.plan) ? await fileKeys(context, kind, flags) : {};
-      const source: Source = !imports
-        ? new ServerSource(own)
-        : remote === undefined
-          ? new ExportFileSource(place, keys)
-          : new ServerSource(remote);
+      const source: Source = imports ? new ExportFileSource(place, keys) : new ServerSource(own);
       const target: Target = imports
         ? new ServerTarget(own)
         : remote === undefined

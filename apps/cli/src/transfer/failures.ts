@@ -16,8 +16,11 @@ export class RefusedError extends RemoteError {
 export class Failures {
   /** The reason of each failure, by path. */
   readonly reasons: Map<string, string>;
+  readonly #unavailable: number;
 
-  constructor(earlier: ReadonlyMap<string, string> = new Map()) {
+  /** A status of `unavailable` or more ends the transfer. */
+  constructor(earlier: ReadonlyMap<string, string> = new Map(), unavailable = 500) {
+    this.#unavailable = unavailable;
     this.reasons = new Map(earlier);
   }
 
@@ -33,7 +36,7 @@ export class Failures {
     try {
       return await work();
     } catch (error) {
-      if (!(error instanceof RemoteError) || error.status === 0 || error.status >= 500) throw error;
+      if (!(error instanceof RemoteError) || error.status === 0 || error.status >= this.#unavailable) throw error;
       this.reasons.set(path, error instanceof RefusedError ? error.reason : error.message);
       return undefined;
     }

@@ -17,6 +17,8 @@ export interface KvMount {
   /** The path of the mount, with a slash at the end. */
   readonly path: string;
   readonly versioned: boolean;
+  /** The beginning of `path`, if the mount is in a namespace below that of the command. */
+  readonly namespace?: string;
 }
 
 /** Path of an endpoint of the KV engine; without versions there are no sections. */
@@ -98,6 +100,8 @@ export interface Target {
    * newest versions.
    */
   putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]>;
+  /** Is told of each secret that is equal at both ends. */
+  verified?(path: string, digest: string): void;
   /** Completes the transfer, and returns what was stored for comparison. A file records `missing`. */
   finish(missing: readonly LeftOut[]): Promise<Source>;
 }

@@ -14,6 +14,8 @@ export class PacedApi extends ServerApi {
   readonly address: string;
   /** True if the requests go to a namespace below the root. */
   readonly inNamespace: boolean;
+  /** "" for the root. */
+  readonly namespace: string;
   readonly #tokenAdvice: string;
   readonly #intervalMs: number;
   #nextMs = 0;
@@ -22,7 +24,8 @@ export class PacedApi extends ServerApi {
   constructor(connection: Connection, rate: number) {
     super({ ...connection, retries: connection.retries ?? RETRIES, keepAlive: true, wrapTtl: undefined });
     this.address = connection.address.href;
-    this.inNamespace = !["", "root"].includes(apiPath(connection.namespace ?? ""));
+    this.namespace = apiPath(connection.namespace ?? "").replace(/^root$/, "");
+    this.inNamespace = this.namespace !== "";
     this.#tokenAdvice = (connection.advice ?? DEFAULT_ADVICE).token;
     this.#intervalMs = rate === 0 ? 0 : 1000 / rate;
   }

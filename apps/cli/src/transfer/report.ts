@@ -1,12 +1,18 @@
 /** The plan and the result of a transfer, as text and as data. They show names, but never values. */
-import { type Printable, type Row, table } from "../output/output.ts";
+import { type Row, table } from "../output/output.ts";
 import type { Entry, LeftOut } from "./items.ts";
 import { isComplete, type Outcome, type Plan } from "./transfer.ts";
 
 const SHOWN_MAX = 20;
 
-export function planReport(plan: Plan): Required<Pick<Printable, "body" | "table">> {
-  const counts = countsOf(plan);
+export interface Report {
+  readonly body: { readonly data: Readonly<Record<string, unknown>> };
+  readonly table: () => string;
+}
+
+/** `others` counts objects that the plan does not list. */
+export function planReport(plan: Plan, others: readonly Counts[] = []): Report {
+  const counts = [...others, ...countsOf(plan)];
   const failing = new Map([...plan.unread, ...plan.refused]);
   const rows = counts.map((row): Row => [row.what, `${row.new}`, `${row.existing}`]);
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
@@ -17,9 +23,16 @@ export function planReport(plan: Plan): Required<Pick<Printable, "body" | "table
   };
 }
 
-export function outcomeReport(plan: Plan, outcome: Outcome): Printable {
+/** `reasons` says why a path is different. */
+export function outcomeReport(
+  plan: Plan,
+  outcome: Outcome,
+  {
+    complete = isComplete(plan, outcome),
+    reasons,
+  }: { readonly complete?: boolean; readonly reasons?: ReadonlyMap<string, string> } = {},
+): Report {
   const { verified, different, failed, warnings } = outcome;
-  const complete = isComplete(plan, outcome);
   const created = (kind: Entry["kind"]): string[] =>
     plan.entries
       .filter(({ entry, state }) => entry.kind === kind && state === "absent" && !failed.has(entry.path))
@@ -40,7 +53,10 @@ export function outcomeReport(plan: Plan, outcome: Outcome): Printable {
       complete
         ? `${verified} settings and secrets are equal at both ends.\n`
         : `The copy is incomplete. ${verified} settings and secrets were verified, but not those below.\n`,
-      listed("Different, and kept as they were", different),
+      listed(
+        "Different, and kept as they were",
+        different.map((path) => (reasons?.has(path) ? `${path}: ${reasons.get(path)}` : path)),
+      ),
       listed("Failed", reasonLines(failed)),
       leftOutText(plan),
       listed("Changed on the way", reasonLines(warnings)),
@@ -98,12 +114,12 @@ function countsOf({ entries, mounts }: Plan): readonly Counts[] {
   return [...settings, ...secrets];
 }
 
-function reasonLines(reasons: ReadonlyMap<string, string>): string[] {
+export function reasonLines(reasons: ReadonlyMap<string, string>): string[] {
   return [...reasons].map(([path, reason]) => `${path}: ${reason}`);
 }
 
 /** Names come from another server, so their control characters do not reach the terminal. */
-function listed(title: string, items: readonly string[], max = SHOWN_MAX): string {
+export function listed(title: string, items: readonly string[], max: number = SHOWN_MAX): string {
   if (items.length === 0) return "";
   const lines = items.slice(0, max).map((item) => `  ${item.replace(/\p{Cc}/gu, "\uFFFD")}\n`);
   const more = items.length > max ? `  and ${items.length - max} more (see -format=json)\n` : "";

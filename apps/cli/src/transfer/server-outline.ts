@@ -1,26 +1,17 @@
 /** Finds what a server with Vault's API has: what a transfer copies, what it leaves out, and what cannot be read. */
 import { DEFAULT_POLICY, isImmutablePolicy } from "@strongroom/policy";
-import { RemoteError } from "../errors.ts";
 import { scan } from "../http/scan.ts";
 import { isEditedDefault } from "./default-policy.ts";
 import { Failures } from "./failures.ts";
 import { type Entry, type KvMount, kvPath, type LeftOut, type Outline } from "./items.ts";
+import { BUILT_IN, type MountInfo, mountTable } from "./mount-table.ts";
 import type { PacedApi } from "./paced-api.ts";
 import { POLICIES, type Selection } from "./selection.ts";
 import { AUTH_METHODS, BUILT_IN_MOUNTS, type Collection, ENGINES } from "./uncopied.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
-interface MountInfo {
-  readonly type: string;
-  readonly description: string;
-  readonly options: Readonly<Record<string, string>> | null;
-  readonly config: Body;
-}
-
-/** The types of the mounts that each server has by itself. */
-const BUILT_IN = /^(?:ns_)?(?:cubbyhole|identity|system|token|agent_registry)$/;
-const NOT_COPIED = "This command does not copy them";
+const NOT_COPIED = "An export does not copy them";
 
 /**
  * Lists the selected contents of a server. Throws `RemoteError` if the server is unavailable, is not a server of this
@@ -28,6 +19,14 @@ const NOT_COPIED = "This command does not copy them";
  */
 export function outlineOf(api: PacedApi, selection: Selection): Promise<Outline> {
   return new OutlineReader(api, selection).read();
+}
+
+/** The names of all secrets in a mount. A folder that cannot be listed is added to `unread`. */
+export async function secretNames(api: PacedApi, mount: KvMount, unread: Failures): Promise<readonly string[]> {
+  const found = await scan(api, kvPath(mount, "metadata", ""), {
+    attempt: (folder, list) => unread.attempt(mount.path + folder, list),
+  });
+  return (found.body.data?.["keys"] ?? []) as readonly string[];
 }
 
 class OutlineReader {
@@ -62,25 +61,13 @@ class OutlineReader {
 
   /** The selected mounts, without the built-in ones. */
   async #mountTable(category: "auth" | "secret"): Promise<(readonly [path: string, info: MountInfo])[]> {
-    const [path, prefix] = category === "auth" ? ["sys/auth", "auth/"] : ["sys/mounts", ""];
+    const prefix = category === "auth" ? "auth/" : "";
     const isHere = (place: string): boolean =>
       place !== POLICIES && place.startsWith("auth/") === (category === "auth");
     if (!this.#selection.mayInclude(isHere)) return [];
-    const request = { method: "GET", path } as const;
-    const response = await this.#api.call(request, [403]);
-    let table: unknown = response.json?.data;
-    if (response.status === 403) {
-      // Every valid token may see the mounts that it can use. That is enough for those that -only names.
-      table = (await this.#data("sys/internal/ui/mounts"))[category];
-      if (this.#selection.isEverything) this.#unread.reasons.set(path, this.#api.failure(request, response).reason);
-    }
-    if (typeof table !== "object" || table === null) {
-      throw new RemoteError(
-        `The response of ${this.#api.address} to ${path} is not a list of mounts.`,
-        response.status,
-      );
-    }
-    return (Object.entries(table) as [string, MountInfo][])
+    const { table, denied } = await mountTable(this.#api, category);
+    if (denied !== undefined && this.#selection.isEverything) this.#unread.reasons.set(denied.path, denied.reason);
+    return table
       .filter(([at, { type }]) => !BUILT_IN.test(type) && this.#selection.includes(prefix + at))
       .map(([at, info]) => [prefix + at, info]);
   }
@@ -96,10 +83,7 @@ class OutlineReader {
         delete_version_after,
       }));
     }
-    const found = await scan(this.#api, kvPath(mount, "metadata", ""), {
-      attempt: (folder, list) => this.#unread.attempt(path + folder, list),
-    });
-    this.#mounts.push({ mount, names: (found.body.data?.["keys"] ?? []) as readonly string[] });
+    this.#mounts.push({ mount, names: await secretNames(this.#api, mount, this.#unread) });
   }
 
   async #authMethod(mount: string, info: MountInfo): Promise<void> {
@@ -139,7 +123,7 @@ class OutlineReader {
     const reason =
       collections === undefined
         ? `Strongroom has no ${kind} of this type`
-        : `Strongroom has this ${kind}, but this command does not copy it. Enable and configure it again`;
+        : `Strongroom has this ${kind}, but an export does not copy it. An import from this server does`;
     this.#leftOut.push({ what: `${path} (${type})`, names: [], reason });
     await this.#collections(path, collections ?? [], ` of ${path}`);
   }

@@ -28,10 +28,10 @@ export class ServerSource implements Source {
   }
 
   async *secrets(mount: KvMount, names: readonly string[]): AsyncIterable<ReadSecret> {
-    for (const name of names) yield { name, read: () => this.#secret(mount, name) };
+    for (const name of names) yield { name, read: () => this.secret(mount, name) };
   }
 
-  async #secret(mount: KvMount, name: string): Promise<Secret | undefined> {
+  async secret(mount: KvMount, name: string): Promise<Secret | undefined> {
     if (!mount.versioned) {
       const { status, json } = await this.#get(kvPath(mount, "data", name));
       return status === 404 ? undefined : { name, data: json?.data ?? {} };

@@ -21,7 +21,7 @@ const PASSWORD_BYTES = 32;
 
 /** Older names of a role's or user's settings, with the current ones. A server shows one only if it was written last. */
 const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
-  ...["policies", "ttl", "max_ttl", "period", "num_uses", "bound_cidrs"].map(
+  ...["policies", "ttl", "max_ttl", "explicit_max_ttl", "period", "num_uses", "bound_cidrs"].map(
     (name) => [name, `token_${name}`] as const,
   ),
   ["bound_cidr_list", "secret_id_bound_cidrs"],
@@ -48,7 +48,8 @@ export class ServerTarget implements Target {
   }
 
   async namesIn(mount: KvMount): Promise<ReadonlySet<string> | undefined> {
-    const path = `sys/mounts/${mount.path.slice(0, -1)}`;
+    const { namespace = "" } = mount;
+    const path = `${namespace}sys/mounts/${mount.path.slice(namespace.length, -1)}`;
     const { status, json } = await this.#api.call({ method: "GET", path }, [400, 404]);
     if (status !== 200) return undefined;
     const { type, options } = (json?.data ?? {}) as {
@@ -100,8 +101,27 @@ export class ServerTarget implements Target {
       if (status < 300) return json?.warnings ?? [];
       if (status !== 413) this.#restores = false;
     }
-    await this.#writeVersions(mount, secret, exists);
+    const current = exists ? await this.#continuable(mount, secret) : 0;
+    if (current !== undefined) await this.#writeVersions(mount, secret, current);
     return [];
+  }
+
+  /** Makes the secret `found` equal to `secret`. Its versions stay if the source continues them. */
+  protected async replaceSecret(mount: KvMount, secret: Secret, found: Secret): Promise<void> {
+    if ("data" in secret || "data" in found) {
+      await this.#put(kvPath(mount, "data", secret.name), "data" in secret ? secret.data : {});
+      return;
+    }
+    const path = kvPath(mount, "metadata", secret.name);
+    const continues = Object.entries(found.versions).every(([number, { data }]) => {
+      const wanted = secret.versions[number]?.data;
+      return wanted === undefined
+        ? Number(number) <= lastVersion(secret)
+        : canonicalJson(data ?? null) === canonicalJson(wanted);
+    });
+    if (continues) await this.#put(path, settingsOf(secret));
+    else await this.#api.call({ method: "DELETE", path });
+    await this.#writeVersions(mount, secret, continues ? lastVersion(found) : 0);
   }
 
   async finish(): Promise<Source> {
@@ -112,14 +132,11 @@ export class ServerTarget implements Target {
    * Writes version after version, so that they keep their numbers. An existing secret gets the versions that it lacks after
    * an interruption or a change at the source, but only if those that it has are the same.
    */
-  async #writeVersions(mount: KvMount, secret: VersionedSecret, exists: boolean): Promise<void> {
+  async #writeVersions(mount: KvMount, secret: VersionedSecret, current: number): Promise<void> {
     const path = (section: string): string => kvPath(mount, section, secret.name);
-    const { max_versions, cas_required, delete_version_after, custom_metadata, versions } = secret;
-    const settings = { max_versions, cas_required, delete_version_after, custom_metadata: custom_metadata ?? {} };
-    const current = exists ? await this.#continuable(mount, secret) : 0;
-    if (current === undefined) return;
-    if (current === 0) await this.#put(path("metadata"), settings);
-    const last = Math.max(0, ...Object.keys(versions).map(Number));
+    const { versions } = secret;
+    if (current === 0) await this.#put(path("metadata"), settingsOf(secret));
+    const last = lastVersion(secret);
     for (let number = current + 1; number <= last; number++) {
       await this.#put(path("data"), { data: versions[number]?.data ?? {}, options: { cas: number - 1 } });
     }
@@ -146,6 +163,14 @@ export class ServerTarget implements Target {
   }
 }
 
-function withoutOlderNames(body: Entry["body"]): Entry["body"] {
+function settingsOf({ max_versions, cas_required, delete_version_after, custom_metadata }: VersionedSecret): object {
+  return { max_versions, cas_required, delete_version_after, custom_metadata: custom_metadata ?? {} };
+}
+
+function lastVersion({ versions }: VersionedSecret): number {
+  return Math.max(0, ...Object.keys(versions).map(Number));
+}
+
+export function withoutOlderNames(body: Entry["body"]): Entry["body"] {
   return Object.fromEntries(Object.entries(body).filter(([name]) => !Object.hasOwn(body, OLDER_NAMES.get(name) ?? "")));
 }

@@ -46,7 +46,11 @@ export function isComplete({ leftOut }: Plan, { different, failed }: Outcome): b
 }
 
 /** Plans the copy of the selection. Throws `LocalError` if a selected part does not exist. */
-export async function planTransfer(source: Source, target: Target, selection: Selection): Promise<Plan> {
+export async function planTransfer(
+  source: Pick<Source, "outline">,
+  target: Target,
+  selection: Selection,
+): Promise<Plan> {
   const outline = await source.outline(selection);
   selection.requireMatches();
   const leftOut = [...outline.leftOut];
@@ -153,6 +157,7 @@ async function verify(
       const secret = await failures.attempt(mount.path + name, read);
       if (secret !== undefined && digestOf(secret) === digests.get(mount.path + name)) {
         unverified.delete(name);
+        target.verified?.(mount.path + name, digestOf(secret));
         verified++;
       }
       bar.add();

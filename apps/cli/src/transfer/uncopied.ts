@@ -1,6 +1,6 @@
 /**
- * What a server can hold that a transfer does not copy, and where to find it. To copy one of these kinds, move its row to a
- * reader of `server-outline.ts`.
+ * What a server can hold that `export` does not copy, and where to find it. `import` from a server copies these kinds, by
+ * the tables in `move/`.
  */
 
 type Body = Readonly<Record<string, unknown>>;

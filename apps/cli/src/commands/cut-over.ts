@@ -1,0 +1,53 @@
+/** `cut-over`: ends the pause of the static roles that `import` has brought. */
+import { type Command, defineCommand } from "../command.ts";
+import { EXIT } from "../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { print } from "../output/output.ts";
+import { Failures } from "../transfer/failures.ts";
+import { inventoryOf, UNAVAILABLE } from "../transfer/move/inventory.ts";
+import { put } from "../transfer/move/kind.ts";
+import { PacedApi } from "../transfer/paced-api.ts";
+import { listed, reasonLines } from "../transfer/report.ts";
+import { Selection } from "../transfer/selection.ts";
+
+export const cutOver: Command = defineCommand({
+  usage: "[options]",
+  description: `Ends the pause of the static roles of the database and LDAP engines, in this namespace and below it. Each role begins a new period, and then rotates here.
+
+Stop the old server, or delete its static roles, before this command: two servers that rotate one password lock each other's clients out. If the old server may have rotated since the last \`import -replace\`, add -rotate.
+
+  strongroom cut-over -plan
+  strongroom cut-over -only=database/`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    plan: { kind: "switch", help: "List the paused roles, and change nothing." },
+    only: { kind: "list", value: "PATH", help: "Only this mount or namespace. May be given more than once." },
+    rotate: { kind: "switch", help: "Also rotate each password now." },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const format = formatFrom(context, flags.format);
+    const api = new PacedApi(connectionFrom(context, flags), 0);
+    const selection = new Selection(flags.only);
+    const { items, unread } = await inventoryOf(api, selection, ({ pauses }) => pauses === true);
+    selection.requireMatches();
+    const paused = [...items.values()].filter(({ kind, body }) => kind.pauses && body["paused"] === true);
+    const failures = new Failures(unread, UNAVAILABLE);
+    for (const { path, mount, name } of flags.plan ? [] : paused) {
+      await failures.attempt(path, async () => {
+        await put(api, path, { paused: false });
+        if (flags.rotate) await put(api, `${mount}rotate-role/${name}`, {});
+      });
+    }
+    const roles = paused.map(({ path }) => path).filter((path) => !failures.reasons.has(path));
+    const data = { [flags.plan ? "paused" : "resumed"]: roles, failed: Object.fromEntries(failures.reasons) };
+    const table = (): string =>
+      (paused.length === 0 ? "No static role is paused.\n" : "") +
+      listed(flags.plan ? "Paused" : "Rotating here from now on", roles, roles.length) +
+      listed("Failed", reasonLines(failures.reasons));
+    await print(context, format, { body: { data }, table });
+    return failures.reasons.size === 0 ? EXIT.ok : EXIT.remote;
+  },
+});

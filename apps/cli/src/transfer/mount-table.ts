@@ -1,0 +1,37 @@
+/** The mounts of a server with Vault's API. */
+import { RemoteError } from "../errors.ts";
+import type { PacedApi } from "./paced-api.ts";
+
+export interface MountInfo {
+  readonly type: string;
+  readonly description: string;
+  readonly options: Readonly<Record<string, string>> | null;
+  readonly config: Readonly<Record<string, unknown>>;
+}
+
+/** The types of the mounts that each server has by itself. */
+export const BUILT_IN: RegExp = /^(?:ns_)?(?:cubbyhole|identity|system|token|agent_registry)$/;
+/** The folder of the mounts in which `import` keeps its record. They are never transferred. */
+export const RECORD_MOUNTS = "strongroom-import/";
+
+export interface MountTable {
+  readonly table: readonly (readonly [path: string, info: MountInfo])[];
+  /** Present if the table has only the mounts that the token can use. */
+  readonly denied?: { readonly path: string; readonly reason: string };
+}
+
+/** `namespace` is "", or ends with a slash. Throws `RemoteError`. */
+export async function mountTable(api: PacedApi, category: "auth" | "secret", namespace = ""): Promise<MountTable> {
+  const path = `${namespace}sys/${category === "auth" ? "auth" : "mounts"}`;
+  const request = { method: "GET", path } as const;
+  const response = await api.call(request, [403]);
+  const denied = response.status === 403 && { path, reason: api.failure(request, response).reason };
+  // Every valid token may see the mounts that it can use. That is enough for those that -only names.
+  const visible = denied && (await api.call({ method: "GET", path: `${namespace}sys/internal/ui/mounts` }));
+  const table: unknown = visible ? visible.json?.data?.[category] : response.json?.data;
+  if (typeof table !== "object" || table === null) {
+    throw new RemoteError(`The response of ${api.address} to ${path} is not a list of mounts.`, response.status);
+  }
+  const mounts = (Object.entries(table) as [string, MountInfo][]).filter(([at]) => !at.startsWith(RECORD_MOUNTS));
+  return { table: mounts, ...(denied && { denied }) };
+}

@@ -1,0 +1,139 @@
+/** The policies and identities of one server, and the access that Strongroom's evaluator gives them. */
+import {
+  type CompiledAcl,
+  compileAcl,
+  DEFAULT_POLICY,
+  NO_IDENTITY,
+  type Policy,
+  PolicyParseError,
+  parsePolicy,
+  ROOT_POLICY,
+  renderTemplate,
+  type TemplateContext,
+} from "@strongroom/policy";
+import { type Body, type Item, type Kind, strings } from "./kind.ts";
+import { ENTITIES, ENTITY_ALIASES, GROUP_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
+
+/** A policy is named by its path, which includes its namespace. */
+export function policyPath(namespace: string, name: string): string {
+  return `${namespace}sys/${POLICY.path}${name.toLowerCase()}`;
+}
+
+/** The policies that a role, user, entity or group names. A login also gets `default`. */
+export function policiesOf({ kind, namespace, body }: Item): readonly string[] {
+  const names = ["token_policies", "policies", "allowed_policies", "unregistered_user_policies"].flatMap((field) =>
+    strings(typeof body[field] === "string" ? body[field].split(",") : body[field]),
+  );
+  if (kind.stage === "login" && body["token_no_default_policy"] !== true) names.push(DEFAULT_POLICY);
+  return names.filter((name) => name !== "").map((name) => policyPath(namespace, name.trim()));
+}
+
+export class AccessModel {
+  readonly #items: ReadonlyMap<string, Item>;
+  readonly #byKind: ReadonlyMap<Kind, readonly Item[]>;
+  /** The groups that each entity or group is a direct member of, by ID. */
+  readonly #parents = new Map<string, Item[]>();
+  readonly #aliases: ReadonlyMap<unknown, readonly Item[]>;
+  readonly #parsed = new Map<string, Policy | undefined>();
+
+  constructor(items: ReadonlyMap<string, Item>) {
+    this.#items = items;
+    this.#byKind = Map.groupBy(items.values(), ({ kind }) => kind);
+    this.#aliases = Map.groupBy(
+      [...this.all(ENTITY_ALIASES), ...this.all(GROUP_ALIASES)],
+      ({ body }) => body["canonical_id"],
+    );
+    for (const group of this.all(GROUPS)) {
+      for (const id of ["member_entity_ids", "member_group_ids", "login_members"].flatMap((f) =>
+        strings(group.body[f]),
+      )) {
+        this.#parents.set(id, [...(this.#parents.get(id) ?? []), group]);
+      }
+    }
+  }
+
+  all(kind: Kind): readonly Item[] {
+    return this.#byKind.get(kind) ?? [];
+  }
+
+  /** The entities, and the groups whose members an auth method names. */
+  principals(): readonly Item[] {
+    return [...this.all(ENTITIES), ...this.all(GROUPS).filter(({ body }) => body["type"] === "external")];
+  }
+
+  aliasesOf({ id }: Item): readonly Item[] {
+    return this.#aliases.get(id) ?? [];
+  }
+
+  /** The given entities and groups, and all groups that they belong to. */
+  withGroups(members: readonly Item[]): readonly Item[] {
+    const found = new Set(members);
+    for (const { id = "" } of found) for (const group of this.#parents.get(id) ?? []) found.add(group);
+    return [...found];
+  }
+
+  textOf(path: string): string | undefined {
+    return this.#items.get(path)?.body["policy"] as string | undefined;
+  }
+
+  /** The rules have the namespace in their paths. Undefined if the policy is absent, or Strongroom cannot parse it. */
+  policy(path: string): Policy | undefined {
+    const item = this.#items.get(path);
+    if (item !== undefined && !this.#parsed.has(path))
+      this.#parsed.set(path, parsed(item, String(item.body["policy"])));
+    return this.#parsed.get(path);
+  }
+
+  /** Returns the capabilities on a path, and a path that each rule of the policies matches. */
+  access(policies: readonly string[], members: readonly Item[]): Access {
+    if (policies.includes(policyPath("", ROOT_POLICY))) return { paths: [], on: () => [ROOT_POLICY] };
+    const entity = members.find(({ kind }) => kind === ENTITIES);
+    const identity = entity === undefined ? NO_IDENTITY : this.#identity(entity, members);
+    return accessOf(
+      [...new Set(policies)].flatMap((path) => this.policy(path) ?? []),
+      identity,
+    );
+  }
+
+  #identity(entity: Item, members: readonly Item[]): TemplateContext {
+    const named = ({ id = "", body }: Item) => ({ id, name: String(body["name"]), metadata: mapOf(body["metadata"]) });
+    const aliases = this.aliasesOf(entity).map(
+      (alias) =>
+        [
+          String(alias.body["mount_accessor"]),
+          { ...named(alias), customMetadata: mapOf(alias.body["custom_metadata"]) },
+        ] as const,
+    );
+    const groups = members.filter(({ kind }) => kind === GROUPS).map(named);
+    return { entity: { ...named(entity), aliases: new Map(aliases) }, groups };
+  }
+}
+
+export interface Access {
+  readonly paths: readonly string[];
+  on(path: string): readonly string[];
+}
+
+export function accessOf(policies: readonly Policy[], identity: TemplateContext = NO_IDENTITY): Access {
+  const acl: CompiledAcl = compileAcl(policies, identity);
+  const patterns = policies.flatMap(({ rules }) =>
+    rules.flatMap(({ template }) => renderTemplate(template, identity) ?? []),
+  );
+  const paths = patterns.map((pattern) => pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, "~any"));
+  return { paths, on: (path) => acl.capabilities(path).filter((name) => name !== "deny") };
+}
+
+export function parsed({ name, namespace }: Pick<Item, "name" | "namespace">, text: string): Policy | undefined {
+  try {
+    const policy = parsePolicy(name, text);
+    const rules = policy.rules.map((rule) => ({ ...rule, template: [namespace, ...rule.template] }));
+    return { ...policy, rules };
+  } catch (error) {
+    if (error instanceof PolicyParseError) return undefined;
+    throw error;
+  }
+}
+
+function mapOf(value: unknown): ReadonlyMap<string, string> {
+  return new Map(Object.entries((value ?? {}) as Body).map(([name, text]) => [name, String(text)]));
+}

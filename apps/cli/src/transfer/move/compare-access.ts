@@ -1,0 +1,190 @@
+/** Compares what each entity, role and user may do at both ends, on the paths that their policies name. */
+import { Failures } from "../failures.ts";
+import type { PacedApi } from "../paced-api.ts";
+import { type Access, AccessModel, policiesOf, policyPath } from "./access-model.ts";
+import type { Copier, Ends } from "./copier.ts";
+import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
+import { type Body, get, type Item, put, strings } from "./kind.ts";
+import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
+
+/** The number of tokens in each namespace that are looked up, to find those that can speak for a subject. */
+const TOKENS_MAX = 200;
+const NOTHING: Access = { paths: [], on: () => [] };
+
+export interface Difference {
+  readonly subject: string;
+  readonly path: string;
+  readonly capabilities: readonly string[];
+  readonly judged_by: "evaluator" | "source";
+}
+
+export interface AccessReport {
+  /** The number of subjects for which the source itself answered, through a token that existed. */
+  readonly by_source: number;
+  /** The number of subjects for which Strongroom's evaluator read the source's policies. */
+  readonly by_evaluator: number;
+  readonly gains: readonly Difference[];
+  readonly losses: readonly Difference[];
+}
+
+/** A login, an entity or external group, or an entity that logs in. */
+interface Subject {
+  readonly login?: Item;
+  readonly principal?: Item;
+}
+
+export async function compareAccess(ends: Ends, copier: Copier): Promise<AccessReport> {
+  const source = new AccessModel(ends.from.items);
+  const target = new AccessModel(afterLogins(ends, copier));
+  const subjects = subjectsOf(source, ends);
+  const tokens = await tokensOf(ends.source, new Set(subjects.map(namespaceOf)));
+  const [gains, losses]: [Difference[], Difference[]] = [[], []];
+  let bySource = 0;
+  for (const subject of subjects) {
+    const { login, principal } = subject;
+    const there = accessAt(source, subject);
+    const [loginHere, principalHere] = [login, principal].map((item) => item && copier.found(item));
+    const isLinked = login === undefined || principal === undefined || isLinkedHere(subject, source, copier);
+    const exists = login === undefined ? principalHere !== undefined : loginHere !== undefined;
+    const counterpart = {
+      ...(loginHere && { login: loginHere }),
+      ...(principalHere && isLinked && { principal: principalHere }),
+    };
+    const here = exists ? accessAt(target, counterpart) : NOTHING;
+    // The path at the source, by the path here.
+    const paths = new Map([
+      ...here.paths.map((path) => [path, copier.ids.backward(path)] as const),
+      ...there.paths.map((path) => [copier.ids.inPolicy(path), path] as const),
+    ]);
+    const namespace = namespaceOf(subject);
+    const accessor =
+      there === NOTHING ? undefined : tokens.get(tokenKey(principal?.id, login ? policiesOf(login) : []));
+    const answers = accessor
+      ? await answersOf(ends.source, { namespace, accessor, paths: [...paths.values()] })
+      : undefined;
+    if (answers) bySource++;
+    for (const [path, original] of paths) {
+      const [before, after] = [answers?.get(original) ?? there.on(original), here.on(path)];
+      if (before.includes("root")) continue;
+      const about = {
+        subject: labelOf(subject),
+        path: path.replaceAll("~any", "*"),
+        judged_by: answers ? "source" : "evaluator",
+      } as const;
+      const [gained, lost] = [
+        after.filter((name) => !before.includes(name)),
+        before.filter((name) => !after.includes(name)),
+      ];
+      if (gained.length > 0) gains.push({ ...about, capabilities: gained });
+      if (lost.length > 0 && here !== NOTHING) losses.push({ ...about, capabilities: lost });
+    }
+    // The root policy names no path.
+    if (here.on("").includes("root") && !there.on("").includes("root")) {
+      gains.push({ subject: labelOf(subject), path: "*", capabilities: ["root"], judged_by: "evaluator" });
+    }
+  }
+  return { by_source: bySource, by_evaluator: subjects.length - bySource, gains, losses };
+}
+
+/** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */
+function afterLogins({ from, to }: Ends, copier: Copier): ReadonlyMap<string, Item> {
+  const items = new Map(to.items);
+  const source = new AccessModel(from.items);
+  const add = (item: Item, more: Body): void => {
+    const found = copier.found(item);
+    if (found !== undefined) items.set(found.path, { ...found, body: { ...found.body, ...more } });
+  };
+  for (const alias of source.all(ENTITY_ALIASES)) add(alias, { metadata: alias.body["metadata"] });
+  for (const group of source.all(GROUPS)) {
+    if (!source.aliasesOf(group).some((alias) => copier.found(alias) !== undefined)) continue;
+    add(group, { login_members: strings(group.body["login_members"]).flatMap((id) => copier.ids.get(id) ?? []) });
+  }
+  return items;
+}
+
+function subjectsOf(source: AccessModel, { from }: Ends): readonly Subject[] {
+  const all = [...from.items.values()].filter(({ kind }) => kind.stage === "login");
+  const logins = Map.groupBy(all, ({ mount }) => mount);
+  const mounts = new Map(source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));
+  const owners = new Map(all.map((login) => [login.mount + ownerOf(login), login]));
+  const subjects: Subject[] = all.map((login) => ({ login }));
+  for (const principal of source.principals()) {
+    if (principal.selected) subjects.push({ principal });
+    for (const { body } of source.aliasesOf(principal)) {
+      const mount = mounts.get(String(body["mount_accessor"])) ?? "";
+      const own = principal.kind === ENTITIES ? owners.get(mount + String(body["name"]).toLowerCase()) : undefined;
+      const shared = own ? [own] : (logins.get(mount) ?? []).filter((login) => ownerOf(login) === undefined);
+      for (const login of shared) subjects.push({ login, principal });
+    }
+  }
+  return subjects;
+}
+
+/** The name of the only alias that logs in with a user or an AppRole. */
+function ownerOf({ kind, name, body }: Item): string | undefined {
+  return (
+    kind.path === "users/" ? name : body["secret_id_ttl"] === undefined ? undefined : String(body["role_id"])
+  )?.toLowerCase();
+}
+
+/** True if the login leads to the counterpart of its entity or group. */
+function isLinkedHere({ login, principal }: Subject, source: AccessModel, copier: Copier): boolean {
+  const mount = source.all(AUTH_MOUNTS).find((each) => mountPathOf(each) === login?.mount);
+  const aliases = principal
+    ? source.aliasesOf(principal).filter(({ body }) => body["mount_accessor"] === mount?.id)
+    : [];
+  return aliases.every((alias) => copier.found(alias)?.body["canonical_id"] === copier.ids.get(principal?.id));
+}
+
+function accessAt(model: AccessModel, { login, principal }: Subject): Access {
+  if (principal?.body["disabled"] === true) return NOTHING;
+  const members = principal === undefined ? [] : model.withGroups([principal]);
+  return model.access([...(login ? [login] : []), ...members].flatMap(policiesOf), members);
+}
+
+function namespaceOf({ login, principal }: Subject): string {
+  return (login ?? principal)?.namespace ?? "";
+}
+
+function labelOf({ login, principal }: Subject): string {
+  const who =
+    principal &&
+    `${principal.kind === GROUPS ? "group" : "entity"} ${principal.namespace}${String(principal.body["name"])}`;
+  return [who, login?.path].filter((part) => part !== undefined).join(" through ");
+}
+
+function tokenKey(entity: unknown, policies: readonly string[]): string {
+  return JSON.stringify([entity || "", [...new Set(policies)].sort()]);
+}
+
+/** The accessors of existing tokens, by their entity and policies. Looking them up changes nothing. */
+async function tokensOf(api: PacedApi, namespaces: ReadonlySet<string>): Promise<ReadonlyMap<string, string>> {
+  const tokens = new Map<string, string>();
+  for (const namespace of namespaces) {
+    const path = `${namespace}auth/token/accessors`;
+    const listed = await optional(() => get(api, path, "LIST"));
+    for (const accessor of strings(listed?.["keys"]).slice(0, TOKENS_MAX)) {
+      const token = await optional(() => put(api, `${namespace}auth/token/lookup-accessor`, { accessor }));
+      const policies = strings(token?.["policies"]).map((name) => policyPath(namespace, name));
+      if (policies.length > 0) tokens.set(tokenKey(token?.["entity_id"], policies), accessor);
+    }
+  }
+  return tokens;
+}
+
+async function answersOf(
+  api: PacedApi,
+  { namespace, accessor, paths }: { namespace: string; accessor: string; paths: readonly string[] },
+): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
+  const inside = paths.filter((path) => path.startsWith(namespace)).map((path) => path.slice(namespace.length));
+  const data = await optional(() => put(api, `${namespace}sys/capabilities-accessor`, { accessor, paths: inside }));
+  const answered = inside.filter((path) => Array.isArray(data?.[path]));
+  return (
+    data && new Map(answered.map((path) => [namespace + path, strings(data[path]).filter((name) => name !== "deny")]))
+  );
+}
+
+/** Undefined if the source refuses the request. The evaluator then answers. */
+function optional<T>(work: () => Promise<T>): Promise<T | undefined> {
+  return new Failures(undefined, UNAVAILABLE).attempt("request", work);
+}

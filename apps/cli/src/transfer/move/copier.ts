@@ -1,0 +1,308 @@
+/** Brings one object at a time to the destination, unless that would overwrite a change made there. */
+import { randomBytes } from "node:crypto";
+import { Failures } from "../failures.ts";
+import type { PacedApi } from "../paced-api.ts";
+import { predictedRefusal } from "../refusals.ts";
+import { Ids } from "./ids.ts";
+import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
+import { type Body, type Item, type Kind, pick, put, without } from "./kind.ts";
+import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
+import type { ImportRecord } from "./record.ts";
+import { differences, isSet, normal } from "./settings.ts";
+import { AUTH_MOUNTS, MOUNTS, POLICY } from "./system-kinds.ts";
+import { mayRestrict, Writable } from "./writable.ts";
+
+/**
+ * `default`: both ends have what every server has. `new` and `changed` occur only in a plan. `withheld`: it could move, but
+ * would grant more than at the source.
+ */
+export type State = "changed" | "default" | "different" | "equal" | "failed" | "left out" | "new" | "withheld";
+
+export interface Result {
+  readonly state: State;
+  readonly reason?: string;
+  /** Fields with a value that the destination does not have. */
+  readonly lost?: readonly string[];
+  /** It lacks references to objects that are not at the destination. */
+  readonly partial?: boolean;
+}
+
+export interface Ends {
+  readonly source: PacedApi;
+  readonly target: PacedApi;
+  readonly from: Inventory;
+  /** Follows the writes. */
+  readonly to: Inventory;
+  readonly record: ImportRecord;
+  readonly replace: boolean;
+}
+
+export interface CopyOptions {
+  /** Replaces settings of the source. A later run takes it back. */
+  readonly override?: Body | undefined;
+  /** Changes an earlier copy without `-replace`. */
+  readonly force?: boolean;
+  /** The reason for which the object must not be written. */
+  readonly withhold?: string | undefined;
+}
+
+interface Wanted {
+  readonly body: Body;
+  readonly lost: readonly string[];
+  readonly partial: boolean;
+}
+
+export class Copier {
+  readonly ids: Ids;
+  /** By the path at the source. */
+  readonly results: Map<string, Result> = new Map();
+  readonly #ends: Ends;
+  readonly #plans: boolean;
+  readonly #writable: Writable;
+  /** The path at the destination, by the path at the source. */
+  readonly #paths = new Map<string, string>();
+  readonly #claimed = new Set<string>();
+  readonly #byKey = new Map<string, string[]>();
+  readonly #mounts = new Map<string, Item>();
+  /** Why the static roles of a mount wait. Each attempt with a wrong password brings the account closer to a lockout. */
+  readonly #waiting = new Map<string, string>();
+
+  constructor(ends: Ends, { plans }: { readonly plans: boolean }) {
+    this.#ends = ends;
+    this.#plans = plans;
+    this.#writable = new Writable(ends.target);
+    this.ids = new Ids([...ends.from.items.values()].flatMap(({ id }) => id ?? []));
+    for (const item of ends.to.items.values()) {
+      if (item.kind.byId)
+        this.#byKey.set(keyOf(item, item.body), [...(this.#byKey.get(keyOf(item, item.body)) ?? []), item.path]);
+    }
+    for (const item of ends.from.items.values()) {
+      if (isMount(item.kind)) this.#mounts.set(mountPathOf(item), item);
+      const earlier = ends.record.get(item.path)?.path;
+      if (earlier !== undefined && ends.to.items.has(earlier)) this.#pair(item, earlier);
+    }
+  }
+
+  /** The counterpart of an object of the source. */
+  found(item: Item): Item | undefined {
+    return this.#ends.to.items.get(item.kind.byId ? (this.#paths.get(item.path) ?? "") : item.path);
+  }
+
+  async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
+    const failures = new Failures(undefined, UNAVAILABLE);
+    const done = await failures.attempt(item.path, () => this.#copy(item, options));
+    const result = done ?? { state: "failed", reason: failures.reasons.get(item.path) ?? "" };
+    if (done === undefined && item.kind.pauses && item.kind.path === "static-role/") {
+      this.#waiting.set(item.mount, `The directory must accept the engine's password first, and ${item.path} failed`);
+    }
+    this.results.set(item.path, result);
+    return result;
+  }
+
+  async #copy(item: Item, options: CopyOptions): Promise<Result> {
+    const { kind } = item;
+    const { record, to } = this.#ends;
+    const translated = this.ids.translate(without(item.body, [...(kind.computed ?? []), kind.id ?? ""]));
+    const found = this.#match(item, translated.body);
+    if (
+      isMount(kind) &&
+      found !== undefined &&
+      differences(found.body, pick(item.body, ["type", "version"])).length > 0
+    ) {
+      return { state: "failed", reason: "the path has a mount of another type here" };
+    }
+    if (found?.id !== undefined && item.id !== undefined) this.ids.pair({ source: item.id, target: found.id });
+    const obstacle = this.#obstacle(item, found, translated.missing);
+    if (obstacle !== undefined && found === undefined) return obstacle;
+
+    const earlier = record.get(item.path);
+    const wanted = await this.#wanted(item, found, { ...translated.body, ...options.override });
+    const partial = translated.dropped.length > 0 || translated.missing.length > 0 || options.override !== undefined;
+    const isDefault = isDefaultOf(item, item.body);
+    if (found !== undefined && differences(found.body, wanted.body).length === 0 && !wanted.lost.some(mayRestrict)) {
+      if (!item.selected) return { state: "equal" };
+      this.#remember(item, found, { partial });
+      const isBuiltIn =
+        isDefault && (!isMount(kind) || item.body["type"] === "token") && earlier?.created === undefined;
+      return { state: isBuiltIn ? "default" : "equal", lost: wanted.lost, partial };
+    }
+    if (obstacle !== undefined) return obstacle;
+    if (!item.selected) return { state: "left out", reason: "-only excludes it" };
+    if (isDefault && kind.clusterWide && (found === undefined || earlier === undefined)) return { state: "default" };
+    const restricting = wanted.lost.filter(mayRestrict);
+    if (restricting.length > 0) {
+      return { state: "withheld", reason: `Strongroom lacks its settings ${restricting.join(", ")}` };
+    }
+    const unread = [...to.unread, ...to.unknown].find(([path]) => `${item.path}/`.startsWith(`${path}/`));
+    if (unread !== undefined) return { state: "failed", reason: unread[1] };
+    const kept = this.#keeps(item, found, options);
+    if (kept !== undefined) return { state: "different", reason: kept, partial };
+    if (options.withhold !== undefined) return { state: "withheld", reason: options.withhold };
+    if (!this.#plans) return this.#write(item, found, { ...wanted, partial });
+    const refusal = predictedRefusal(
+      item.path.slice(item.namespace.length),
+      kind === POLICY ? { kind: "policy", path: item.path, body: item.body } : undefined,
+    );
+    return refusal === undefined ? { state: found ? "changed" : "new" } : { state: "failed", reason: refusal };
+  }
+
+  #match(item: Item, body: Body): Item | undefined {
+    if (item.kind.byId !== undefined && !this.#paths.has(item.path)) {
+      const path = this.#byKey.get(keyOf(item, { ...item.body, ...body }))?.find((each) => !this.#claimed.has(each));
+      if (path !== undefined) this.#pair(item, path);
+    }
+    return this.found(item);
+  }
+
+  #pair(item: Item, path: string): void {
+    this.#paths.set(item.path, path);
+    this.#claimed.add(path);
+  }
+
+  #obstacle(item: Item, found: Item | undefined, missing: readonly string[]): Result | undefined {
+    const leftOut = (reason: string | undefined): Result | undefined =>
+      reason === undefined ? undefined : { state: "left out", reason };
+    const { kind, body } = item;
+    const type = String(body["type"]);
+    if (kind === MOUNTS && !ENGINE_KINDS.has(type)) return leftOut(`Strongroom has no engine of the type ${type}`);
+    if (kind === AUTH_MOUNTS && type !== "token" && !AUTH_KINDS.has(type)) {
+      return leftOut(`Strongroom has no auth method of the type ${type}`);
+    }
+    const mount = this.#mounts.get(item.mount);
+    const mounted = mount && this.results.get(mount.path)?.state;
+    if (mount !== undefined && (mounted === "failed" || (mounted !== "new" && this.found(mount) === undefined))) {
+      return leftOut("Its mount did not arrive");
+    }
+    if (!this.#plans && kind !== POLICY && missing.length > 0)
+      return leftOut("It refers to an object that did not arrive");
+    if (found === undefined && kind.pauses && this.#waiting.has(item.mount))
+      return leftOut(this.#waiting.get(item.mount));
+    return leftOut(kind.obstacle?.(body, item));
+  }
+
+  async #wanted(item: Item, found: Item | undefined, settings: Body): Promise<Omit<Wanted, "partial">> {
+    const { kind } = item;
+    // A mount that was here before keeps its description, and a role that rotates here has its own password.
+    const isOwnMount = isMount(kind) && found !== undefined && this.#ends.record.get(item.path)?.created === undefined;
+    const rotates = kind.pauses === true && found !== undefined && found.body["paused"] !== true;
+    const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? ["password"] : [];
+    const body = without(settings, own);
+    if (kind.write !== undefined || (this.#plans && found === undefined)) return { body, lost: [] };
+    const split = await this.#writable.split(kind, found?.path ?? creationPath(item), body);
+    // A field that cannot be written is not lost if it has the same value here.
+    return { body: split.body, lost: differences(found?.body ?? {}, pick(body, split.unknown)) };
+  }
+
+  /** The reason for which the destination stays as it is. */
+  #keeps(item: Item, found: Item | undefined, { force = false }: CopyOptions): string | undefined {
+    const { record, replace } = this.#ends;
+    const earlier = record.get(item.path);
+    if (found === undefined) return earlier === undefined ? undefined : "it was deleted here";
+    if (earlier === undefined) {
+      const isUntouched = isDefaultOf(item, found.body) || this.#isBlank(found);
+      return isUntouched ? undefined : "it was made here";
+    }
+    if (earlier.digest !== this.#digest(found)) return "it was changed here";
+    if (item.kind.replacesAll && item.kind.secrets?.(item.body).length) {
+      return "it was changed at the source, and writing it would remove its secret here";
+    }
+    return replace || force || earlier.partial ? undefined : "it was changed at the source; -replace brings the change";
+  }
+
+  /** True if a single object still has the settings that its mount was created with. */
+  #isBlank(found: Item): boolean {
+    return this.#ends.record.get(`${found.path}?default`)?.digest === this.#digest(found);
+  }
+
+  async #write(item: Item, found: Item | undefined, { body, lost, partial }: Wanted): Promise<Result> {
+    const { kind } = item;
+    const { source, target, to, record } = this.#ends;
+    const isFirst = found === undefined || (item.name === "" && record.get(item.path) === undefined);
+    const secrets = (kind.secrets?.(item.body) ?? []).filter(
+      (name) => isFirst && kind.placeholders && name !== "private_key",
+    );
+    const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
+    let id: unknown;
+    if (kind.write !== undefined) id = await kind.write({ source, target, item, body, found });
+    else {
+      const request = { ...body, ...kind.fixed, ...placeholders, ...(kind.pauses && isFirst && { paused: true }) };
+      const data = await put(target, found?.path ?? creationPath(item), request);
+      id = data["id"] ?? data["method_id"];
+    }
+    if (secrets.includes("bindpass")) this.#waiting.set(item.mount, "Enter the directory's bindpass, and import again");
+    const name = kind.byId === undefined ? item.name : (found?.name ?? String(id));
+    const stored = await readItem(target, kind, { ...item, name, path: item.mount + kind.path + name }, true);
+    if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };
+    const changed = differences(stored.body, body);
+    if (
+      found === undefined &&
+      item.name !== "" &&
+      kind.byId === undefined &&
+      !isMount(kind) &&
+      changed.some(mayRestrict)
+    ) {
+      await target.call({ method: "DELETE", path: stored.path });
+      return { state: "withheld", reason: `Strongroom stores its settings ${changed.join(", ")} differently` };
+    }
+    to.items.set(stored.path, stored);
+    this.#pair(item, stored.path);
+    if (item.id !== undefined && stored.id !== undefined) this.ids.pair({ source: item.id, target: stored.id });
+    this.#remember(item, stored, { partial, created: isMount(kind) && found === undefined });
+    if (isMount(kind) && found === undefined) await this.#rememberDefaults(item);
+    if (changed.length > 0)
+      return { state: "different", reason: `Strongroom stores ${changed.join(", ")} differently` };
+    return { state: "equal", lost: differences(stored.body, pick(item.body, lost)), partial };
+  }
+
+  /** Records a single object as untouched, so that a run after an interruption tells it from an operator's settings. */
+  async rememberDefault(item: Item): Promise<void> {
+    const { target, record } = this.#ends;
+    const blank = await readItem(target, item.kind, item, true);
+    if (blank !== undefined) record.set(`${item.path}?default`, { digest: this.#digest(blank) });
+  }
+
+  async #rememberDefaults(mount: Item): Promise<void> {
+    const path = mountPathOf(mount);
+    for (const item of this.#ends.from.items.values()) {
+      if (item.mount === path && item.name === "") await this.rememberDefault(item);
+    }
+    await this.#ends.record.save();
+  }
+
+  #remember(item: Item, stored: Item, { partial, created }: { partial: boolean; created?: boolean }): void {
+    if (this.#plans) return;
+    const { record } = this.#ends;
+    const { kind } = item;
+    record.set(`${item.path}?default`, undefined);
+    record.set(item.path, {
+      digest: this.#digest(stored),
+      base: item.mount + kind.path,
+      ...(stored.path !== item.path && { path: stored.path }),
+      ...(partial && { partial }),
+      ...((created || record.get(item.path)?.created) && { created: true }),
+      ...((kind.stage === "login" || kind.stage === "alias" || kind === AUTH_MOUNTS) && { login: true }),
+    });
+  }
+
+  #digest({ path, kind, body }: Item): string {
+    const settings = Object.entries(without(body, [...(kind.computed ?? []), "last_update_time"]));
+    const set = settings.filter(([, value]) => isSet(value)).map(([name, value]) => [name, normal(value, name)]);
+    return this.#ends.record.digest(path, Object.fromEntries(set));
+  }
+}
+
+function isMount(kind: Kind): boolean {
+  return kind === MOUNTS || kind === AUTH_MOUNTS;
+}
+
+function isDefaultOf({ kind, name }: Item, body: Body): boolean {
+  return kind.isDefault?.(body, name) ?? (name === "" && !Object.values(body).some(isSet));
+}
+
+function creationPath({ kind, mount, path }: Item): string {
+  return kind.byId === undefined ? path : mount + kind.byId.path;
+}
+
+function keyOf({ kind, mount }: Item, body: Body): string {
+  return JSON.stringify([mount, kind.path, kind.byId?.key(body)]);
+}

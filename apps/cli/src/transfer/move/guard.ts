@@ -1,0 +1,194 @@
+/** Decides what must not arrive usable, because something that restricted it at the source is not at the destination. */
+import type { Policy } from "@strongroom/policy";
+import { AccessModel, accessOf, parsed, policiesOf } from "./access-model.ts";
+import type { Copier, Ends } from "./copier.ts";
+import { mountPathOf } from "./inventory.ts";
+import { type Item, strings } from "./kind.ts";
+import { isSet } from "./settings.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, GROUPS, POLICY } from "./system-kinds.ts";
+
+/** The paths that say who has which access. The group is the namespace, or the auth mount. */
+const ACCESS_RULES =
+  /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))|^((?:.*\/)?auth\/.*?\/)(?:config|crls|groups|users$)/;
+
+export class Guard {
+  /** Why no login may arrive, by the path of a namespace or an auth mount. */
+  readonly closed: Map<string, string> = new Map();
+  readonly #ends: Ends;
+  readonly #copier: Copier;
+  readonly #source: AccessModel;
+  readonly #target: AccessModel;
+  readonly #unsafe = new Map<string, boolean>();
+  readonly #restricting = new Map<string, boolean>();
+  readonly #plainPolicies = new Map<string, Policy | undefined>();
+  /** True if a template of some policy denies, so that any name or metadata may restrict. */
+  readonly #deniesByTemplate: boolean;
+
+  /** Judges the destination after policies, entities, groups and MFA have been copied. */
+  constructor(ends: Ends, copier: Copier) {
+    this.#ends = ends;
+    this.#copier = copier;
+    this.#source = new AccessModel(ends.from.items);
+    this.#target = new AccessModel(ends.to.items);
+    this.#deniesByTemplate = this.#source
+      .all(POLICY)
+      .some(({ path }) =>
+        this.#source
+          .policy(path)
+          ?.rules.some(({ pattern, capabilities }) => pattern.includes("{{") && capabilities.has("deny")),
+      );
+    for (const path of [...ends.from.unread.keys(), ...ends.from.unknown.keys()]) {
+      const [match, namespace, mount] = ACCESS_RULES.exec(path) ?? [];
+      if (match !== undefined) this.closed.set(namespace ?? mount ?? "", `${path} could not be read`);
+    }
+    for (const item of ends.from.items.values()) if (item.kind.stage === "identity") this.note(item);
+  }
+
+  /** Closes what `item` restricts, if it did not arrive. */
+  note(item: Item): void {
+    if (this.#arrived(item)) return;
+    const reason = `${item.path} is not the same here`;
+    if (item.kind.restricts)
+      this.closed.set(item.mount === `${item.namespace}sys/` ? item.namespace : item.mount, reason);
+    if (item.kind !== ENFORCEMENTS) return;
+    const named = [...strings(item.body["auth_method_accessors"]), ...strings(item.body["auth_method_types"])];
+    for (const mount of this.#source.all(AUTH_MOUNTS)) {
+      const isNamed = named.includes(mount.id ?? "") || named.includes(String(mount.body["type"]));
+      if (isNamed && mount.namespace.startsWith(item.namespace)) this.closed.set(mountPathOf(mount), reason);
+    }
+  }
+
+  /** Why an entity, or a member of an external group, would have more access here. */
+  hazardOf(principal: Item): string | undefined {
+    const found = this.#copier.found(principal);
+    // An entity's external groups are judged by themselves.
+    const external = (group: Item): boolean => group !== principal && group.body["type"] === "external";
+    const all = this.#source.withGroups([principal]);
+    const viaLogin = this.#source.withGroups(all.filter(external)).flatMap((group) => this.#copier.found(group) ?? []);
+    const here = found === undefined ? [] : [...this.#target.withGroups([found]), ...viaLogin];
+    const [there, held] = [all, here].map((members) => new Set(members.flatMap(policiesOf))) as [
+      Set<string>,
+      Set<string>,
+    ];
+    const policy =
+      [...held].find((path) => this.#isUnsafe(path) || !there.has(path)) ??
+      [...there].find((path) => !held.has(path) && this.#restricts(path));
+    if (policy !== undefined) return `it would gain access through a difference in the policy ${policy}`;
+    if (principal.body["disabled"] === true && found?.body["disabled"] !== true) return "it is disabled at the source";
+    const isWhole = all.every((member) => here.some((each) => each === this.#copier.found(member)));
+    if (this.#deniesByTemplate && !(isWhole && all.every((member) => this.#arrived(member)))) {
+      return "it or one of its groups is not the same here, and a policy denies by template";
+    }
+    const enforcement = this.#enforcementsOf(all).find((each) => !this.#arrived(each) || !isWhole);
+    return enforcement && `${enforcement.path} would not apply to it`;
+  }
+
+  /** Closes the mounts on which a login would escape the restrictions of its entity or group. Call it after the aliases. */
+  closeLoopholes(): void {
+    const mounts = new Map(this.#source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));
+    for (const principal of this.#source.principals()) {
+      const isDisabled = this.#copier.found(principal)?.body["disabled"] === true;
+      const hazard = isDisabled ? undefined : this.hazardOf(principal);
+      const label = `the ${principal.kind === GROUPS ? "group" : "entity"} ${String(principal.body["name"])}`;
+      for (const alias of this.#source.aliasesOf(principal)) {
+        const isLinked = this.#copier.found(alias)?.body["canonical_id"] === (this.#copier.found(principal)?.id ?? "");
+        const lost = !isLinked && (isDisabled || this.#isRestricted(principal));
+        const reason =
+          hazard === undefined ? lost && `the alias of ${label} did not arrive` : `${label} can log in, and ${hazard}`;
+        const mount = mounts.get(String(alias.body["mount_accessor"]));
+        if (reason && mount !== undefined) this.closed.set(mount, reason);
+      }
+    }
+  }
+
+  /** Why a role, a user or the settings of a directory must not be written. */
+  objection(login: Item): string | undefined {
+    const closed = [...this.closed].find(([path]) => login.mount.startsWith(path));
+    if (closed !== undefined) return closed[1];
+    const namesAny = login.kind.path.startsWith("cel/") || isSet(login.body["allowed_policies_glob"]);
+    const all = (): readonly string[] =>
+      [...this.#source.all(POLICY), ...this.#target.all(POLICY)].flatMap(({ namespace, path }) =>
+        namespace === login.namespace ? path : [],
+      );
+    const policy = (namesAny ? all() : policiesOf(login)).find((path) => this.#isUnsafe(path));
+    return policy && `the policy ${policy} is not the same here`;
+  }
+
+  #arrived(item: Item): boolean {
+    const { state } = this.#copier.results.get(item.path) ?? {};
+    return state === "equal" || state === "default";
+  }
+
+  #isRestricted(principal: Item): boolean {
+    const all = this.#source.withGroups([principal]);
+    return (
+      this.#deniesByTemplate ||
+      (principal.kind === ENTITIES && principal.body["disabled"] === true) ||
+      this.#enforcementsOf(all).length > 0 ||
+      all.flatMap(policiesOf).some((path) => this.#restricts(path))
+    );
+  }
+
+  #enforcementsOf(members: readonly Item[]): readonly Item[] {
+    return this.#source.all(ENFORCEMENTS).filter(({ body }) => {
+      const ids = [...strings(body["identity_entity_ids"]), ...strings(body["identity_group_ids"])];
+      return members.some(({ id = "" }) => ids.includes(id));
+    });
+  }
+
+  /** True if a holder of the policy may have more access with the text that it has here. */
+  #isUnsafe(path: string): boolean {
+    const policy = this.#ends.from.items.get(path) ?? this.#ends.to.items.get(path);
+    if (policy !== undefined && !this.#unsafe.has(path))
+      this.#unsafe.set(path, this.#gains(policy, this.#target.textOf(path)));
+    return this.#unsafe.get(path) === true;
+  }
+
+  /** True if a holder of the policy may have more access without it. */
+  #restricts(path: string): boolean {
+    const policy = this.#ends.from.items.get(path);
+    if (policy !== undefined && !this.#restricting.has(path))
+      this.#restricting.set(path, this.#gains(policy, undefined));
+    return this.#restricting.get(path) === true;
+  }
+
+  /**
+   * True if `replacement` may grant more than the source's policy, alone or beside any other one. Not only `deny` restricts:
+   * a specific rule overrides the wider rule of another policy.
+   */
+  #gains(policy: Item, replacement: string | undefined): boolean {
+    const original = this.#source.textOf(policy.path);
+    const translated = this.#copier.ids.inPolicy(original ?? "");
+    if (translated.trim() === (replacement ?? "").trim()) return false;
+    const [before, after] = [translated, replacement ?? ""].map((text) => withoutTemplates(policy, text));
+    if (before === undefined || after === undefined) return true;
+    const limits = ({ rules }: Policy): readonly string[] =>
+      rules.flatMap((rule) => {
+        const parameters = [rule.allowedParameters, rule.deniedParameters].map((values) => [...(values ?? [])]);
+        const all = [...parameters, rule.requiredParameters, rule.minWrappingTtlSeconds, rule.maxWrappingTtlSeconds];
+        return all.some(isSet) || rule.capabilities.has("deny")
+          ? [JSON.stringify([rule.pattern, all, rule.capabilities.has("deny")])]
+          : [];
+      });
+    if (limits(before).some((limit) => !limits(after).includes(limit))) return true;
+    const others = this.#source.all(POLICY).filter(({ path }) => path !== policy.path);
+    return [[], ...others.map((other) => this.#plain(other))].some((beside) => {
+      const [there, here] = [accessOf([before, ...beside]), accessOf([after, ...beside])];
+      return [...there.paths, ...here.paths].some((path) =>
+        here.on(path).some((name) => !there.on(path).includes(name)),
+      );
+    });
+  }
+
+  #plain(policy: Item): readonly Policy[] {
+    const { path, body } = policy;
+    if (!this.#plainPolicies.has(path)) this.#plainPolicies.set(path, withoutTemplates(policy, String(body["policy"])));
+    return [this.#plainPolicies.get(path) ?? []].flat();
+  }
+}
+
+/** Parses a policy with each template in the place of a name of its own. */
+function withoutTemplates(policy: Item, text: string): Policy | undefined {
+  if (text.trim() === "") return { name: policy.name, text, rules: [] };
+  return parsed(policy, text.replace(/\{\{\s{0,8}(identity\.[^{}\s]{1,500})\s{0,8}\}\}/g, "$1"));
+}

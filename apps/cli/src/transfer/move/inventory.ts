@@ -1,0 +1,173 @@
+/** Reads the objects of a server, in its namespace and in all below it. Both ends of an import are read in this way. */
+import { isImmutablePolicy } from "@strongroom/policy";
+import { Failures } from "../failures.ts";
+import type { KvMount } from "../items.ts";
+import { BUILT_IN, mountTable } from "../mount-table.ts";
+import type { PacedApi } from "../paced-api.ts";
+import { POLICIES, type Selection } from "../selection.ts";
+import { withoutOlderNames } from "../server-target.ts";
+import { type Body, get, type Item, type Kind, type Place, strings } from "./kind.ts";
+import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
+import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, TOKEN_ROLES } from "./system-kinds.ts";
+
+/** Vault responds with 500 to many requests that concern only one object. */
+export const UNAVAILABLE = 502;
+
+export interface Inventory {
+  /** By path, in the order of the tables. */
+  readonly items: Map<string, Item>;
+  /** The paths that could not be read or listed, with the reasons. */
+  readonly unread: ReadonlyMap<string, string>;
+  /** The same for what was read only to judge access. */
+  readonly unknown: ReadonlyMap<string, string>;
+  readonly kvMounts: readonly KvMount[];
+  /** The folders and single objects that were selected and read. */
+  readonly covered: ReadonlySet<string>;
+}
+
+/** Throws `RemoteError` if the server is unavailable, is not a server of this API, or does not know the token. */
+export async function inventoryOf(
+  api: PacedApi,
+  selection: Selection,
+  reads: (kind: Kind) => boolean = () => true,
+): Promise<Inventory> {
+  const reader = new InventoryReader(api, selection, reads);
+  await reader.readNamespace("", false);
+  return reader.inventory;
+}
+
+/** The path that the objects of a mount begin with. */
+export function mountPathOf({ kind, namespace, name }: Item): string {
+  return `${namespace}${kind === AUTH_MOUNTS ? "auth/" : ""}${name}/`;
+}
+
+/** Reads one object. Undefined if it does not exist. */
+export async function readItem(api: PacedApi, kind: Kind, place: Place, selected: boolean): Promise<Item | undefined> {
+  const { mount, name, path } = place;
+  let data: Body | undefined = {};
+  if (kind.table !== undefined) {
+    const table = kind.table((await get(api, mount + kind.path.slice(0, -1))) ?? {});
+    data = table[name] ?? table[`${name}/`];
+  } else if (kind.path !== "issuers/" && (kind.obstacle === undefined || kind.body !== undefined)) {
+    data = await get(api, path);
+  }
+  if (data === undefined) return undefined;
+  // A namespace also lists the MFA methods of the root, which are not its own.
+  if (data["namespace_id"] === "root" && (api.inNamespace || place.namespace !== "")) return undefined;
+  const more = await kind.more?.((inMount) => get(api, mount + inMount), name, data);
+  return itemOf(kind, place, { ...data, ...more }, selected);
+}
+
+function itemOf(kind: Kind, { namespace, mount, name, path }: Place, data: Body, selected: boolean): Item {
+  const id = kind.id === undefined ? undefined : String(data[kind.id]);
+  return { kind, namespace, mount, name, path, id, selected, body: withoutOlderNames(kind.body?.(data) ?? data) };
+}
+
+class InventoryReader {
+  readonly inventory: Inventory;
+  readonly #api: PacedApi;
+  readonly #selection: Selection;
+  readonly #reads: (kind: Kind) => boolean;
+  readonly #unread = new Failures(undefined, UNAVAILABLE);
+  readonly #unknown = new Failures(undefined, UNAVAILABLE);
+  readonly #kvMounts: KvMount[] = [];
+  readonly #covered = new Set<string>();
+
+  constructor(api: PacedApi, selection: Selection, reads: (kind: Kind) => boolean) {
+    this.#reads = reads;
+    this.#api = api;
+    this.#selection = selection;
+    const [unread, unknown] = [this.#unread.reasons, this.#unknown.reasons];
+    this.inventory = { items: new Map(), unread, unknown, kvMounts: this.#kvMounts, covered: this.#covered };
+  }
+
+  /** `whole`: `-only` names the namespace, or one above it. */
+  async readNamespace(namespace: string, whole: boolean): Promise<void> {
+    const selects = (place: string): boolean =>
+      this.#selection.includes(place === POLICIES && namespace !== "" ? `${namespace}${place}/` : namespace + place) ||
+      whole;
+    const judgesAccess =
+      whole || this.#selection.mayInclude((place) => /(?:^|\/)(?:auth|identity|policies)(?:\/|$)/.test(place));
+    await this.#mounts(namespace, MOUNTS, selects);
+    if (judgesAccess) await this.#mounts(namespace, AUTH_MOUNTS, selects);
+    const builtIn = [
+      ["identity/", "identity/", IDENTITY_KINDS],
+      [POLICIES, "sys/", [POLICY]],
+      ["sys/", "sys/", SYSTEM_KINDS],
+    ] as const;
+    for (const [place, mount, kinds] of builtIn) {
+      const selected = selects(place);
+      for (const kind of kinds) {
+        const concernsAccess = kind.restricts ?? (place !== "sys/" && kind.stage !== undefined);
+        if (selected || (judgesAccess && concernsAccess))
+          await this.#kind(kind, { namespace, mount: namespace + mount }, selected);
+      }
+    }
+    await this.#namespaces(namespace, { whole, listed: selects("sys/") });
+  }
+
+  async #namespaces(namespace: string, { whole, listed }: { whole: boolean; listed: boolean }): Promise<void> {
+    const folder = `${namespace}sys/namespaces`;
+    const failures = listed ? this.#unread : new Failures(undefined, UNAVAILABLE);
+    for (const key of strings((await failures.attempt(folder, () => get(this.#api, folder, "LIST")))?.["keys"])) {
+      const [child, name] = [namespace + key, key.slice(0, -1)];
+      const all = this.#selection.includes(child) || whole;
+      const enters = all || this.#selection.mayInclude((place) => place.startsWith(child));
+      if (!enters && !listed) continue;
+      await this.#item(NAMESPACES, { namespace, mount: `${namespace}sys/`, name, path: `${folder}/${name}` }, true);
+      if (enters) await this.#unread.attempt(child, () => this.readNamespace(child, all));
+    }
+  }
+
+  async #mounts(namespace: string, kind: Kind, selects: (place: string) => boolean): Promise<void> {
+    const prefix = kind === AUTH_MOUNTS ? "auth/" : "";
+    const { table, denied } = await mountTable(this.#api, kind === AUTH_MOUNTS ? "auth" : "secret", namespace);
+    if (denied !== undefined && this.#selection.isEverything) this.#unread.reasons.set(denied.path, denied.reason);
+    for (const [at, info] of table) {
+      const isToken = prefix !== "" && at === "token/";
+      if (BUILT_IN.test(info.type) && !isToken) continue;
+      const selected = selects(prefix + at);
+      const name = at.slice(0, -1);
+      const place = { namespace, mount: `${namespace}sys/`, name, path: `${namespace}sys/${kind.path}${name}` };
+      const item = itemOf(kind, place, { ...info }, selected);
+      this.inventory.items.set(item.path, item);
+      if (!selected) continue;
+      const [type, mount] = [String(item.body["type"]), mountPathOf(item)];
+      const versioned = item.body["version"] === "2";
+      if (type === "kv") this.#kvMounts.push({ path: mount, versioned, namespace });
+      if (type === "kv" && !versioned) continue;
+      const kinds = isToken ? [TOKEN_ROLES] : (prefix === "" ? ENGINE_KINDS : AUTH_KINDS).get(type);
+      for (const each of kinds ?? []) await this.#kind(each, { namespace, mount }, true);
+    }
+    if (denied === undefined && this.#selection.isEverything) this.#covered.add(`${namespace}sys/${kind.path}`);
+  }
+
+  async #kind(kind: Kind, at: Pick<Place, "mount" | "namespace">, selected: boolean): Promise<void> {
+    if (!this.#reads(kind)) return;
+    if (kind.clusterWide && (this.#api.inNamespace || at.namespace !== "")) return;
+    const base = at.mount + kind.path;
+    const names = kind.path.endsWith("/") ? await this.#names(kind, base, selected) : [""];
+    if (selected) this.#covered.add(base);
+    const wanted = names.filter((name) => kind !== POLICY || !isImmutablePolicy(name));
+    for (const name of wanted) await this.#item(kind, { ...at, name, path: base + name }, selected);
+  }
+
+  async #names(kind: Kind, folder: string, selected: boolean): Promise<readonly string[]> {
+    const path = folder.slice(0, -1);
+    const failures = selected ? this.#unread : this.#unknown;
+    const data = (await failures.attempt(path, () => get(this.#api, path, kind.table ? "GET" : "LIST"))) ?? {};
+    if (kind.table !== undefined) return Object.keys(kind.table(data)).map((name) => name.replace(/\/$/, ""));
+    const names: string[] = [];
+    for (const key of strings(data["keys"])) {
+      const below = key.endsWith("/") ? await this.#names(kind, folder + key, selected) : [""];
+      for (const name of below) names.push(key + name);
+    }
+    return names;
+  }
+
+  async #item(kind: Kind, place: Place, selected: boolean): Promise<void> {
+    const failures = selected ? this.#unread : this.#unknown;
+    const item = await failures.attempt(place.path, () => readItem(this.#api, kind, place, selected));
+    if (item !== undefined) this.inventory.items.set(item.path, item);
+  }
+}

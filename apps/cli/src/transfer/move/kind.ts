@@ -1,0 +1,102 @@
+/** How a kind of object is found, read and written. The tables are in `system-kinds.ts` and `mount-kinds.ts`. */
+import type { PacedApi } from "../paced-api.ts";
+
+export type Body = Readonly<Record<string, unknown>>;
+
+/**
+ * The order of writing. An object depends only on those of earlier stages, and on earlier rows of its table. Restrictions
+ * arrive before the logins that they restrict, and quotas last, because they would slow the import.
+ */
+export type Stage = "alias" | "identity" | "last" | "login" | "mount" | "namespace" | "setting";
+
+export interface Kind {
+  /** A plural for the report. */
+  readonly what: string;
+  /** Path below the mount. With a slash at the end it is listed; otherwise it is a single object. */
+  readonly path: string;
+  /** The default is `setting`. */
+  readonly stage?: Stage;
+  /** Finds all objects, by name, in the response to a GET of `path`, in place of a list. */
+  readonly table?: (data: Body) => Readonly<Record<string, Body>>;
+  /** Belongs to the whole cluster, so a namespace has none. */
+  readonly clusterWide?: true;
+  /** Fields of a response that are no settings. */
+  readonly computed?: readonly string[];
+  /** Turns a response into the settings, in the form of a request. */
+  readonly body?: (data: Body) => Body;
+  /** Reads settings that other endpoints have. */
+  readonly more?: (read: (pathInMount: string) => Promise<Body | undefined>, name: string, data: Body) => Promise<Body>;
+  /** The field with an ID that the server chooses, and that other objects refer to. */
+  readonly id?: string;
+  /** Objects are listed by their IDs. They are created at `path`, and recognized by `key` at the other end. */
+  readonly byId?: { readonly path: string; readonly key: (body: Body) => unknown };
+  /** True for the settings that a server has before an operator changes them. */
+  readonly isDefault?: (body: Body, name: string) => boolean;
+  /** The fields that a server never hands out. */
+  readonly secrets?: (body: Body) => readonly string[];
+  /** The object cannot be created without its secrets, and gets random ones that are discarded. */
+  readonly placeholders?: true;
+  /** A write replaces all fields, and so would remove secrets that an operator has entered. */
+  readonly replacesAll?: true;
+  /** Further fields of each write. */
+  readonly fixed?: Body;
+  /** Another server rotates the password until the cut-over. */
+  readonly pauses?: true;
+  /** Without the object, the logins of its mount, or of its namespace for `sys/`, would have more access. */
+  readonly restricts?: true;
+  /** Why the object cannot move. Without `body`, such objects are only listed, and not read. */
+  readonly obstacle?: (body: Body, item: Place) => string | undefined;
+  /** What an operator must enter or issue again, with the command. */
+  readonly credential?: (body: Body, item: Place) => string | undefined;
+  /** Writes what a single request to its path cannot. All settings are passed on. Returns the ID of a new object. */
+  readonly write?: (write: Write) => Promise<string | undefined> | Promise<void>;
+}
+
+export interface Place {
+  /** Relative to the namespace of the command: "", or a path with a slash at the end. */
+  readonly namespace: string;
+  /** The mount, with the namespace and with a slash at the end. */
+  readonly mount: string;
+  readonly name: string;
+  readonly path: string;
+}
+
+export interface Item extends Place {
+  readonly kind: Kind;
+  readonly body: Body;
+  readonly id: string | undefined;
+  /** False if `-only` excludes the object, which is then read only to judge access. */
+  readonly selected: boolean;
+}
+
+export interface Write {
+  readonly source: PacedApi;
+  readonly target: PacedApi;
+  readonly item: Item;
+  readonly body: Body;
+  /** The object at the destination. */
+  readonly found: Item | undefined;
+}
+
+export function strings(value: unknown): readonly string[] {
+  return Array.isArray(value) ? value.map(String) : [];
+}
+
+export function without(body: Body, names: readonly string[]): Body {
+  return Object.fromEntries(Object.entries(body).filter(([name]) => !names.includes(name)));
+}
+
+export function pick(body: Body, names: readonly string[]): Body {
+  return Object.fromEntries(Object.entries(body).filter(([name]) => names.includes(name)));
+}
+
+/** Writes `body`, and returns the data of the response. */
+export async function put(api: PacedApi, path: string, body: Body): Promise<Body> {
+  return (await api.call({ method: "PUT", path, body: JSON.stringify(body) })).json?.data ?? {};
+}
+
+/** Returns undefined if the object or the endpoint does not exist. Servers also say so with 400 and 405. */
+export async function get(api: PacedApi, path: string, method: "GET" | "LIST" = "GET"): Promise<Body | undefined> {
+  const { status, json } = await api.call({ method, path }, method === "GET" ? [400, 404, 405] : [404, 405]);
+  return status === 200 ? (json?.data ?? undefined) : undefined;
+}

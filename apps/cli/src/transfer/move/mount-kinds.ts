@@ -1,0 +1,325 @@
+/** The kinds of objects in each type of secrets engine and auth method. */
+import { RemoteError } from "../../errors.ts";
+import { type Body, get, type Kind, pick, put, strings, without } from "./kind.ts";
+import { command, isSet, writeCommand } from "./settings.ts";
+
+const settings = (path: string, more?: Partial<Kind>): Kind => ({ what: "settings", path, ...more });
+const roles = (path: string, more?: Partial<Kind>): Kind => ({ what: "roles", path, ...more });
+const logins = (path: string, more?: Partial<Kind>): Kind => roles(path, { stage: "login", ...more });
+/** The settings of an auth method, which may bind an issuer or a host. */
+const loginSettings = (path: string, more?: Partial<Kind>): Kind => settings(path, { restricts: true, ...more });
+const manual = (what: string, path: string, obstacle: NonNullable<Kind["obstacle"]>): Kind => ({
+  what,
+  path,
+  obstacle,
+});
+
+/** The secrets whose public companions are set. */
+const secretsWith =
+  (companions: Readonly<Record<string, string>>) =>
+  (body: Body): readonly string[] =>
+    Object.entries(companions).flatMap(([secret, companion]) => (isSet(body[companion]) ? [secret] : []));
+
+/** Vault's own schedule for the credential of a connection. Strongroom rotates it only on request. */
+const ROOT_ROTATION = ["last_bind_password_rotation", "disable_automated_rotation"];
+const DIRECTORY: Partial<Kind> = {
+  computed: ROOT_ROTATION,
+  secrets: secretsWith({ bindpass: "binddn" }),
+  placeholders: true,
+};
+const AWS_KEYS: Partial<Kind> = {
+  computed: ROOT_ROTATION,
+  secrets: secretsWith({ secret_key: "access_key" }),
+  placeholders: true,
+};
+
+const staticRoles = (path: string, credentials: string): Kind => ({
+  what: "static roles",
+  path,
+  pauses: true,
+  computed: ["last_vault_rotation", "next_vault_rotation", "skip_import_rotation", "paused"],
+  // The password belongs to the active one of two users.
+  body: ({ active_username: active, ...data }) =>
+    active === undefined || active === data["username"]
+      ? data
+      : { ...data, username: active, alternate_username: data["username"] },
+  more: async (read, name) => pick((await read(credentials + name)) ?? {}, ["password"]),
+  credential: (body, { mount, name }) =>
+    isSet(body["password"])
+      ? undefined
+      : `The role has no credential until it rotates. After the cut-over: ${command("write", "-f", `${mount}rotate-role/${name}`)}`,
+});
+
+const DATABASE: readonly Kind[] = [
+  {
+    what: "connections",
+    path: "config/",
+    computed: [...ROOT_ROTATION, "plugin_version", "running_plugin_version", "verify_connection"],
+    body: ({ connection_details: details, root_credentials_rotate_statements: statements, ...data }) => ({
+      ...data,
+      ...without((details ?? {}) as Body, ["backend"]),
+      root_rotation_statements: statements,
+    }),
+    fixed: { verify_connection: false },
+    placeholders: true,
+    secrets: secretsWith({ password: "username", private_key: "tls_certificate" }),
+    credential: ({ connection_url: url }, { path }) =>
+      /:(?:\*{5}|x{5})@/.test(String(url))
+        ? `The source hides the password in the URL: ${writeCommand(path, {}, ["connection_url"])}`
+        : undefined,
+  },
+  roles("roles/"),
+  staticRoles("static-roles/", "static-creds/"),
+];
+
+const LDAP: readonly Kind[] = [
+  settings("config", DIRECTORY),
+  roles("role/"),
+  staticRoles("static-role/", "static-cred/"),
+  {
+    ...manual(
+      "libraries",
+      "library/",
+      (body, { path }) => `Creating it rotates its passwords. After the cut-over: ${writeCommand(path, body)}`,
+    ),
+    body: (data) => data,
+  },
+];
+
+const ISSUER_SETTINGS = [
+  "issuer_name",
+  "leaf_not_after_behavior",
+  "usage",
+  "enable_aia_url_templating",
+  "issuing_certificates",
+  "crl_distribution_points",
+  "delta_crl_distribution_points",
+  "ocsp_servers",
+];
+
+const PKI: readonly Kind[] = [
+  {
+    what: "issuers",
+    path: "issuers/",
+    id: "issuer_id",
+    byId: { path: "issuers/import/cert", key: ({ certificate }) => String(certificate).trim() },
+    computed: ["has_key"],
+    more: async (read, name) => {
+      const data = (await read(`issuer/${name}`)) ?? {};
+      const usage = String(data["usage"]).split(",").sort().join();
+      return { ...pick(data, ["certificate", "issuer_id", ...ISSUER_SETTINGS]), usage, has_key: isSet(data["key_id"]) };
+    },
+    obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
+    write: async ({ target, item, body, found }) => {
+      const imported = found
+        ? {}
+        : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"] });
+      const id = found?.id ?? Object.keys(imported["mapping"] ?? {})[0];
+      await put(target, `${item.mount}issuer/${id}`, pick(body, ISSUER_SETTINGS));
+      return id;
+    },
+    credential: (body, { mount }) =>
+      body["has_key"] === true
+        ? `The issuer signs nothing without its private key: ${writeCommand(`${mount}keys/import`, {}, ["pem_bundle"])}`
+        : undefined,
+  },
+  ...["issuers", "urls", "cluster", "crl", "auto-tidy"].map((name) => settings(`config/${name}`)),
+  roles("roles/", {
+    body: (data) => ({ ...data, signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0) }),
+  }),
+  roles("cel/roles/", { what: "CEL roles" }),
+  settings("config/acme"),
+  manual(
+    "revoked certificates",
+    "certs/revoked/",
+    (_body, { mount }) =>
+      `Only an issuer with its key revokes. Then repeat for each: ${writeCommand(`${mount}revoke`, {}, ["certificate"])}`,
+  ),
+  manual("private keys", "keys/", () => "The source does not hand them out. Import your copy, or make a new issuer"),
+  manual("keys of ACME accounts", "eab/", () => "The source does not hand them out. Issue new ones"),
+];
+
+/** The time at which each version of a transit key was made, which tells two keys of one name apart. */
+function versionsOf(keys: unknown): Body {
+  const seconds = (key: unknown): unknown =>
+    typeof key === "object" ? Math.floor(Date.parse(String((key as Body)["creation_time"])) / 1000) : key;
+  return Object.fromEntries(Object.entries(keys ?? {}).map(([number, key]) => [number, seconds(key)]));
+}
+
+const TRANSIT: readonly Kind[] = [
+  {
+    what: "keys",
+    path: "keys/",
+    body: (data) => ({
+      ...pick(data, [
+        "type",
+        "derived",
+        "exportable",
+        "allow_plaintext_backup",
+        "deletion_allowed",
+        "auto_rotate_period",
+      ]),
+      ...pick(data, ["latest_version", "min_decryption_version", "min_encryption_version", "soft_deleted"]),
+      versions: versionsOf(data["keys"]),
+    }),
+    obstacle: (body, { mount }) =>
+      body["exportable"] === true && body["allow_plaintext_backup"] === true
+        ? undefined
+        : `The source does not hand them out, so their ciphertexts do not open here. To allow it for good, write exportable=true and allow_plaintext_backup=true to ${mount}keys/NAME/config there`,
+    write: async ({ source, target, item, body, found }) => {
+      const [old, next] = [found?.body["versions"] ?? {}, body["versions"]] as [Body, Body];
+      const shared = Object.keys(old).filter((number) => number in next);
+      if (found !== undefined && (shared.length === 0 || shared.some((number) => old[number] !== next[number]))) {
+        throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
+      }
+      const backup = (await get(source, `${item.mount}backup/${item.name}`))?.["backup"];
+      await put(target, `${item.mount}restore/${item.name}`, { backup, force: found !== undefined });
+    },
+  },
+  settings("cache-config"),
+  settings("config/keys"),
+];
+
+/** The kinds of each secrets engine, by type. The secrets of `kv` are transferred separately. */
+export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
+  [
+    "aws",
+    [
+      settings("config/root", { ...AWS_KEYS, replacesAll: true }),
+      settings("config/lease"),
+      roles("roles/"),
+      manual("static roles", "static-roles/", () => "Strongroom's AWS engine has none"),
+    ],
+  ],
+  ["database", DATABASE],
+  [
+    "kubernetes",
+    [
+      settings("config", { secrets: secretsWith({ service_account_jwt: "disable_local_ca_jwt" }), placeholders: true }),
+      roles("roles/"),
+    ],
+  ],
+  [
+    "kv",
+    [settings("config", { body: (data) => pick(data, ["max_versions", "cas_required", "delete_version_after"]) })],
+  ],
+  ["ldap", LDAP],
+  ["openldap", LDAP],
+  ["pki", PKI],
+  ["rabbitmq", [settings("config/lease"), roles("roles/")]],
+  ["ssh", [roles("roles/"), settings("config/zeroaddress")]],
+  [
+    "totp",
+    [
+      manual(
+        "keys",
+        "keys/",
+        (_body, { mount }) =>
+          `The source does not hand them out. For each: ${writeCommand(`${mount}keys/NAME`, {}, ["url"])}`,
+      ),
+    ],
+  ],
+  ["transit", TRANSIT],
+]);
+
+/** The secrets of a mount whose object cannot be read at all, by the type of the engine: the path and its fields. */
+export const UNREADABLE: ReadonlyMap<string, readonly [path: string, secrets: readonly string[]]> = new Map([
+  ["rabbitmq", ["config/connection", ["connection_uri", "username", "password"]]],
+  ["ssh", ["config/ca", ["private_key", "public_key"]]],
+]);
+
+const JWT: readonly Kind[] = [
+  loginSettings("config", {
+    computed: ["status"],
+    secrets: secretsWith({ oidc_client_secret: "oidc_client_id" }),
+    placeholders: true,
+    replacesAll: true,
+  }),
+  logins("role/"),
+  logins("cel/role/", { what: "CEL roles" }),
+];
+
+/** Every user of a directory can log in once it is configured, so the policies of its groups and users come first. */
+const mappings = (what: string): Kind =>
+  logins(`${what}/`, {
+    what: `directory ${what}`,
+    restricts: true,
+    body: ({ groups, ...data }) => ({
+      ...data,
+      ...(groups !== undefined && { groups: strings([groups].flat()).join() }),
+    }),
+  });
+
+/** The kinds of each auth method, by type. */
+export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
+  [
+    "approle",
+    [
+      logins("role/", {
+        computed: ["local_secret_ids"],
+        more: async (read, name) => (await read(`role/${name}/role-id`)) ?? {},
+        credential: (body, { path }) =>
+          body["bind_secret_id"] === false
+            ? undefined
+            : `Issue secret IDs: ${command("write", "-f", `${path}/secret-id`)}`,
+      }),
+    ],
+  ],
+  [
+    "aws",
+    [
+      loginSettings("config/client", AWS_KEYS),
+      loginSettings("config/identity"),
+      settings("config/sts/"),
+      logins("role/", { computed: ["role_id", "bound_iam_principal_id"] }),
+    ],
+  ],
+  [
+    "cert",
+    [
+      loginSettings("config"),
+      {
+        ...manual(
+          "revocation lists",
+          "crls/",
+          (_body, { mount }) =>
+            `The source hands out only serial numbers. Write each, and import again: ${writeCommand(`${mount}crls/NAME`, {}, ["crl"])}`,
+        ),
+        restricts: true,
+      },
+      logins("certs/"),
+    ],
+  ],
+  ["jwt", JWT],
+  [
+    "kerberos",
+    [
+      mappings("groups"),
+      logins("config/ldap", { what: "settings", ...DIRECTORY, restricts: true }),
+      logins("config", {
+        what: "settings",
+        body: (data) => data,
+        obstacle: (body, { path }) =>
+          `It needs its keytab. When nothing of the mount is withheld: ${writeCommand(path, body, ["keytab"])}`,
+      }),
+    ],
+  ],
+  [
+    "kubernetes",
+    [
+      loginSettings("config", {
+        computed: ["token_reviewer_jwt_set"],
+        secrets: secretsWith({ token_reviewer_jwt: "token_reviewer_jwt_set" }),
+        replacesAll: true,
+      }),
+      logins("role/"),
+    ],
+  ],
+  ["ldap", [mappings("groups"), mappings("users"), logins("config", { what: "settings", ...DIRECTORY })]],
+  ["oidc", JWT],
+  [
+    "radius",
+    [mappings("users"), logins("config", { what: "settings", secrets: () => ["secret"], placeholders: true })],
+  ],
+  ["userpass", [logins("users/", { what: "users", secrets: () => ["password"], placeholders: true })]],
+]);

@@ -1,0 +1,173 @@
+/** Imports a whole server: its objects stage by stage, its secrets, and then the comparison of access. */
+import { LocalError } from "../../errors.ts";
+import type { Terminal } from "../../input/terminal.ts";
+import { ProgressBar } from "../../output/progress-bar.ts";
+import { Failures } from "../failures.ts";
+import type { Source } from "../items.ts";
+import type { PacedApi } from "../paced-api.ts";
+import type { Selection } from "../selection.ts";
+import { secretNames } from "../server-outline.ts";
+import { ServerSource } from "../server-source.ts";
+import { type Outcome, type Plan, planTransfer, transfer } from "../transfer.ts";
+import { type AccessReport, compareAccess } from "./compare-access.ts";
+import { Copier, type Ends } from "./copier.ts";
+import { Guard } from "./guard.ts";
+import { inventoryOf } from "./inventory.ts";
+import { type Item, pick, put, type Stage } from "./kind.ts";
+import { ImportRecord } from "./record.ts";
+import { RecordedTarget } from "./recorded-target.ts";
+import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
+
+export interface MovePlan {
+  readonly ends: Ends;
+  readonly selection: Selection;
+  /** Has the state of each object, as far as it is known without writing. */
+  readonly copier: Copier;
+  readonly secrets: Plan;
+}
+
+export interface MoveOutcome {
+  readonly copier: Copier;
+  readonly secrets: Outcome;
+  readonly access: AccessReport;
+  /** The entities that arrived disabled, with the reasons. */
+  readonly disabled: ReadonlyMap<string, string>;
+  /** The logins that work here although a restriction is missing, with the reasons. */
+  readonly exposed: ReadonlyMap<string, string>;
+}
+
+const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "setting", "login", "last"];
+
+/** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
+export async function planMove(
+  { source, target, replace }: { readonly source: PacedApi; readonly target: PacedApi; readonly replace: boolean },
+  selection: Selection,
+): Promise<MovePlan> {
+  const from = await inventoryOf(source, selection);
+  selection.requireMatches();
+  const to = await inventoryOf(target, selection);
+  const name = await nameOf(source);
+  if (name === (await nameOf(target))) {
+    throw new LocalError("The source is also the destination. Set the destination with -address or -namespace.");
+  }
+  const record = new ImportRecord(target, name);
+  await record.open({ create: false });
+  const ends = { source, target, from, to, record, replace };
+  const copier = new Copier(ends, { plans: true });
+  for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
+
+  const unread = new Failures();
+  const mounts: { mount: (typeof from.kvMounts)[number]; names: readonly string[] }[] = [];
+  for (const mount of from.kvMounts) mounts.push({ mount, names: await secretNames(source, mount, unread) });
+  const outline = { entries: [], mounts, leftOut: [], unread: unread.reasons, notExported: [] };
+  const listed: Pick<Source, "outline"> = { outline: async () => outline };
+  return { ends, selection, copier, secrets: await planTransfer(listed, new RecordedTarget(ends), selection) };
+}
+
+/** Throws the error that ended the work early. After that, the same command continues. */
+export async function move({ ends, selection, secrets: plan }: MovePlan, terminal: Terminal): Promise<MoveOutcome> {
+  const { record } = ends;
+  await record.open({ create: true });
+  const copier = new Copier(ends, { plans: false });
+  const bar = new ProgressBar(terminal, "Copying settings", ends.from.items.size - itemsOf(ends, "last").length);
+  const run = async (
+    stage: Stage,
+    copy: (item: Item) => Promise<unknown> = (item) => copier.copy(item),
+  ): Promise<void> => {
+    await eachUntilComplete(itemsOf(ends, stage), copier, async (item) => {
+      if (stage !== "last" && !copier.results.has(item.path)) bar.add();
+      await copy(item);
+    });
+    await record.save();
+  };
+  const before = ends.to.items.size;
+  await run("namespace");
+  if (ends.to.items.size > before) {
+    // A new namespace has objects of its own, such as the policy `default`.
+    for (const [path, item] of (await inventoryOf(ends.target, selection)).items) ends.to.items.set(path, item);
+  }
+  await run("mount");
+  // An entity that an earlier run disabled stays so until the guard has judged it.
+  const staysDisabled = (item: Item): boolean => item.kind === ENTITIES && record.get(item.path)?.partial === true;
+  await run("identity", (item) =>
+    copier.copy(item, { override: staysDisabled(item) ? { disabled: true } : undefined }),
+  );
+
+  const guard = new Guard(ends, copier);
+  const disabled = await disableEntities(ends, copier, guard);
+  await run("alias");
+  guard.closeLoopholes();
+  await run("setting", async (item) => {
+    await copier.copy(item);
+    guard.note(item);
+  });
+  await keepCaseOfNames(ends, copier);
+  const exposed = new Map<string, string>();
+  await run("login", async (item) => {
+    const objection = guard.objection(item);
+    await copier.copy(item, { withhold: objection && `It would grant more than at the source: ${objection}` });
+    guard.note(item);
+    const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
+    if (objection !== undefined && isUsable) exposed.set(item.path, objection);
+  });
+  bar.end();
+
+  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan, terminal);
+  await record.save();
+  await run("last");
+  return { copier, secrets, disabled, exposed, access: await compareAccess(ends, copier) };
+}
+
+/** Names a namespace of a cluster, through whichever node it is reached. */
+async function nameOf(api: PacedApi): Promise<string> {
+  const { json } = await api.send({ method: "GET", path: "sys/seal-status" });
+  const id = json?.["cluster_id"];
+  return `${typeof id === "string" ? id : api.address} ${api.namespace}`;
+}
+
+/** Groups refer to groups, and the keys of OIDC to its clients, which may come later. Those are copied twice. */
+async function eachUntilComplete(
+  items: readonly Item[],
+  copier: Copier,
+  copy: (item: Item) => Promise<unknown>,
+): Promise<void> {
+  for (const item of items) await copy(item);
+  for (const item of items) if (copier.results.get(item.path)?.partial) await copy(item);
+}
+
+function itemsOf({ from }: Ends, stage: Stage): readonly Item[] {
+  const items = [...from.items.values()].filter(({ kind }) => (kind.stage ?? "setting") === stage);
+  // A policy may name the entities and groups of any namespace.
+  return [...items.filter(({ kind }) => kind !== POLICY), ...items.filter(({ kind }) => kind === POLICY)];
+}
+
+/** Disables the entities that would gain access, and enables those for which the reason is gone. */
+async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promise<ReadonlyMap<string, string>> {
+  const disabled = new Map<string, string>();
+  const aliases = [...ends.to.items.values()].filter(({ kind }) => kind === ENTITY_ALIASES);
+  const inUse = new Set(aliases.map(({ body }) => body["canonical_id"]));
+  for (const entity of ends.from.items.values()) {
+    if (entity.kind !== ENTITIES || !entity.selected) continue;
+    const hazard = guard.hazardOf(entity);
+    if (hazard === undefined) {
+      if (ends.record.get(entity.path)?.partial) await copier.copy(entity);
+      continue;
+    }
+    await copier.copy(entity, { override: { disabled: true }, force: !inUse.has(copier.found(entity)?.id) });
+    if (copier.found(entity)?.body["disabled"] === true) disabled.set(entity.path, hazard);
+  }
+  await ends.record.save();
+  return disabled;
+}
+
+/** An LDAP method folds the names of groups and users unless its settings, which come after them, say otherwise. */
+async function keepCaseOfNames(ends: Ends, copier: Copier): Promise<void> {
+  for (const item of itemsOf(ends, "login")) {
+    const isNew = item.body["case_sensitive_names"] === true && copier.found(item) === undefined;
+    if (!isNew || ends.record.get(item.path) !== undefined) continue;
+    await new Failures().attempt(item.path, async () => {
+      await put(ends.target, item.path, pick(item.body, ["case_sensitive_names"]));
+      await copier.rememberDefault(item);
+    });
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here.
+ * Its digests are keyed by a transit key that never leaves the server, so a reader cannot test guesses of a secret.
+ */
+import { createHash, createHmac, randomBytes } from "node:crypto";
+import { RemoteError } from "../../errors.ts";
+import { canonicalJson } from "../../input/exact-json.ts";
+import { RefusedError } from "../failures.ts";
+import { RECORD_MOUNTS } from "../mount-table.ts";
+import type { PacedApi } from "../paced-api.ts";
+import { get, put, strings } from "./kind.ts";
+
+const ROWS = `${RECORD_MOUNTS}record`;
+const KEYS = `${RECORD_MOUNTS}key`;
+const KEY_INPUT = Buffer.from("strongroom import record 1").toString("base64");
+
+export interface Imported {
+  /** The digest of the object at the destination, when it last equalled what the import wanted. */
+  readonly digest: string;
+  /** The path at the destination, if it is another one. */
+  readonly path?: string;
+  /** The import wrote less than the source has, and completes it without `-replace`. */
+  readonly partial?: true;
+  /** The import created this mount, so its settings are defaults until the import writes them. */
+  readonly created?: true;
+  /** Clients log in with it. */
+  readonly login?: true;
+  /** The folder or single object that it was found in; absent for a secret. */
+  readonly base?: string;
+}
+
+export class ImportRecord {
+  /** Why the record cannot be read or kept. `-replace` then keeps what it cannot judge. */
+  problem: string | undefined;
+  readonly #api: PacedApi;
+  readonly #folder: string;
+  readonly #shards = new Map<string, Map<string, Imported>>();
+  readonly #changed = new Set<string>();
+  #key: Buffer | string = randomBytes(32);
+
+  /** `source` names the source and its namespace. Each source has a record of its own. */
+  constructor(api: PacedApi, source: string) {
+    this.#api = api;
+    this.#folder = `${ROWS}/${createHash("sha256").update(source).digest("hex").slice(0, 16)}`;
+  }
+
+  /** Reads the record. With `create`, it first mounts what is missing. */
+  open({ create }: { readonly create: boolean }): Promise<void> {
+    return this.#attempt(async () => {
+      for (const [path, type] of [
+        [ROWS, "kv"],
+        [KEYS, "transit"],
+      ]) {
+        if ((await get(this.#api, `sys/mounts/${path}`)) !== undefined) continue;
+        if (!create) return;
+        await put(this.#api, `sys/mounts/${path}`, { type, description: "Record of `strongroom import`" });
+      }
+      if ((await get(this.#api, `${KEYS}/keys/record`)) === undefined) {
+        if (!create) return;
+        await put(this.#api, `${KEYS}/keys/record`, {});
+      }
+      this.#key = String((await put(this.#api, `${KEYS}/hmac/record`, { input: KEY_INPUT, key_version: 1 }))["hmac"]);
+      for (const shard of strings((await get(this.#api, this.#folder, "LIST"))?.["keys"])) {
+        const rows = (await get(this.#api, `${this.#folder}/${shard}`))?.["objects"] ?? {};
+        this.#shards.set(shard, new Map(Object.entries(rows)));
+      }
+    });
+  }
+
+  digest(path: string, content: unknown): string {
+    return createHmac("sha256", this.#key)
+      .update(canonicalJson([path, content]))
+      .digest("base64url")
+      .slice(0, 22);
+  }
+
+  /** `path` is the one at the source. */
+  get(path: string): Imported | undefined {
+    return this.#shards.get(shardOf(path))?.get(path);
+  }
+
+  set(path: string, imported: Imported | undefined): void {
+    if (JSON.stringify(this.get(path)) === JSON.stringify(imported)) return;
+    const name = shardOf(path);
+    const shard = this.#shards.get(name) ?? new Map<string, Imported>();
+    if (imported === undefined) shard.delete(path);
+    else shard.set(path, imported);
+    this.#shards.set(name, shard);
+    this.#changed.add(name);
+  }
+
+  entries(): (readonly [path: string, imported: Imported])[] {
+    return [...this.#shards.values()].flatMap((shard) => [...shard]);
+  }
+
+  save(): Promise<void> {
+    return this.#attempt(async () => {
+      for (const name of this.#changed) {
+        this.#changed.delete(name);
+        await put(this.#api, `${this.#folder}/${name}`, { objects: Object.fromEntries(this.#shards.get(name) ?? []) });
+      }
+    });
+  }
+
+  async #attempt(work: () => Promise<void>): Promise<void> {
+    if (this.problem !== undefined) return;
+    try {
+      await work();
+    } catch (error) {
+      if (!(error instanceof RemoteError) || error.status === 0 || error.status >= 500) throw error;
+      this.problem = error instanceof RefusedError ? error.reason : error.message;
+    }
+  }
+}
+
+function shardOf(path: string): string {
+  return createHash("sha256").update(path).digest("hex").slice(0, 2);
+}

@@ -1,0 +1,44 @@
+/** Compares settings that two servers spell in different ways, and writes them as commands. */
+import { parseDuration } from "@strongroom/logical";
+import { canonicalJson } from "../../input/exact-json.ts";
+import { shellQuoted } from "../../input/shell-quote.ts";
+import type { Body } from "./kind.ts";
+
+const DURATION = /^(?:\d{1,12}h)?(?:\d{1,12}m)?(?:\d{1,12}s)?$/;
+
+/** The fields of `wanted` that have another value in `found`. */
+export function differences(found: Body, wanted: Body): readonly string[] {
+  return Object.keys(wanted).filter((name) => {
+    const [a, b] = [found, wanted].map((body) => canonicalJson(normal(body[name], name) ?? null));
+    return a !== b;
+  });
+}
+
+export function isSet(value: unknown): boolean {
+  return normal(value, "") !== undefined;
+}
+
+/** Undefined for an empty value. Durations become seconds, and lists other than those of statements are sorted. */
+export function normal(value: unknown, name: string): unknown {
+  if (!value) return undefined;
+  if (typeof value === "string") return DURATION.test(value) ? parseDuration(value) || undefined : value.trim();
+  if (typeof value !== "object") return value;
+  if (Array.isArray(value)) {
+    const items = value.filter((item) => item !== "").map((item) => canonicalJson(item).replace(/(?:\\n)?"$/, '"'));
+    return items.length === 0 ? undefined : name.endsWith("statements") ? items : [...new Set(items)].sort();
+  }
+  // The members of a map count even if they are empty, as the extensions of SSH certificates are.
+  return Object.keys(value).length === 0 ? undefined : value;
+}
+
+/** A command line, with the words quoted that a shell would change. */
+export function command(...words: readonly string[]): string {
+  return ["strongroom", ...words.map((word) => (/^[\w@=/.,:-]+$/.test(word) ? word : shellQuoted(word)))].join(" ");
+}
+
+/** The command that writes `body`, and the secrets from files. */
+export function writeCommand(path: string, body: Body, secrets: readonly string[] = []): string {
+  const files = secrets.map((name) => `${name}=@FILE`);
+  if (Object.keys(body).length === 0) return command("write", path, ...files);
+  return `printf %s ${shellQuoted(JSON.stringify(body))} | ${command("write", path, "-", ...files)}`;
+}
