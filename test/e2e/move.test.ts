@@ -262,6 +262,36 @@ describe("an import of a whole server", () => {
   });
 });
 
+describe("a transit key that is exportable, but allows no backup", () => {
+  it("opens the ciphertexts and verifies the signatures of each version", async () => {
+    await there("sys/mounts/keys", { type: "transit" });
+    const context = PLAINTEXT;
+    const checks: (readonly [path: string, body: Body, result: Body])[] = [];
+    for (const type of ["aes256-gcm96", "chacha20-poly1305", "rsa-2048", "ecdsa-p384", "ed25519"]) {
+      const derived = type.startsWith("aes");
+      await there(`keys/keys/${type}`, { type, derived, exportable: true, auto_rotate_period: "8760h" });
+      for (let version = 1; version <= 2; version++) {
+        const input = { input: PLAINTEXT, ...(derived && { context }) };
+        const { hmac } = await there(`keys/hmac/${type}`, input);
+        checks.push([`verify/${type}`, { input: PLAINTEXT, hmac }, { valid: true }]);
+        if (type.startsWith("e")) {
+          const { signature } = await there(`keys/sign/${type}`, input);
+          checks.push([`verify/${type}`, { ...input, signature }, { valid: true }]);
+        } else {
+          const { ciphertext } = await there(`keys/encrypt/${type}`, {
+            plaintext: PLAINTEXT,
+            ...(derived && { context }),
+          });
+          checks.push([`decrypt/${type}`, { ciphertext, ...(derived && { context }) }, { plaintext: PLAINTEXT }]);
+        }
+        if (version === 1) await there(`keys/keys/${type}/rotate`);
+      }
+    }
+    expect(await imported("-only=keys")).toMatchObject({ different: [], failed: {}, left_out: [] });
+    for (const [path, body, result] of checks) expect(await here(`keys/${path}`, body)).toMatchObject(result);
+  });
+});
+
 describe("a restriction that cannot move", () => {
   it("leaves the members of its group disabled, until it has arrived", async () => {
     const { id } = await team("t1");

@@ -1,7 +1,7 @@
 /** The kinds of objects in each type of secrets engine and auth method. */
-import { RemoteError } from "../../errors.ts";
-import { type Body, get, type Kind, pick, put, strings, without } from "./kind.ts";
+import { type Body, type Kind, pick, put, strings, without } from "./kind.ts";
 import { command, isSet, writeCommand } from "./settings.ts";
+import { TRANSIT_KEYS } from "./transit-keys.ts";
 
 const settings = (path: string, more?: Partial<Kind>): Kind => ({ what: "settings", path, ...more });
 const roles = (path: string, more?: Partial<Kind>): Kind => ({ what: "roles", path, ...more });
@@ -139,47 +139,6 @@ const PKI: readonly Kind[] = [
   manual("keys of ACME accounts", "eab/", () => "The source does not hand them out. Issue new ones"),
 ];
 
-/** The time at which each version of a transit key was made, which tells two keys of one name apart. */
-function versionsOf(keys: unknown): Body {
-  const seconds = (key: unknown): unknown =>
-    typeof key === "object" ? Math.floor(Date.parse(String((key as Body)["creation_time"])) / 1000) : key;
-  return Object.fromEntries(Object.entries(keys ?? {}).map(([number, key]) => [number, seconds(key)]));
-}
-
-const TRANSIT: readonly Kind[] = [
-  {
-    what: "keys",
-    path: "keys/",
-    body: (data) => ({
-      ...pick(data, [
-        "type",
-        "derived",
-        "exportable",
-        "allow_plaintext_backup",
-        "deletion_allowed",
-        "auto_rotate_period",
-      ]),
-      ...pick(data, ["latest_version", "min_decryption_version", "min_encryption_version", "soft_deleted"]),
-      versions: versionsOf(data["keys"]),
-    }),
-    obstacle: (body, { mount }) =>
-      body["exportable"] === true && body["allow_plaintext_backup"] === true
-        ? undefined
-        : `The source does not hand them out, so their ciphertexts do not open here. To allow it for good, write exportable=true and allow_plaintext_backup=true to ${mount}keys/NAME/config there`,
-    write: async ({ source, target, item, body, found }) => {
-      const [old, next] = [found?.body["versions"] ?? {}, body["versions"]] as [Body, Body];
-      const shared = Object.keys(old).filter((number) => number in next);
-      if (found !== undefined && (shared.length === 0 || shared.some((number) => old[number] !== next[number]))) {
-        throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
-      }
-      const backup = (await get(source, `${item.mount}backup/${item.name}`))?.["backup"];
-      await put(target, `${item.mount}restore/${item.name}`, { backup, force: found !== undefined });
-    },
-  },
-  settings("cache-config"),
-  settings("config/keys"),
-];
-
 /** The kinds of each secrets engine, by type. The secrets of `kv` are transferred separately. */
 export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
   [
@@ -219,7 +178,7 @@ export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
       ),
     ],
   ],
-  ["transit", TRANSIT],
+  ["transit", [TRANSIT_KEYS, settings("cache-config"), settings("config/keys")]],
 ]);
 
 /** The secrets of a mount whose object cannot be read at all, by the type of the engine: the path and its fields. */
