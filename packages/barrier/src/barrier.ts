@@ -2,6 +2,7 @@
  * The barrier encrypts every name and value that passes to storage; without the keyring nothing is readable. Each
  * thread has one `Barrier`, all over the same `SharedKeys`: unsealing one unseals all, and sealing one seals all.
  */
+
 import { assert, type Clock, type Entropy, type Logger, present, SecretBytes } from "@strongroom/runtime";
 import { CLUSTER_KEY, KEYRING_KEY, type Mutation, type Row, type Transaction } from "@strongroom/storage";
 import { BarrierView, type ViewCaches, type WriteWatcher } from "./barrier-view.ts";
@@ -9,6 +10,7 @@ import { encodeClusterRecord } from "./cluster-record.ts";
 import { SharedCommandAuthenticator, type SignedMac } from "./command-authenticator.ts";
 import { SealedError } from "./errors.ts";
 import { answeredList } from "./fences.ts";
+import { openHiddenName, openHiddenValue } from "./hidden-row.ts";
 import { createKeyWrap, type KeyWrap } from "./key-wrap.ts";
 import { type ClusterCa, createKeyring, ID_BYTES, KEY_BYTES, type KeyringState, rotateKeyring } from "./keyring.ts";
 import { unwrapKeyring, wipeKeyring, wrapKeyring } from "./keyring-record.ts";
@@ -218,6 +220,13 @@ export class Barrier {
     return openRowValue(key?.sealer ?? this.#sealer, storageKey, purpose, row);
   }
 
+  /** Decrypts the name and the value of a mount's row. Throws `IntegrityError` if either fails authentication. */
+  openNamed(storageKey: Uint8Array, row: Row): { readonly path: string; readonly value: Uint8Array } {
+    this.#freshen();
+    const path = openHiddenName(this.#sealer, storageKey, row);
+    return { path, value: openHiddenValue(this.#sealer, storageKey, path, row) };
+  }
+
   /**
    * HMAC-SHA-256 under the token key, 32 bytes: the key under which a token, accessor, secret id or wrapping id is
    * stored.
@@ -232,8 +241,14 @@ export class Barrier {
   }
 
   /** `message` is the content of a snapshot's trailer. Throws `SealedError`. */
-  signSnapshot(message: Uint8Array): SignedMac {
-    return this.#authenticator.sign(message, "snapshot");
+  signSnapshot(message: Uint8Array, keyId?: number): SignedMac {
+    return this.#authenticator.sign(message, "snapshot", keyId);
+  }
+
+  /** Signs snapshots with the key that is active now. A snapshot's own keyring lacks the keys of later rotations. */
+  snapshotSigner(): { sign(message: Uint8Array): SignedMac } {
+    const keyId = this.#read(() => this.#keys.activeMacKeyId());
+    return { sign: (message) => this.signSnapshot(message, keyId) };
   }
 
   /**

@@ -41,11 +41,11 @@ export class SharedCommandAuthenticator {
     return mac.length === MAC_BYTES && timingSafeEqual(mac, expected) ? "ok" : "bad";
   }
 
-  /** Uses the active key. Throws `SealedError`. */
-  sign(message: Uint8Array, purpose: MacPurpose = "command"): SignedMac {
+  /** Uses the active key, unless `earlierKeyId` names another. Throws `SealedError`. */
+  sign(message: Uint8Array, purpose: MacPurpose = "command", earlierKeyId?: number): SignedMac {
     const state = this.#keys.state();
     this.#keys.assertUnchanged(state);
-    const keyId = this.#keys.activeMacKeyId();
+    const keyId = earlierKeyId ?? this.#keys.activeMacKeyId();
     const key = this.#keys.macKeyView(keyId);
     const mac = key === undefined ? undefined : this.#mac(keyId, key, message, purpose);
     this.#keys.assertUnchanged(state);

@@ -80,7 +80,8 @@ const BEYOND_ALL_KEYS = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 
 /** A thread's directory for its image. LevelDB recognises its own files by name and ignores it. */
 const IMAGE = `image-${threadId}`;
-const IMAGES = /^image-\d+$/;
+const IMAGES = /^image-\d+(?:-\d+)?$/;
+let latestImages = 0;
 
 export class LevelTable implements Table {
   readonly #directory: string;
@@ -154,9 +155,14 @@ export class LevelTable implements Table {
     return new LevelTableSnapshot(this.#database, this.#check, (cause) => this.#fail("release a snapshot of", cause));
   }
 
-  image(): Promise<TableImage> {
+  image(which?: "latest"): Promise<TableImage> {
     this.#assertUsable();
-    return LevelImage.make(this.#directory, join(this.#directory, IMAGE), (directory) =>
+    if (which === undefined) return this.#image(IMAGE);
+    return this.#retireLog().then(() => this.#image(`${IMAGE}-${++latestImages}`));
+  }
+
+  #image(name: string): Promise<TableImage> {
+    return LevelImage.make(this.#directory, join(this.#directory, name), (directory) =>
       LevelTable.open(directory, { discardLog: true, createIfMissing: false }),
     );
   }

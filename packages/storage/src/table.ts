@@ -29,9 +29,10 @@ export interface Table {
    * A view of the batches covered by the last completed flush, and possibly more, for scans of most rows: it leaves
    * none of them in memory, and is slow to start. One at a time for each thread. The caller closes it before the table.
    * Throws `TableOpenError` if the disk has no room or no hard links, which does not affect the table, and
-   * `TableReadError` if files are damaged.
+   * `TableReadError` if files are damaged. `latest` first tries to bring all complete batches into the image, and any
+   * number of such images may be open.
    */
-  image(): Promise<TableImage>;
+  image(which?: "latest"): Promise<TableImage>;
   /** When it settles, all batches that were complete at the call survive a power cut. */
   flush(): Promise<void>;
   /** Waits for running batches and flushes. Idempotent. Any other use afterwards is a bug. */

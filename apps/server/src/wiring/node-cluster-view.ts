@@ -6,6 +6,7 @@ import {
   caFingerprint,
   encodeJoinToken,
   encodeJoinTokenRow,
+  imageSource,
   joinTokenKey,
   type MembershipManager,
   newJoinToken,
@@ -85,13 +86,15 @@ export class NodeClusterView implements ClusterView {
 
   async snapshot(form: SnapshotForm, deadlineMs: number): Promise<AsyncIterable<Uint8Array>> {
     const { store, barrier } = this.#parts;
+    const signer = barrier.snapshotSigner();
     const proven = await store.linearizableSnapshot({ deadlineMs });
     const { appliedIndex } = proven;
     proven.release();
-    const source = new SnapshotSource(await store.stateAt(appliedIndex, { deadlineMs }), {
+    const image = await imageSource(store.image("latest"), appliedIndex);
+    const source = new SnapshotSource(image ?? (await store.stateAt(appliedIndex, { deadlineMs })), {
       clusterId: barrier.clusterId,
       nodeId: toNodeId(store.nodeId),
-      signer: { sign: (message) => barrier.signSnapshot(message) },
+      signer,
     });
     const stream = form === "archive" ? archiveSnapshot(source) : source.stream();
     const end = async (): ReturnType<typeof stream.return> => {

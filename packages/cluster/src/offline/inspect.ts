@@ -1,7 +1,7 @@
 /** Reads a snapshot's description and verifies everything that needs no keys. Writes nothing. */
 import { equalBytes } from "@strongroom/runtime";
 import { decodeRow, SEAL_RECORD_KEY } from "@strongroom/storage";
-import { SnapshotParser } from "../snapshot/parser.ts";
+import { SnapshotParser, type SnapshotRow } from "../snapshot/parser.ts";
 import type { SnapshotHeader } from "../snapshot/types.ts";
 import { stateOf } from "../snapshot/unarchive.ts";
 import { decodeNodeRecord, nodeKey } from "../state/node-record.ts";
@@ -18,9 +18,13 @@ export interface InspectedSnapshot {
 
 /**
  * Reads and checks a snapshot without restoring it. Throws `SnapshotDamagedError` if it is damaged, and
- * `SnapshotRefusedError` if this server cannot use it.
+ * `SnapshotRefusedError` if this server cannot use it. `onRows` gets all rows in order, which are valid only once this
+ * function has returned.
  */
-export async function inspectSnapshot(stream: AsyncIterable<Uint8Array>): Promise<InspectedSnapshot> {
+export async function inspectSnapshot(
+  stream: AsyncIterable<Uint8Array>,
+  onRows?: (rows: readonly SnapshotRow[]) => Promise<void> | void,
+): Promise<InspectedSnapshot> {
   const parser = new SnapshotParser();
   let sealRow: Uint8Array | undefined;
   let name: string | undefined;
@@ -30,6 +34,7 @@ export async function inspectSnapshot(stream: AsyncIterable<Uint8Array>): Promis
     const ownKey = name === undefined && parser.header !== undefined ? nodeKey(parser.header.nodeId) : undefined;
     const own = ownKey && rows.find(({ key }) => equalBytes(key, ownKey));
     if (own !== undefined) name = decodeNodeRecord(decodeRow(own.value).value)?.name;
+    if (rows.length > 0) await onRows?.(rows);
   }
   return { ...parser.finish(), ...(name && { name }), ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
 }

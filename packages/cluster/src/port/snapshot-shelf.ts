@@ -66,10 +66,10 @@ class OpenTable {
     };
   }
 
-  async image(): Promise<TableImage> {
+  async image(which?: "latest"): Promise<TableImage> {
     this.#open++;
     try {
-      const image = await this.table.image();
+      const image = await this.table.image(which);
       return {
         get: (key) => image.get(key),
         iterator: (range) => image.iterator(range),
@@ -121,8 +121,8 @@ export class SnapshotShelf {
   }
 
   /** Works like `whole`, for reading a large part of the table. The caller closes it, once. */
-  image(): Promise<TableImage> {
-    return this.#open.image();
+  image(which?: "latest"): Promise<TableImage> {
+    return this.#open.image(which);
   }
 
   /** The newest usable snapshot, with a reference for the caller. */

@@ -159,8 +159,8 @@ export class WorkerStore implements ReplicatedStore {
     });
   }
 
-  image(): Promise<TableImage> {
-    return this.#shelf.image();
+  image(which?: "latest"): Promise<TableImage> {
+    return this.#shelf.image(which);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { createHash, type Hash } from "node:crypto";
 import type { NodeId } from "@strongroom/raft";
 import { assert, ByteWriter, concatBytes, copyBytes, present } from "@strongroom/runtime";
-import type { KeyRange, TableEntry, TableSnapshot } from "@strongroom/storage";
+import type { KeyRange, TableEntry, TableImage, TableSnapshot } from "@strongroom/storage";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import type { SnapshotTrailer } from "../state/origin.ts";
 import { isLocalKey } from "../state/origin.ts";
@@ -26,21 +26,24 @@ export interface SnapshotSourceOptions {
   readonly chunkBytes?: number;
 }
 
+/** The part of a table's snapshot that a source reads. `getSync` is called only for the replica's state. */
+export type SourceRows = Pick<TableImage, "iterator"> & Pick<TableSnapshot, "close" | "getSync">;
+
 const ALL_KEYS: KeyRange = { gte: Uint8Array.of(0), lt: Uint8Array.of(0xff) };
-const ROWS_AT_ONCE = 32;
+const ROWS_AT_ONCE = 256;
 /** The lengths of key and row, before each row. */
 const ROW_LENGTHS_BYTES = 8;
 const NO_HASH: Uint8Array = new Uint8Array(HASH_BYTES);
 
 export class SnapshotSource {
   readonly header: SnapshotHeader;
-  readonly #snapshot: TableSnapshot;
+  readonly #snapshot: SourceRows;
   readonly #signer: SnapshotSigner | undefined;
   readonly #chunkBytes: number;
   #started = false;
 
   /** Takes ownership of `snapshot`, also if it throws: `SnapshotEmptyError`, or the errors of decoding the state. */
-  constructor(snapshot: TableSnapshot, options: SnapshotSourceOptions) {
+  constructor(snapshot: SourceRows, options: SnapshotSourceOptions) {
     this.#snapshot = snapshot;
     this.#signer = options.signer;
     this.#chunkBytes = options.chunkBytes ?? MAX_FRAME_PAYLOAD_BYTES;
@@ -118,7 +121,7 @@ export class SnapshotSource {
   }
 }
 
-function readHeader(snapshot: TableSnapshot, options: SnapshotSourceOptions): SnapshotHeader {
+function readHeader(snapshot: SourceRows, options: SnapshotSourceOptions): SnapshotHeader {
   const row = snapshot.getSync(REPLICA_STATE_KEY);
   if (row === undefined) throw new SnapshotEmptyError("This node has not applied anything yet, so it has no snapshot.");
   const state = decodeReplicaState(row);
