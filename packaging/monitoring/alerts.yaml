@@ -146,6 +146,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "This restored cluster revokes, rotates and backs up nothing: see operator raft hold status"
+      - alert: StrongroomBackupOld
+        # A node that is cut off does not learn of new backups, so the youngest report counts.
+        expr: >-
+          min by (job, schedule) (strongroom_backup_age_seconds)
+          > 2 * max by (job, schedule) (strongroom_backup_interval_seconds) + 600
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The newest verified backup of {{ $labels.schedule }} is {{ $value | humanizeDuration }} old"
+      - alert: StrongroomBackupFailing
+        expr: min by (job, schedule) (strongroom_backup_consecutive_errors) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Backups of {{ $labels.schedule }} fail: sys/storage/raft/snapshot-auto/status/{{ $labels.schedule }} has the reason"
       - alert: StrongroomJobsOverdue
         expr: strongroom_jobs_overdue > 0
         for: 10m

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SeaweedFS with its S3 server on http://127.0.0.1:PORT, access key admin, secret key $PASSWORD (parts). It starts
-# without buckets. A file FOLDER/options holds more options for `weed server`.
+# without buckets. A file FOLDER/options holds more options for `weed server`. FOLDER/shell runs `weed shell`.
 . "$(dirname "$0")/lib.sh"
 forge weed seaweedfs
 cat >"$dir/s3.json" <<JSON
@@ -19,6 +19,8 @@ fi
 read -r -a ports <"$dir/ports"
 options=()
 if [ -f "$dir/options" ]; then read -r -a options <"$dir/options" || true; fi
+printf '#!/bin/sh\nexec "%s" shell -master=127.0.0.1:%s.%s -filer=127.0.0.1:%s.%s\n' "$bin/weed" "${ports[@]:0:2}" "${ports[@]:4:2}" >"$dir/shell"
+chmod +x "$dir/shell"
 mkdir -p "$dir/data"
 own nobody
 cd "$dir"

@@ -54,6 +54,10 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/path-help.ts")).pathHelp,
   },
   read: { summary: "Read a path", load: async () => (await import("./commands/read.ts")).read },
+  recover: {
+    summary: "Recover secrets from a loaded backup",
+    load: async () => (await import("./commands/recover.ts")).recover,
+  },
   run: {
     summary: "Run a command with secrets as variables",
     load: async () => (await import("./commands/run.ts")).run,
@@ -235,9 +239,17 @@ export const COMMANDS: Commands = {
     summary: "Remove a member from the cluster",
     load: async () => (await import("./commands/operator/raft/remove-peer.ts")).operatorRaftRemovePeer,
   },
+  "operator raft snapshot drill": {
+    summary: "Prove that a backup decrypts, and show what it holds",
+    load: async () => (await import("./commands/operator/raft/snapshot-drill.ts")).operatorRaftSnapshotDrill,
+  },
   "operator raft snapshot inspect": {
     summary: "Verify a snapshot and show its metadata",
     load: async () => (await import("./commands/operator/raft/snapshot-inspect.ts")).operatorRaftSnapshotInspect,
+  },
+  "operator raft snapshot load": {
+    summary: "Load a backup to recover secrets from it",
+    load: async () => (await import("./commands/operator/raft/snapshot-load.ts")).operatorRaftSnapshotLoad,
   },
   "operator raft snapshot restore": {
     summary: "Start a new cluster from a snapshot",
@@ -246,6 +258,10 @@ export const COMMANDS: Commands = {
   "operator raft snapshot save": {
     summary: "Save a snapshot of the cluster",
     load: async () => (await import("./commands/operator/raft/snapshot-save.ts")).operatorRaftSnapshotSave,
+  },
+  "operator raft snapshot unload": {
+    summary: "Remove a loaded backup",
+    load: async () => (await import("./commands/operator/raft/snapshot-unload.ts")).operatorRaftSnapshotUnload,
   },
   "operator raft transfer-leader": {
     summary: "Transfer leadership to another node",

@@ -40,9 +40,9 @@ const RELEASE_CHECK_MS = 2_000;
 
 /**
  * `public`: the path needs no token, and the body is limited by `UNAUTHENTICATED_JSON_LIMITS`. `authenticated`: a long
- * body is read only after `admitBody`. `ignored`: the body is never read.
+ * body is read only after `admitBody`. `ignored`: the body is never read. `streamed`: the core reads it.
  */
-export type BodyRule = "public" | "authenticated" | "ignored";
+export type BodyRule = "public" | "authenticated" | "ignored" | "streamed";
 
 export class Core {
   readonly #dependencies: CoreDependencies;
@@ -76,6 +76,7 @@ export class Core {
       if (!barrier.sealed) return;
       services.mounts.release();
       services.keyKeeper.clear();
+      services.loadedSnapshots.release();
     });
     this.#unsubscribe = store.onInvalidation((event) => this.#invalidate(event));
   }
@@ -87,7 +88,7 @@ export class Core {
   /** How a listener must treat the body of a write to `path`, before anything else is known of the request. */
   bodyRule(path: string): BodyRule {
     const declared = systemTarget(this.systems, path)?.declared;
-    if (declared?.body === "ignored") return "ignored";
+    if (declared?.body !== undefined) return declared.body;
     return isOpen(declared, "update") ? "public" : "authenticated";
   }
 

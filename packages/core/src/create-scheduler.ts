@@ -1,8 +1,10 @@
 /** Connects the scheduler to the mounts and identity stores whose jobs it does. */
+
 import type { JobContext, JobKind } from "@strongroom/logical";
 import type { BackgroundTask } from "./background/background-work.ts";
+import { backupJobs } from "./backup/backup-job.ts";
 import { enterNamespace, isBehindSeal, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
-import { IDENTITY_MOUNT_UUID, scopesOf } from "./common/system-scope.ts";
+import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
 import { jobMetrics } from "./jobs/job-metrics.ts";
 import type { CoreJobKind, JobOwner, JobOwners } from "./jobs/job-owner.ts";
@@ -12,14 +14,21 @@ import { JobRunner } from "./jobs/job-runner.ts";
 import { JobUpgrade } from "./jobs/job-upgrade.ts";
 import { Scheduler } from "./jobs/scheduler.ts";
 import { EngineWork } from "./mounts/engine-work.ts";
-import { IDENTITY_MOUNT } from "./mounts/mount-entry.ts";
+import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import type { Mount } from "./mounts/mount-table.ts";
 import type { CoreServices } from "./system/services.ts";
 
 export interface SchedulerServices
   extends Pick<
     CoreServices,
-    "dependencies" | "namespaces" | "namespaceKeys" | "mounts" | "identities" | "passwordPolicies" | "leases"
+    | "dependencies"
+    | "namespaces"
+    | "namespaceKeys"
+    | "mounts"
+    | "identities"
+    | "passwordPolicies"
+    | "leases"
+    | "schedules"
   > {
   readonly rows: JobRows;
   readonly planner: JobPlanner;
@@ -42,8 +51,10 @@ export function createScheduler(services: SchedulerServices): readonly Backgroun
 
 export function ownersOf(services: SchedulerServices): JobOwners {
   const { namespaces, namespaceKeys, mounts } = services;
+  const system = systemOwner(services);
   return {
     find(tx, ref) {
+      if (ref.uuid === SYSTEM_MOUNT.uuid && ref.namespaceId === undefined) return system;
       const namespace = namespaces.tree(tx, "read").ownerOf(ref);
       if (namespace === undefined || namespace.closing) return "gone";
       const all = mounts.all(tx, "read");
@@ -60,6 +71,17 @@ export function ownersOf(services: SchedulerServices): JobOwners {
       })),
       ...mounts.all(tx, "read").entries.parts.flatMap(({ state }) => state.mounts),
     ],
+  };
+}
+
+/** Its rows are newer than the index of jobs, so it never needs a backfill. */
+function systemOwner({ dependencies, schedules }: SchedulerServices): JobOwner {
+  return {
+    namespace: ROOT_NAMESPACE,
+    path: SYSTEM_MOUNT.path,
+    scope: SYSTEM_SCOPE,
+    kinds: [backupJobs({ ...dependencies, schedules })],
+    view: (tx) => schedules.view(tx),
   };
 }
 

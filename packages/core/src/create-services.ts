@@ -4,6 +4,9 @@ import { AuditTable } from "./audit/audit-table.ts";
 import { ConfiguredAuditDevices } from "./audit/configured-devices.ts";
 import type { BackgroundWork } from "./background/background-work.ts";
 import { HoldReporter } from "./background/hold.ts";
+import { BackupKeeper } from "./backup/backup-keeper.ts";
+import { LoadedSnapshots } from "./backup/loaded-snapshots.ts";
+import { Schedules } from "./backup/schedules.ts";
 import { createScheduler, ownersOf } from "./create-scheduler.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
@@ -74,6 +77,7 @@ export function createServices(
     groupSweepJobs(identities.groups),
     keyRotationJobs(identities.oidc, entropy),
   ];
+  const schedules = new Schedules({ barrier, jobs, planner });
   const policies = new PolicyStore(keys, identities);
   const passwordPolicies = new PasswordPolicyStore(keys);
   const auditTable = new AuditTable(barrier);
@@ -100,6 +104,7 @@ export function createServices(
   const tokens = tokenServices({ barrier, mounts, identities, leases: leases.manager, entropy });
   const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
+  const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
   const scheduled = {
     dependencies,
@@ -109,6 +114,7 @@ export function createServices(
     identities,
     passwordPolicies,
     leases,
+    schedules,
     rows: jobs,
     planner,
     identityJobs,
@@ -136,6 +142,7 @@ export function createServices(
     new HoldReporter(dependencies),
     ...createScheduler(scheduled),
     new ExpiringCounter(expiring, metrics),
+    new BackupKeeper({ ...dependencies, schedules, loaded: loadedSnapshots }),
     new TokenTidier({ tokens: tokens.store, logger }),
     new VersionRecorder({ barrier, program: dependencies }),
     new KeyRotation({ barrier, logger }),
@@ -176,6 +183,8 @@ export function createServices(
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,
+    schedules,
+    loadedSnapshots,
     feed: new ChangeFeed({ ...dependencies, recordings: mounts.recordings }),
     streams: new OpenStreams({ ...dependencies, authenticator: tokens.authenticator, policies, namespaces }),
     tickets: new Tickets(identities.expiring, barrier, entropy),

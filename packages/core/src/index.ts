@@ -5,6 +5,7 @@
 
 export type { IncomingRequest } from "./audit/audit-trail.ts";
 export type { ConfiguredAuditDevice } from "./audit/configured-devices.ts";
+export { Drill, type DrillReport } from "./backup/drill.ts";
 export { randomUuid } from "./common/base62.ts";
 export type { Ttl, TtlQuestion } from "./common/ttl.ts";
 export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS } from "./common/ttl.ts";
@@ -12,6 +13,7 @@ export { Core } from "./core.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
 export type { AutopilotSettings } from "./node/autopilot-settings.ts";
 export { currentAutopilotSettings } from "./node/autopilot-settings.ts";
+export type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";
 export type { CorsSettings } from "./node/browser-settings.ts";
 export type {
   ClusterMember,

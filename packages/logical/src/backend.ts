@@ -35,6 +35,19 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   ): LogicalResponse | Promise<LogicalResponse>;
 }
 
+/** The use of a path with a loaded snapshot. Its read and list handlers then get the snapshot's rows and time. */
+export interface SnapshotSupport<S extends FieldSchemas> {
+  /**
+   * Reads a secret of the snapshot, and returns the function that writes it to today's mount, possibly under another
+   * name. Undefined if the snapshot has no such secret. It may run several times.
+   */
+  recover?(past: RequestContext, source: Fields<S>): Recovery<S> | undefined;
+}
+
+type Recovery<S extends FieldSchemas> = {
+  write(context: RequestContext, target: Fields<S>): LogicalResponse;
+}["write"];
+
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {
   /**
    * Segments: a literal, `:name` (one segment), or at the end `*name` (the rest, with its slashes, possibly empty) or
@@ -67,6 +80,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
    * They may be credentials, so a request with an idempotency key is repeated only with the same values.
    */
   readonly requestHeaders?: readonly string[];
+  /** Absent if the path cannot be read from a loaded snapshot. */
+  readonly snapshots?: SnapshotSupport<S>;
   /** Root-protected: requires the sudo capability besides the operation's own. */
   readonly sudo?: true;
   /** Turns an `update` of something absent into a `create` before the policy check. Receives the captures only. */

@@ -45,6 +45,8 @@ export interface JobContext extends EngineTransactions {
 }
 
 interface RunningJob<Context> extends JobRule {
+  /** The time after which `signal` is aborted, for a job that may need more than a minute. */
+  readonly limitMs?: number;
   /**
    * Does the job on the leader, and writes the row so that `plan` gives a later time. If the plan stays the same, the
    * result is the log time of the next run. A few jobs of a lane run at once. `signal` is aborted after a minute. A request

@@ -2,7 +2,9 @@
  * The HTTP client for calls to other systems. Every call has a deadline and a limit for its response, and stays at the
  * origin that the operator configured.
  */
+
 import { type ClientRequest, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { pipeline, type Readable } from "node:stream";
 import { urlToHttpOptions } from "node:url";
 import { ProxyError, proxyFor, Slots } from "@strongroom/runtime";
 import type { AddressCheck } from "./address-check.ts";
@@ -25,6 +27,8 @@ export interface HttpRequest {
   /** A `host` header is sent as given. It changes neither the address nor the name that TLS verifies. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | Uint8Array | undefined;
+  /** Replaces `body` by a stream of any length, opened for each attempt. */
+  readonly upload?: (() => Readable) | undefined;
   readonly tls?: ClientTls | undefined;
   /** With false, a redirect is returned like any other response. */
   readonly followsRedirects?: boolean | undefined;
@@ -94,7 +98,7 @@ export class HttpClient {
           unsent = false;
         });
         try {
-          return await responseTo(sent, request.body);
+          return await responseTo(sent, request);
         } catch (error) {
           // The server may have closed the idle connection just as it was used. Each such attempt removes one.
           if (!(isRepeatable && sent.reusedSocket && networkFailureOf(error) === "closed")) throw error;
@@ -161,10 +165,12 @@ function repeatsRequest(status: number, method: string): boolean {
   return status === 307 || status === 308 || (method === "GET" && status >= 301 && status <= 303);
 }
 
-function responseTo(sent: ClientRequest, body: HttpRequest["body"]): Promise<IncomingMessage> {
+function responseTo(sent: ClientRequest, { body, upload }: HttpRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     sent.on("response", resolve).on("error", reject);
-    sent.on("close", () => reject(new Error("closed without a response"))).end(body);
+    sent.on("close", () => reject(new Error("closed without a response")));
+    if (upload === undefined) sent.end(body);
+    else pipeline(upload(), sent, (error) => error && reject(error));
   });
 }
 

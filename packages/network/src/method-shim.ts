@@ -1,5 +1,5 @@
 /**
- * Makes Node's HTTP parser accept `LIST` and `SCAN`, which it does not know. The shim sits between the socket and the
+ * Makes Node's HTTP parser accept `LIST`, `SCAN` and `RECOVER`. The shim sits between the socket and the
  * parser. Where a request must begin, it replaces the method by one that the parser knows (`CARRIER_METHOD`) and
  * remembers the original. Everywhere else it passes bytes on unchanged, so the parser alone decides where messages end,
  * and a `LIST` at any other place is a syntax error as usual.
@@ -14,13 +14,16 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { assert } from "@strongroom/runtime";
 
-/** Method that replaces `LIST` and `SCAN` for the parser. A client that sends it itself is refused (`admit`). */
+type Shimmed = "LIST" | "SCAN" | "RECOVER";
+
+/** Method that replaces the shimmed ones for the parser. A client that sends it itself is refused (`admit`). */
 const CARRIER_METHOD = "SOURCE";
 
 const CARRIER = Buffer.from(`${CARRIER_METHOD} `, "latin1");
-const SHIMMED: readonly { readonly method: "LIST" | "SCAN"; readonly bytes: Buffer }[] = [
+const SHIMMED: readonly { readonly method: Shimmed; readonly bytes: Buffer }[] = [
   { method: "LIST", bytes: Buffer.from("LIST ", "latin1") },
   { method: "SCAN", bytes: Buffer.from("SCAN ", "latin1") },
+  { method: "RECOVER", bytes: Buffer.from("RECOVER ", "latin1") },
 ];
 const NOTHING = Buffer.alloc(0);
 
@@ -48,7 +51,7 @@ export class MethodShim {
   #overtaken = false;
   #refusing = false;
   #newest: Exchange | undefined;
-  #carried: "LIST" | "SCAN" | undefined;
+  #carried: Shimmed | undefined;
   /**
    * Messages that have begun, also those of which no request was emitted yet. 0 in a Node that does not report them: there
    * `LIST` works only as the first request of a connection.

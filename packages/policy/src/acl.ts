@@ -47,6 +47,7 @@ export const NEEDED: Readonly<Record<Exclude<AclOperation, "help">, Capability>>
   patch: "patch",
   delete: "delete",
   scan: "scan",
+  recover: "recover",
   renew: "update",
   revoke: "update",
   rollback: "update",

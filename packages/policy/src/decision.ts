@@ -3,7 +3,7 @@ import type { JsonObject, Operation, Spelling } from "@strongroom/logical";
 import type { Capability, RuleOrigin } from "./policy.ts";
 
 /** `help` is always allowed; renewals, revocations and rollbacks count as `update`. */
-export type AclOperation = Operation | "scan" | "help" | "renew" | "revoke" | "rollback";
+export type AclOperation = Operation | "scan" | "recover" | "help" | "renew" | "revoke" | "rollback";
 
 export interface AclQuery {
   /** The whole path after `/v1/`, with the mount; leading slashes are ignored. */

@@ -20,7 +20,7 @@ export const CAPABILITIES = [
   "update",
 ] as const;
 
-/** What a rule grants. `deny` removes all others. No operation needs `recover` or `subscribe` yet. */
+/** What a rule grants. `deny` removes all others. No operation needs `subscribe` yet. */
 export type Capability = (typeof CAPABILITIES)[number];
 
 /** A value in a rule's list for a parameter, or a member of such a value. */

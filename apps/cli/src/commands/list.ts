@@ -6,6 +6,7 @@ import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../output/output.ts";
+import { SNAPSHOT_FLAG, snapshotQuery } from "./common/snapshot-flag.ts";
 
 export const list: Command = defineCommand({
   usage: "[options] PATH",
@@ -16,6 +17,7 @@ export const list: Command = defineCommand({
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...RANGE_FLAGS,
+    ...SNAPSHOT_FLAG,
     detailed: {
       kind: "switch",
       help: "Show the details that the server returns for each name; with json or yaml, the whole response.",
@@ -25,7 +27,11 @@ export const list: Command = defineCommand({
   async run(context, { flags, positional }) {
     const path = apiPath(positional[0] ?? "");
     const { after, limit } = flags;
-    const query = { ...(after !== undefined && { after }), ...(limit !== undefined && { limit: String(limit) }) };
+    const query = {
+      ...snapshotQuery(flags),
+      ...(after !== undefined && { after }),
+      ...(limit !== undefined && { limit: String(limit) }),
+    };
     const response = await new ServerApi(connectionFrom(context, flags)).call({ method: "LIST", path, query }, [404]);
     const format = formatFrom(context, flags.format);
     if (response.status === 404) return listNotFound(context, format, path, response);

@@ -6,6 +6,7 @@ import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { notFound } from "../output/not-found.ts";
 import { printSecret } from "../output/secret-output.ts";
 import { queryArguments } from "./common/query-arguments.ts";
+import { SNAPSHOT_FLAG, snapshotQuery } from "./common/snapshot-flag.ts";
 
 export const read: Command = defineCommand({
   usage: "[options] PATH [K=V…]",
@@ -13,7 +14,7 @@ export const read: Command = defineCommand({
 
   strongroom read secret/data/app
   strongroom read -field=data secret/data/app version=3`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...SNAPSHOT_FLAG },
   positional: { min: 1, max: 64 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
@@ -21,7 +22,8 @@ export const read: Command = defineCommand({
     const path = apiPath(typed);
     const api = new ServerApi(connectionFrom(context, flags));
     const raw = format === "raw" && flags.field === undefined;
-    const request = { method: "GET", path, query: await queryArguments(context, parameters), anyContent: raw } as const;
+    const query = { ...(await queryArguments(context, parameters)), ...snapshotQuery(flags) };
+    const request = { method: "GET", path, query, anyContent: raw } as const;
     const response = await api.call(request, [404]);
     if (response.status === 404 && response.json?.data == null) throw notFound(path, response);
     if (raw) {

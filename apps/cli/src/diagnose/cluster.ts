@@ -1,10 +1,12 @@
 /** The other members of a running cluster. Needs a token that may read the lists of members. */
+
 import { connect } from "node:net";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { display } from "../output/output.ts";
+import { backupFindings } from "./backups.ts";
 import { type Finding, finding } from "./finding.ts";
 import { healthOf } from "./server.ts";
 
@@ -36,6 +38,7 @@ export async function clusterFindings(connection: Connection): Promise<readonly 
     ...(await Promise.all(members.map((member) => memberFindings(member, connection, own)))).flat(),
     await toleranceFinding(api),
     await auditFinding(api),
+    await backupFindings(api),
   ].flat();
 }
 

@@ -29,6 +29,7 @@ export async function scan(
     readonly after?: string | undefined;
     readonly limit?: number | undefined;
     readonly skipDenied?: true;
+    readonly query?: Readonly<Record<string, string>>;
     /** Runs the request for each folder. If it returns undefined, the folder counts as empty. */
     readonly attempt?: (folder: string, list: () => Promise<ApiResponse>) => Promise<ApiResponse | undefined>;
   } = {},
@@ -36,7 +37,7 @@ export async function scan(
   const root = trimEnd(path, "/");
   const request = (folder: string): Promise<ApiResponse> =>
     api.call(
-      { method: "LIST", path: folder === "" ? path : `${root}/${folder}` },
+      { method: "LIST", path: folder === "" ? path : `${root}/${folder}`, query: range.query ?? {} },
       range.skipDenied ? [403, 404] : [404],
     );
   const { attempt = (_folder, run) => run() } = range;

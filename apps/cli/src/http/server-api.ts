@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage } from "node:http";
+import type { Readable } from "node:stream";
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { type ClientTls, handshake, pinnedCertificate } from "@strongroom/network/tls";
@@ -28,6 +29,8 @@ export interface ApiRequest {
   readonly query?: Readonly<Record<string, string | readonly string[]>>;
   /** JSON text, sent unchanged. */
   readonly body?: string;
+  /** Replaces `body` by a stream of any length, opened for each attempt. */
+  readonly upload?: () => Readable;
   readonly token?: string;
   /**
    * The command itself needs the response: it is never wrapped, and the request is sent even if the command is only
@@ -43,7 +46,7 @@ export interface ApiRequest {
 }
 
 /** Parts of a request that override the connection's settings. */
-type OwnParts = Pick<ApiRequest, "token" | "preflight" | "wrapTtl" | "signal">;
+type OwnParts = Pick<ApiRequest, "token" | "preflight" | "wrapTtl" | "signal" | "upload">;
 
 export interface ApiResponse {
   readonly status: number;
@@ -219,7 +222,8 @@ export class ServerApi {
     const cancel = timeout === 0 ? undefined : nodeBackgroundTimers.after(timeout, expire);
     try {
       const tls = await tlsOf(this.#connection, signal);
-      const response = await this.#client.open({ method, url: requestUrl(address, path), headers, body, tls, signal });
+      const request = { method, url: requestUrl(address, path), headers, body, upload: own.upload, tls, signal };
+      const response = await this.#client.open(request);
       return response.setTimeout(timeout, () => {
         // With unread data in the buffer not the server is slow, but the consumer of the response.
         if (response.readableLength === 0) response.destroy(new Error(noAnswer(timeout)));

@@ -12,6 +12,8 @@ export interface Terminal {
   error(text: string): void;
   /** True if standard output is a terminal. */
   readonly interactive: boolean;
+  /** True if standard input is a terminal. */
+  readonly inputIsTerminal?: boolean;
   /** Reads all of standard input, up to 32 MiB. */
   readInput(): Promise<Buffer>;
   /** Prompts on standard error and reads one line without showing it. From a pipe it reads the first line. */
@@ -31,6 +33,9 @@ export function processTerminal(): Terminal {
       }),
     error: (text) => void process.stderr.write(text),
     interactive: process.stdout.isTTY === true,
+    get inputIsTerminal() {
+      return process.stdin.isTTY === true;
+    },
     async readInput() {
       const chunks: Buffer[] = [];
       let length = 0;

@@ -24,6 +24,7 @@ import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
 import { hostInfo } from "../wiring/host-info.ts";
+import { NodeBackupHost } from "../wiring/node-backup-host.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
 import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
@@ -97,6 +98,7 @@ export class WorkerHost {
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
     const audit = openAudit({ ...parts, barrier });
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
+    const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
     const core: Core = Core.open({
       store,
       barrier,
@@ -110,6 +112,7 @@ export class WorkerHost {
         listenerCertificates: serveListenerSurvey({ cluster, allMetrics: parts.allMetrics }),
         reload: parts.reload,
       },
+      backups,
       backends: BACKENDS,
       clock,
       timers,
@@ -151,6 +154,7 @@ export class WorkerHost {
     closers.push(
       () => keyServices.close(),
       () => core.close(),
+      () => backups.close(),
       () => census.close(),
       () => passwords.close(),
       () => audit.close(),

@@ -38,6 +38,7 @@ import { isNoncePath, nonceHeadReply, withUrlSafeOcsp } from "./pki-protocols.ts
 import { sendRaw } from "./raw-response.ts";
 import { BadTargetError, parseQuery, parseTarget } from "./request-target.ts";
 import { errorReply, type Reply, resultReply } from "./response-body.ts";
+import { addRecoverParameters, uploadOf } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
 export interface HandlerOptions {
@@ -256,6 +257,7 @@ export class HttpHandler {
     incoming.path = path;
     incoming.namespace = headers.namespace;
     if (operation === undefined) throw new ListenerRefusalError(405, []);
+    if (operation === "update") addRecoverParameters(method, request.rawHeaders, query);
     if (operation === "list" && !path.endsWith("/")) path += "/";
     const coreRequest: MutableCoreRequest = {
       id: incoming.id,
@@ -293,11 +295,17 @@ export class HttpHandler {
     request: IncomingMessage,
     response: ServerResponse,
     headers: RequestHeaders,
-    { coreRequest, incoming, hold }: { coreRequest: CoreRequest; incoming: Incoming; hold: BodyHold },
+    { coreRequest, incoming, hold }: { coreRequest: MutableCoreRequest; incoming: Incoming; hold: BodyHold },
   ): Promise<Uint8Array> {
     if (!hasBody(headers)) return NO_BODY;
     const rule = this.#core.bodyRule(coreRequest.path);
-    if (rule === "ignored") return NO_BODY;
+    if (rule === "streamed") {
+      coreRequest.upload = uploadOf(request, {
+        response: headers.expectContinue ? response : undefined,
+        timers: this.#timers,
+      });
+    }
+    if (rule === "ignored" || rule === "streamed") return NO_BODY;
     let admitted: Promise<number> | undefined;
     const maxBytes = (): Promise<number> => {
       admitted ??= rule === "public" ? Promise.resolve(SMALL_BODY_BYTES) : this.#admit(coreRequest, incoming);

@@ -16,6 +16,7 @@ export function operationOf(method: string, path: string, query: Query): Operati
       return "list";
     case "POST":
     case "PUT":
+    case "RECOVER":
       return "update";
     case "PATCH":
       return "patch";

@@ -2,6 +2,7 @@
  * The HTTP listener: Node's parser with strict limits, between the method shim and the handler. With TLS it is an
  * `https.Server`.
  */
+
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
@@ -19,6 +20,7 @@ import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
 import { settleObjectLayouts } from "./object-layouts.ts";
 import { sendRaw } from "./raw-response.ts";
 import { errorReply } from "./response-body.ts";
+import { isUploading } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
 export interface HttpServerOptions {
@@ -118,6 +120,7 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   server.on("request", serve);
   server.on("checkContinue", serve);
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => {
+    if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && isUploading(socket)) return;
     const shim = shims.get(socket);
     if (error.code === "ERR_SSL_HTTP_REQUEST") refusePlainHttp(socket, listener.sockets);
     else if (shim === undefined) socket.destroy();

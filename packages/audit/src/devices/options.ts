@@ -120,22 +120,24 @@ export function parseDevice(type: string, options: Readonly<Record<string, strin
 export function checkFilePath(
   path: string,
   { directories, own }: { readonly directories: readonly string[]; readonly own: readonly string[] },
+  kind: "audit" | "backup" = "audit",
 ): void {
+  const file = kind === "audit" ? "an audit file" : "a backup";
   if (own.some((directory) => isBelow(path, directory))) {
     throw new DeviceOptionError(
-      "an audit file cannot be in the node's data directory or in the directory of its audit streams",
+      `${file} cannot be in the node's data directory or in the directory of its audit streams`,
     );
   }
   if (directories.length > 0) {
     if (directories.some((directory) => isBelow(path, directory))) return;
     throw new DeviceOptionError(
-      `this node writes audit files only below ${directories.join(", ")} (file_directories in audit_stream of its configuration)`,
+      `this node writes ${kind} files only below ${directories.join(", ")} (file_directories in audit_stream of its configuration)`,
     );
   }
   const system = SYSTEM_DIRECTORIES.find((directory) => isBelow(path, directory));
   if (system !== undefined) {
     throw new DeviceOptionError(
-      `an audit file cannot be below ${system}; list the allowed directories as file_directories in audit_stream of the configuration`,
+      `${file} cannot be below ${system}; list the allowed directories as file_directories in audit_stream of the configuration`,
     );
   }
 }

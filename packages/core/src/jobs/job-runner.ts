@@ -16,8 +16,8 @@ import { dueMsOf, type JobPlanner, pathOf, planOrRun, stateOf } from "./job-plan
 import type { JobRows, JobState } from "./job-rows.ts";
 
 const LIMIT_MS = 60_000;
-/** A run that ignores its signal would otherwise keep its pass from ever ending. */
-const ABANDON_MS = 2 * LIMIT_MS;
+/** The wait after the limit. A run that ignores its signal would otherwise keep its pass from ever ending. */
+const ABANDON_MS = 60_000;
 const FIRST_PAUSE_MS = 5_000;
 const LONGEST_PAUSE_MS = 60_000;
 /** A job that has succeeded and is still due waits this long. */
@@ -138,7 +138,7 @@ export class JobRunner {
     if (job === undefined || !("run" in job.kind)) return this.#backfill(store, begun);
     const { kind, name } = job;
     metrics.runs.add();
-    const result = await withLimit(timers, (limit) =>
+    const result = await withLimit(timers, kind.limitMs ?? LIMIT_MS, (limit) =>
       kind.run({ store, signal: AbortSignal.any([store.signal, limit]) }, name),
     );
     const againMs = typeof result === "number" ? result : 0;
@@ -200,12 +200,16 @@ export class JobRunner {
   }
 }
 
-async function withLimit(timers: Timers, run: (limit: AbortSignal) => Promise<unknown>): Promise<unknown> {
+async function withLimit(
+  timers: Timers,
+  limitMs: number,
+  run: (limit: AbortSignal) => Promise<unknown>,
+): Promise<unknown> {
   const limit = new AbortController();
   const abandoned = Promise.withResolvers<never>();
   const cancels = [
-    timers.after(LIMIT_MS, () => limit.abort()),
-    timers.after(ABANDON_MS, () => abandoned.reject(new JobAbandonedError())),
+    timers.after(limitMs, () => limit.abort()),
+    timers.after(limitMs + ABANDON_MS, () => abandoned.reject(new JobAbandonedError(limitMs + ABANDON_MS))),
   ];
   try {
     return await Promise.race([run(limit.signal), abandoned.promise]);
@@ -217,7 +221,7 @@ async function withLimit(timers: Timers, run: (limit: AbortSignal) => Promise<un
 class JobAbandonedError extends StrongroomError {
   readonly code = "job_abandoned";
 
-  constructor() {
-    super(`the job did not end within ${ABANDON_MS / 1000} seconds`);
+  constructor(waitedMs: number) {
+    super(`the job did not end within ${waitedMs / 1000} seconds`);
   }
 }

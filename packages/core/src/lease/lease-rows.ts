@@ -112,7 +112,7 @@ export class LeaseRows {
 }
 
 /** Separate from the mount's own scope, which its sweep empties. */
-function leaseScope(mountId: Uint8Array): Scope {
+export function leaseScope(mountId: Uint8Array): Scope {
   assert(mountId.length === 16, "a mount's uuid has 16 bytes");
   const hash = createHash("sha256").update(SCOPE_LABEL).update(mountId).digest();
   return { namespaceId: ROOT_NAMESPACE_ID, mountId: new Uint8Array(hash.subarray(0, 16)) };

@@ -67,6 +67,8 @@ export const JOB_INDEX = 7;
 export const ALIAS_SPELLINGS = 7;
 /** The cluster version from which on all members apply a login enforcement in the namespaces below its own. */
 export const INHERITED_MFA = 7;
+/** The cluster version from which on all members run scheduled backups and serve loaded snapshots. */
+export const BACKUPS = 8;
 
 export interface ClusterSummary {
   readonly nodeId: number;

@@ -39,6 +39,7 @@ import { answeredHeaders, credentialHeaders, declaredHeaders, givenHeaders, MFA_
 import { otherPaths } from "./other-paths.ts";
 import { checkRoleRate } from "./rate-limit.ts";
 import { changesState, type Outcome, type RequestState, RunAgain } from "./request-state.ts";
+import { requireSnapshotSupport, type SnapshotUse, serveFromSnapshot, snapshotUseOf } from "./snapshot-request.ts";
 
 interface AttemptOptions {
   /** Undefined if no mount serves the path. */
@@ -61,6 +62,8 @@ export class Attempt {
   readonly #mode: Mode;
   readonly #nowMs: number;
   readonly #preparing: boolean;
+  /** Set if the request names a loaded snapshot. */
+  #snapshotUse: SnapshotUse | undefined;
 
   constructor(services: CoreServices, tx: Transaction, state: RequestState, options: AttemptOptions) {
     this.#services = services;
@@ -80,6 +83,7 @@ export class Attempt {
     if (takesBody(request.operation) && request.path.endsWith("/")) {
       throw new LogicalError("invalid_request", "cannot write to a path ending in '/'");
     }
+    this.#snapshotUse = snapshotUseOf(request);
     await NEXT_STAGE;
     const target = this.#target;
     const early = this.#asked(request.operation);
@@ -94,6 +98,7 @@ export class Attempt {
       return { kind: "answer", result: await (once === undefined ? refuse() : once.run(this.#tx, refuse)) };
     }
     if (request.engine !== undefined) checkEngine(target, request.engine);
+    if (this.#snapshotUse !== undefined) requireSnapshotSupport(target, this.#snapshotUse);
     const asked: LogicalRequest = { ...early, operation, body };
     if (context instanceof SystemContext) {
       if (sudo) context.grantSudo();
@@ -112,14 +117,22 @@ export class Attempt {
   #authorize(operation: Operation): { readonly sudo: boolean; readonly body: LogicalRequest["body"] } {
     const { request, trail } = this.#state;
     const [tx, target, bearer, mode] = [this.#tx, this.#target, this.#bearer, this.#mode];
+    const recovers = this.#snapshotUse?.recovers === true;
+    if (recovers) trail.operation = "recover";
     const authorization =
       bearer === undefined || !takesPolicy(target, operation)
         ? undefined
-        : Authorization.byPath(this.#services, tx, { bearer, request, operation, target, mode });
-    const body = this.#body(operation);
+        : Authorization.byPath(this.#services, tx, {
+            bearer,
+            request,
+            operation: recovers ? "recover" : operation,
+            target,
+            mode,
+          });
+    const body = recovers ? undefined : this.#body(operation);
     const writes = changesState(operation);
     authorization?.checkParameters(writes ? body : request.query);
-    trail.operation = operation;
+    if (!recovers) trail.operation = operation;
     trail.body = body;
     trail.grantedBy = authorization?.grantedBy ?? [];
     return { sudo: authorization?.sudo ?? false, body };
@@ -153,7 +166,11 @@ export class Attempt {
     const prepares = definition.prepare !== undefined && (definition.preparesOnDemand !== true || state.stale);
     if (prepares && state.prepared === undefined) throw new RunAgain("prepared");
     await NEXT_STAGE;
-    const called = runCall(call, context);
+    const use = this.#snapshotUse;
+    const called =
+      use === undefined
+        ? runCall(call, context)
+        : serveFromSnapshot(this.#services, this.#tx, { use, state, target, bearer: this.#bearer, call, context });
     const response = called instanceof Promise ? await called : called;
     if (response.kind === "refusal") throw new KeptWrites({ kind: "refusal", error: response.error });
     if (response.kind === "effect") throw new KeptWrites(this.#effect(target, response));
@@ -292,7 +309,7 @@ export class Attempt {
       id,
       operation,
       path: target?.below ?? path,
-      query,
+      query: this.#snapshotUse?.query ?? query,
       body: undefined,
       contentType,
       remoteAddress,

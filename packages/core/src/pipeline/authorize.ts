@@ -14,7 +14,7 @@ type Services = Pick<CoreServices, "policies" | "mounts">;
 interface Asked {
   readonly bearer: Bearer;
   readonly request: CoreRequest;
-  readonly operation: Operation;
+  readonly operation: Operation | "recover";
   readonly target: Target | undefined;
   readonly mode: Mode;
 }

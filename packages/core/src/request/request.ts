@@ -18,6 +18,8 @@ export interface CoreRequest {
   readonly token?: Uint8Array;
   /** Unparsed JSON; undefined if the request had none. Core may overwrite it when the request is done. */
   readonly body?: Uint8Array;
+  /** Replaces `body` on a path that streams it. */
+  readonly upload?: AsyncIterable<Uint8Array>;
   readonly contentType?: string;
   /** The socket's remote address, never a header's claim. */
   readonly remoteAddress: string;

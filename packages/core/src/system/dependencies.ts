@@ -1,4 +1,5 @@
 /** The dependencies of a core. `apps/server` creates one per worker, tests one per test. */
+
 import type { AuditDisk, AuditLog, DeviceStatus } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
@@ -6,6 +7,7 @@ import type { Clock, Entropy, Logger, Metrics, MetricsSnapshot, Timers } from "@
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
+import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
 import type { NodeLogs } from "../node/node-logs.ts";
 import type { ProcessView } from "../node/process-view.ts";
@@ -25,6 +27,7 @@ export interface CoreDependencies {
   readonly seal: SealGate;
   readonly cluster: ClusterView;
   readonly workers: WorkerCalls;
+  readonly backups: BackupHost;
   readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];
   readonly clock: Clock;

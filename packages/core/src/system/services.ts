@@ -1,5 +1,8 @@
 /** The services of a core, which the pipeline and the server's own endpoints share. `Core` creates them. */
+
 import type { AuditTable } from "../audit/audit-table.ts";
+import type { LoadedSnapshots } from "../backup/loaded-snapshots.ts";
+import type { Schedules } from "../backup/schedules.ts";
 import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
@@ -48,6 +51,8 @@ export interface CoreServices {
   readonly wrapper: ResponseWrapper;
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;
+  readonly schedules: Schedules;
+  readonly loadedSnapshots: LoadedSnapshots;
   readonly feed: ChangeFeed;
   readonly streams: OpenStreams;
   readonly tickets: Tickets;

@@ -1,4 +1,5 @@
 /** The mounts that no table lists, `sys/`, `auth/token/` and `identity/`, assembled from their endpoints. */
+
 import { defineBackend } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "../mounts/mount-entry.ts";
@@ -6,6 +7,8 @@ import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
 import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
+import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
+import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
 import { corsPath } from "./config/cors.ts";
@@ -170,6 +173,8 @@ const SYSTEM_PATHS = [
   rotatePaths,
   sealPath,
   sealStatusPath,
+  snapshotAutoPaths,
+  snapshotLoadPaths,
   replicationStatusPath,
   stepDownPath,
   unsealPath,

@@ -41,8 +41,11 @@ interface SystemAccess {
    * done before.
    */
   readonly idempotent?: true;
-  /** A write's body is never read, however long it is, and no field is taken from it. */
-  readonly body?: "ignored";
+  /**
+   * No field is taken from a write's body, however long it is. `ignored`: it is never read. `streamed`: the handler
+   * reads it from `request.upload`.
+   */
+  readonly body?: "ignored" | "streamed";
   /**
    * The request runs in another namespace than the one that it names, and policies are checked there. `token`: that of
    * its own token. `lease`: that of the lease in its path or body. `path`: the one that the capture `path` leads into.

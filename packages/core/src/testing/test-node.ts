@@ -1,4 +1,5 @@
 /** A whole core in memory: real barrier, real seal, a single-node store, and a cluster view that the test controls. */
+
 import { AuditLog, AuditSalt } from "@strongroom/audit";
 import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
@@ -18,6 +19,7 @@ import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from
 import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from "../request/request.ts";
 import type { AuditDevicesView, CoreDependencies } from "../system/dependencies.ts";
 import { SingleNodeGate } from "./single-node-gate.ts";
+import { NO_BACKUP_HOST } from "./test-backup-host.ts";
 import { TestLogs } from "./test-logs.ts";
 import { TestWorkerCalls } from "./test-worker-calls.ts";
 
@@ -183,6 +185,7 @@ export class TestNode {
       seal: this.gate,
       cluster: this.cluster,
       workers: options.workers ?? new TestWorkerCalls(),
+      backups: NO_BACKUP_HOST,
       backends,
       clock,
       timers,

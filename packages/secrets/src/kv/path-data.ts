@@ -49,6 +49,7 @@ export const pathData: PathDefinition = definePath({
     },
     delete: { summary: "Delete the current version; it can be undeleted.", handler: (c, _r, f) => softDelete(c, f) },
   },
+  snapshots: { recover },
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "Write, patch, read, and delete data in the key-value store.",
   description:
@@ -75,6 +76,24 @@ function write(context: RequestContext, given: DataFields): LogicalResponse {
   checkAndSet(given.get("options"), config, existing);
   const metadata = existing ?? newKeyMetadata(context.nowMs);
   return writeVersion(context, { key, json, metadata, operation: "data-write" });
+}
+
+/** Writes the version that was current in the snapshot as a new one. A secret that is gone also regains its settings. */
+function recover(past: RequestContext, source: DataFields) {
+  const savedKey = secretKey(source);
+  const savedRows = KvRows.of(past);
+  const saved = savedRows.metadata(savedKey);
+  const version = findVersion(saved, { wanted: 0, nowMs: past.nowMs });
+  if (saved === undefined || !version.found) return undefined;
+  const json = savedRows.data(savedKey, version.number);
+  return (context: RequestContext, target: DataFields): LogicalResponse => {
+    const key = secretKey(target);
+    const { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata } = saved;
+    // A copy gets none of them, since the token may not be allowed to read the original's metadata.
+    const settings = key === savedKey && { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata };
+    const metadata = KvRows.of(context).metadata(key) ?? { ...newKeyMetadata(context.nowMs), ...settings };
+    return writeVersion(context, { key, json, metadata, operation: "data-write" });
+  };
 }
 
 function patch(context: RequestContext, given: DataFields): LogicalResponse {

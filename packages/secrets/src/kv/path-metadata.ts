@@ -57,6 +57,7 @@ export const pathMetadata: PathDefinition = definePath({
     patch: { summary: "Change a secret's metadata; null removes.", handler: (c, _r, f) => patch(c, f) },
     delete: { summary: "Remove a secret with all its versions, for good.", handler: (c, _r, f) => remove(c, f) },
   },
+  snapshots: {},
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "Allows interaction with key metadata and settings in the KV store.",
   description: "Reading this needs no access to the data, nor gives it.",

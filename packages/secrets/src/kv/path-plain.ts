@@ -47,6 +47,12 @@ export const pathPlain: PathDefinition = definePath({
       },
     },
   },
+  snapshots: {
+    recover(past, source) {
+      const saved = readPlain(past.storage, secretKey(source));
+      return saved && ((context, target) => store(context, secretKey(target), saved.json));
+    },
+  },
   existence: ({ storage }, _request, fields) => readPlain(storage, secretKey(fields)) !== undefined,
   synopsis:
     "Pass-through secret storage to the storage backend, allowing you to read/write arbitrary data into secret storage.",
@@ -66,10 +72,14 @@ function read({ storage, mount }: RequestContext, key: string | undefined): Logi
   };
 }
 
-function write({ storage, nowMs }: RequestContext, { body }: LogicalRequest, key: string): LogicalResponse {
+function write(context: RequestContext, { body }: LogicalRequest, key: string): LogicalResponse {
   if (body === undefined || body.members().length === 0)
     throw new LogicalError("invalid_request", "missing data fields");
-  writePlain(storage, key, body.bytes(), nowMs);
+  return store(context, key, body.bytes());
+}
+
+function store({ storage, nowMs }: RequestContext, key: string, json: Uint8Array): LogicalResponse {
+  writePlain(storage, key, json, nowMs);
   storage.announce?.([{ name: key, kind: "put", operation: "write" }], nowMs);
   return { kind: "empty" };
 }

@@ -30,6 +30,7 @@ export const pathSubkeys: PathDefinition = definePath({
       },
     },
   },
+  snapshots: {},
   synopsis: "Read the structure of a secret entry from the key-value store with the values removed.",
   description: "Objects with members stay; everything else becomes null.",
 });

@@ -97,9 +97,14 @@ export async function readSnapshot(file: string): Promise<Inspected> {
   try {
     return await inspectSnapshot(createReadStream(file));
   } catch (error) {
-    if (error instanceof StrongroomError) throw error;
-    throw new LocalError(`Cannot read ${file}: ${asError(error).message}`, { cause: error });
+    throw unreadable(file, error);
   }
+}
+
+/** Explains an error of the file system, and returns any other unchanged. */
+export function unreadable(file: string, cause: unknown): Error {
+  if (cause instanceof StrongroomError) return cause;
+  return new LocalError(`Cannot read ${file}: ${asError(cause).message}`, { cause });
 }
 
 /** Metadata of a snapshot, for tables and JSON. */

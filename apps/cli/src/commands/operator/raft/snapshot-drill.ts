@@ -1,0 +1,77 @@
+import { type Command, defineCommand } from "../../../command.ts";
+import { EXIT, LocalError } from "../../../errors.ts";
+import type { Context } from "../../../input/context.ts";
+import { readInputText } from "../../../input/text-input.ts";
+import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { keyValueTable, print, table } from "../../../output/output.ts";
+import { configOverrides } from "../../common/config-overrides.ts";
+import { readShare } from "../../common/read-share.ts";
+import { snapshotFacts, unreadable } from "./snapshot-file.ts";
+
+export const operatorRaftSnapshotDrill: Command = defineCommand({
+  usage: "[options] FILE [SHARE…]",
+  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, writes nothing, revokes and rotates nothing, and calls nothing but the key service.
+
+It prompts for the key shares that were valid when FILE was saved, or reads them from standard input, one on each line. For a backup with a key service, -config names a server configuration with its seal block. The exit code is 0 only if no row fails.
+
+  strongroom operator raft snapshot drill backup.snap
+  strongroom operator raft snapshot drill -config=/etc/strongroom backup.snap`,
+  flags: {
+    config: { kind: "list", value: "FILE", help: "A server's configuration file or directory, for its key service." },
+    ...FORMAT_FLAG,
+  },
+  positional: { min: 1, max: 256 },
+  async run(context, { flags, positional }) {
+    const [file = "", ...shares] = positional;
+    const format = formatFrom(context, flags.format);
+    const { drillSnapshot } = await import("@strongroom/server/drill");
+    const drilled = await drillSnapshot({
+      file,
+      configFiles: flags.config,
+      overrides: configOverrides(context.environment),
+      readShares: (threshold) => readShares(context, shares, threshold),
+    }).catch((error: unknown) => {
+      throw unreadable(file, error);
+    });
+    const { rows, tokens, namespaces, unopenedNamespaces, mounts } = drilled.report;
+    const facts = {
+      ...snapshotFacts(drilled),
+      rows_decrypted: rows.decrypted,
+      rows_clear: rows.clear,
+      rows_unopened: rows.unopened,
+      rows_failed: rows.failed,
+      secrets: mounts.reduce((sum, { secrets }) => sum + secrets, 0),
+      tokens,
+    };
+    const text = (): string => {
+      const lines = mounts.map(({ path, type, secrets, leases, rows, bytes }) =>
+        [path, type, type === "kv" ? secrets : "", leases, rows, bytes].map(String),
+      );
+      return [
+        keyValueTable({ ...facts, namespaces: namespaces.length }),
+        table(["Mount", "Type", "Secrets", "Leases", "Rows", "Bytes"], lines),
+        ...unopenedNamespaces.map((path) => `Unopened: the namespace ${path} is behind a seal of its own.\n`),
+      ].join("\n");
+    };
+    const body = { ...facts, namespaces, unopened_namespaces: unopenedNamespaces, mounts };
+    await print(context, format, { body, fields: facts, table: text });
+    if (rows.failed > 0) throw new LocalError(`The drill failed: ${rows.failed} rows do not decrypt.`);
+    return EXIT.ok;
+  },
+});
+
+async function readShares(context: Context, given: readonly string[], threshold: number): Promise<readonly string[]> {
+  const shares: string[] = [];
+  if (given.length > 0 && given[0] !== "-") {
+    for (const share of given) shares.push(await readShare(context, share, ""));
+  } else if (given.length === 0 && context.terminal.inputIsTerminal === true) {
+    while (shares.length < threshold) {
+      shares.push(await readShare(context, undefined, `Key share ${shares.length + 1} of ${threshold}`));
+    }
+  } else {
+    shares.push(...((await readInputText(context, "the key shares")).match(/\S+/g) ?? []));
+  }
+  const distinct = [...new Set(shares)];
+  if (distinct.length >= threshold) return distinct.slice(0, threshold);
+  throw new LocalError(`The snapshot needs ${threshold} different key shares, and ${distinct.length} were given.`);
+}

@@ -1,0 +1,47 @@
+import { createReadStream } from "node:fs";
+import { type Command, defineCommand } from "../../../command.ts";
+import { LocalError } from "../../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { type ApiRequest, ServerApi } from "../../../http/server-api.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { printSecret } from "../../../output/secret-output.ts";
+import { readSnapshot } from "./snapshot-file.ts";
+
+export const operatorRaftSnapshotLoad: Command = defineCommand({
+  usage: "[options] (FILE | -auto-snapshot-name=NAME [-url=URL])",
+  description: `Loads a backup beside the cluster's data, which it does not change. With the id that it prints, read, list and recover reach the secrets of the backup. The cluster verifies that it has signed the backup itself. One snapshot can be loaded at a time, for 72 hours.
+
+  strongroom operator raft snapshot load backup.snap
+  strongroom operator raft snapshot load -auto-snapshot-name=hourly`,
+  flags: {
+    "auto-snapshot-name": { kind: "string", value: "NAME", help: "Load from the folder or bucket of this schedule." },
+    url: { kind: "string", value: "URL", help: "The schedule's backup to load.", default: "the newest" },
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    ...FIELD_FLAG,
+  },
+  positional: { min: 0, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const request = await loadRequest(positional[0], { schedule: flags["auto-snapshot-name"], url: flags.url });
+    // The response comes when the whole snapshot is verified.
+    const api = new ServerApi({ ...connectionFrom(context, flags), timeoutMs: 0 });
+    return printSecret(context, format, (await api.call(request)).json ?? {}, flags.field);
+  },
+});
+
+async function loadRequest(
+  file: string | undefined,
+  { schedule, url }: Readonly<Record<"schedule" | "url", string | undefined>>,
+): Promise<ApiRequest> {
+  if (file === undefined && schedule !== undefined) {
+    const path = `sys/storage/raft/snapshot-auto/snapshot-load/${schedule}`;
+    return { method: "POST", path, body: JSON.stringify({ url }) };
+  }
+  if (file === undefined || schedule !== undefined || url !== undefined) {
+    throw new LocalError("Give either a file, or a schedule with -auto-snapshot-name.");
+  }
+  // A damaged file is reported before it is sent.
+  await readSnapshot(file);
+  return { method: "POST", path: "sys/storage/raft/snapshot-load", upload: () => createReadStream(file) };
+}

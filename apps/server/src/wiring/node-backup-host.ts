@@ -1,0 +1,179 @@
+/**
+ * Implements core's host of backups. Any worker may receive a snapshot and write its rows to a table of their own in
+ * the data directory. Worker 0 then serves them to all workers of all members.
+ */
+import { realpathSync } from "node:fs";
+import { readdir, rm, stat, statfs, utimes } from "node:fs/promises";
+import { join } from "node:path";
+import { checkFilePath } from "@strongroom/audit";
+import { SealedError, SharedCommandAuthenticator, type SharedKeys } from "@strongroom/barrier";
+import {
+  type ClusterClient,
+  inspectSnapshot,
+  SnapshotDamagedError,
+  SnapshotRefusedError,
+  type SnapshotRow,
+  snapshotMacInput,
+} from "@strongroom/cluster";
+import type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "@strongroom/core";
+import { invalid, LogicalError } from "@strongroom/logical";
+import { asError, ByteReader, ByteWriter, type Clock, fromUtf8, type Logger, toUuid, utf8 } from "@strongroom/runtime";
+import { decodeRow, KEY_KIND, type KeyedRow, type KeyRange, LevelTable } from "@strongroom/storage";
+import type { NodeSettings } from "../settings/settings.ts";
+
+const ROWS_METHOD = "snapshots.rows";
+const UNLOAD_METHOD = "snapshots.unload";
+const CALL = { timeoutMs: 5_000 } as const;
+const SMALL_TABLE = { cacheBytes: 1024 * 1024, writeBufferBytes: 4 * 1024 * 1024 } as const;
+/** A load must not take the room that the log needs. */
+const MIN_FREE_BYTES = 512 * 1024 * 1024;
+/** A table that no row names may still be loading, or its row may not have reached this node. */
+const GRACE_MS = 10 * 60_000;
+const UUID = /^[\da-f-]{36}$/;
+
+export interface NodeBackupHostParts {
+  readonly settings: Pick<NodeSettings, "audit" | "dataDirectory">;
+  readonly cluster: Pick<ClusterClient, "call" | "serve">;
+  readonly nodeId: number;
+  /** The index of this worker. */
+  readonly index: number;
+  readonly keys: SharedKeys;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class NodeBackupHost implements BackupHost {
+  readonly #parts: NodeBackupHostParts;
+  readonly #directory: string;
+  /** The open tables of worker 0, by snapshot id. */
+  readonly #tables = new Map<string, Promise<LevelTable>>();
+
+  constructor(parts: NodeBackupHostParts) {
+    this.#parts = parts;
+    this.#directory = join(parts.settings.dataDirectory, "loaded");
+    if (parts.index !== 0) return;
+    parts.cluster.serve(ROWS_METHOD, (payload) => this.#serveRows(new ByteReader(payload)));
+    parts.cluster.serve(UNLOAD_METHOD, (payload) => this.#remove(fromUtf8(payload)).then(() => new Uint8Array(0)));
+  }
+
+  checkPath(path: string): void {
+    const { audit, dataDirectory } = this.#parts.settings;
+    const own = [dataDirectory, audit.directory].map((directory) => realpathSync(directory));
+    checkFilePath(path, { directories: audit.fileDirectories, own }, "backup");
+  }
+
+  verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot> {
+    return this.#verify(file);
+  }
+
+  async load(id: string, file: AsyncIterable<Uint8Array>): Promise<SnapshotPlace & VerifiedSnapshot> {
+    const directory = this.#pathOf(id);
+    const table = await LevelTable.open(directory, SMALL_TABLE);
+    const keep = async (rows: readonly SnapshotRow[]): Promise<void> => {
+      const { bavail, bsize } = await statfs(directory);
+      if (bavail * bsize < MIN_FREE_BYTES) throw invalid("this node's disk has no room for the snapshot");
+      await table.write(rows.filter(({ key }) => key[0] === KEY_KIND.barrier).map((row) => ({ type: "put", ...row })));
+      const now = this.#parts.clock.wallMs() / 1000;
+      await utimes(directory, now, now);
+    };
+    try {
+      const verified = await this.#verify(file, keep);
+      await table.flush();
+      await table.close();
+      return { ...verified, id, nodeId: this.#parts.nodeId };
+    } catch (error) {
+      await table.close();
+      await rm(directory, { recursive: true, force: true });
+      throw error;
+    }
+  }
+
+  async rows({ id, nodeId }: SnapshotPlace, { gte, lt }: KeyRange, count: number): Promise<readonly KeyedRow[]> {
+    const payload = new ByteWriter().bytes(utf8(id)).bytes(gte).bytes(lt).u32(count).finish();
+    const reply = await this.#parts.cluster.call(nodeId, ROWS_METHOD, payload, CALL).catch((cause: unknown) => {
+      const message = `node ${nodeId} holds the loaded snapshot and cannot serve it: unload it and load it again`;
+      throw new LogicalError("external_error", message, { cause });
+    });
+    const rows: KeyedRow[] = [];
+    for (const reader = new ByteReader(reply); reader.remaining > 0; ) {
+      rows.push({ key: reader.bytes(), row: decodeRow(reader.bytes()) });
+    }
+    return rows;
+  }
+
+  async unload({ id, nodeId }: SnapshotPlace): Promise<void> {
+    await this.#parts.cluster.call(nodeId, UNLOAD_METHOD, utf8(id), CALL).catch(() => {});
+  }
+
+  async sweep(keptId: string | undefined): Promise<void> {
+    const { clock, logger } = this.#parts;
+    for (const id of await readdir(this.#directory).catch(() => [])) {
+      try {
+        if (id === keptId || !UUID.test(id)) continue;
+        if (clock.wallMs() - (await stat(this.#pathOf(id))).mtimeMs > GRACE_MS) await this.#remove(id);
+      } catch (error) {
+        logger.warn("the rows of an unloaded snapshot could not be removed", { error: asError(error) });
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const id of this.#tables.keys()) await this.#closeTable(id);
+  }
+
+  async #verify(
+    file: AsyncIterable<Uint8Array>,
+    onRows?: (rows: readonly SnapshotRow[]) => Promise<void>,
+  ): Promise<VerifiedSnapshot> {
+    const { header, trailer } = await inspectSnapshot(file, onRows).catch((error: unknown) => {
+      const isUnusable = error instanceof SnapshotDamagedError || error instanceof SnapshotRefusedError;
+      throw isUnusable ? invalid(error.message) : error;
+    });
+    if (trailer.mac.length === 0) throw invalid("the snapshot has no signature, so its origin cannot be verified");
+    const authenticator = new SharedCommandAuthenticator(this.#parts.keys);
+    const verdict = authenticator.verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");
+    if (verdict === "sealed") throw new SealedError();
+    if (verdict !== "ok") throw invalid("the snapshot's signature is wrong: it was changed, or is of another cluster");
+    return { clusterId: toUuid(header.clusterId), index: header.metadata.index, logTimeMs: header.logTimeMs };
+  }
+
+  async #serveRows(request: ByteReader): Promise<Uint8Array> {
+    const snapshot = (await this.#table(fromUtf8(request.bytes()))).snapshot();
+    const iterator = snapshot.iterator({ gte: request.bytes(), lt: request.bytes() });
+    try {
+      const reply = new ByteWriter();
+      for (const { key, value } of await iterator.next(request.u32())) reply.bytes(key).bytes(value);
+      return reply.finish();
+    } finally {
+      await iterator.close();
+      snapshot.close();
+    }
+  }
+
+  #table(id: string): Promise<LevelTable> {
+    let table = this.#tables.get(id);
+    if (table === undefined) {
+      table = LevelTable.open(this.#pathOf(id), { ...SMALL_TABLE, createIfMissing: false });
+      this.#tables.set(id, table);
+      table.catch(() => this.#tables.delete(id));
+    }
+    return table;
+  }
+
+  async #closeTable(id: string): Promise<void> {
+    const opening = this.#tables.get(id);
+    this.#tables.delete(id);
+    await (await opening?.catch(() => undefined))?.close();
+  }
+
+  async #remove(id: string): Promise<void> {
+    await this.#closeTable(id);
+    await rm(this.#pathOf(id), { recursive: true, force: true });
+  }
+
+  /** The id may come from another member, and must not lead out of the directory. */
+  #pathOf(id: string): string {
+    if (!UUID.test(id)) throw invalid("a snapshot's id is a UUID");
+    return join(this.#directory, id);
+  }
+}

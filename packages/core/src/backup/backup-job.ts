@@ -1,0 +1,215 @@
+/**
+ * One run of a schedule, on the leader: stream a snapshot to the store, read it back, record it, and only then remove
+ * old backups. The record commits only in the leader's own term, so a deposed leader removes no backup.
+ */
+import { createHash } from "node:crypto";
+import { type BackupStore, BackupStoreError, backupFileName, parseBackupName } from "@strongroom/backup";
+import type { Barrier } from "@strongroom/barrier";
+import { asError, type Clock, type Logger, sleep, type Timers } from "@strongroom/runtime";
+import type { LeaderStore } from "../background/leader-store.ts";
+import type { CoreJobKind } from "../jobs/job-owner.ts";
+import type { BackupHost } from "../node/backup-host.ts";
+import type { ClusterView } from "../node/cluster-view.ts";
+import { BACKUP_JOBS, type Run, type Schedule, type Schedules, storeAt } from "./schedules.ts";
+
+const LIMIT_MS = 12 * 3_600_000;
+const SNAPSHOT_WAIT_MS = 30_000;
+const LEADER_CHECK_MS = 250;
+/** A run that begins this little after its time does not shift the following ones. */
+const PUNCTUAL_MS = 2_000;
+const MAX_ERROR_LENGTH = 1024;
+/** After each slice of work a backup rests twice as long, which leaves most of the thread to requests. */
+const SLICE_MS = 10;
+const LONGEST_REST_MS = 100;
+
+export interface BackupJobParts {
+  readonly schedules: Schedules;
+  readonly barrier: Pick<Barrier, "clusterId">;
+  readonly cluster: Pick<ClusterView, "snapshot">;
+  readonly backups: BackupHost;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+export function backupJobs(parts: BackupJobParts): CoreJobKind {
+  return {
+    ...BACKUP_JOBS,
+    limitMs: LIMIT_MS,
+    async run({ store, signal }, name) {
+      const schedule = await store.read((tx) => parts.schedules.get(tx, name));
+      if (schedule === undefined) return;
+      const deposed = new AbortController();
+      const stop = parts.timers.every(LEADER_CHECK_MS, () => {
+        if (!store.isCurrent()) deposed.abort();
+      });
+      try {
+        await new BackupRun(parts, { store, name, schedule, signal: AbortSignal.any([signal, deposed.signal]) }).run();
+      } finally {
+        stop();
+      }
+    },
+  };
+}
+
+interface RunOptions {
+  readonly store: LeaderStore;
+  readonly name: string;
+  /** The schedule at the start of the run. */
+  readonly schedule: Schedule;
+  readonly signal: AbortSignal;
+}
+
+class BackupRun {
+  readonly #parts: BackupJobParts;
+  readonly #options: RunOptions;
+  readonly #files: BackupStore;
+  /** Stands for this schedule of this cluster in file names. A restore gives the cluster a new id. */
+  readonly #owner: string;
+  readonly #run: Run;
+
+  constructor(parts: BackupJobParts, options: RunOptions) {
+    const { store, name, schedule } = options;
+    this.#parts = parts;
+    this.#options = options;
+    this.#files = storeAt(schedule.destination, parts.backups);
+    this.#owner = createHash("sha256").update(parts.barrier.clusterId).update(name).digest("hex").slice(0, 16);
+    const earlierMs = Math.max(schedule.running?.startMs ?? 0, schedule.last?.startMs ?? 0);
+    const startMs = Math.max(Math.floor(store.nowMs()), earlierMs + 1);
+    const file = backupFileName({ filePrefix: schedule.filePrefix, timeMs: startMs, owner: this.#owner });
+    this.#run = { startMs, file, url: this.#files.url(file) };
+  }
+
+  async run(): Promise<void> {
+    const { store, name, schedule } = this.#options;
+    const ended = (error: string) => ({ ...this.#run, endMs: Math.floor(store.nowMs()), error });
+    try {
+      await this.#begin();
+      const bytes = await this.#writeAndVerify();
+      const isKept = await this.#change((now) => ({
+        running: undefined,
+        errors: 0,
+        last: ended(""),
+        verified: { ...this.#run, bytes },
+        dueMs: this.#nextDueMs(now),
+      }));
+      this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
+      if (isKept) await this.#removeOld();
+    } catch (thrown) {
+      const error = asError(thrown).message.slice(0, MAX_ERROR_LENGTH);
+      if (store.isCurrent()) await this.#change(() => ({ errors: schedule.errors + 1, last: ended(error) }));
+      throw thrown;
+    }
+  }
+
+  /** Removes the remains of earlier runs first, since they may be what fills the store. */
+  async #begin(): Promise<void> {
+    const { schedule, signal, name } = this.#options;
+    // A backup is still worth having if its key may not remove files or list uploads.
+    const warn = (error: unknown): void =>
+      this.#parts.logger.warn("unfinished backups could not be removed", { schedule: name, error: asError(error) });
+    const unverified = schedule.running?.file;
+    // If the store is away, the listing fails and the row keeps the name for the next run.
+    if (
+      unverified !== undefined &&
+      this.#isOurs(unverified) &&
+      (await this.#files.list(unverified, signal)).length > 0
+    ) {
+      await this.#files.remove(unverified, signal).catch(warn);
+    }
+    await this.#change(() => ({ running: this.#run }));
+    await this.#files.removeUnfinished((file) => this.#isOurs(file), signal).catch(warn);
+  }
+
+  async #writeAndVerify(): Promise<number> {
+    const { backups } = this.#parts;
+    const { signal } = this.#options;
+    const { file } = this.#run;
+    const written = createHash("sha256");
+    const bytes = await this.#files.write(file, this.#paced(this.#snapshot(), written), signal);
+    try {
+      const read = createHash("sha256");
+      await backups.verify(this.#paced(this.#files.read(file, signal), read));
+      if (!read.digest().equals(written.digest())) throw new BackupStoreError("the store returns another file");
+    } catch (cause) {
+      // If this fails too, the next run removes the file.
+      await this.#files.remove(file, signal).catch(() => {});
+      throw new BackupStoreError(`the backup could not be verified: ${asError(cause).message}`, { cause });
+    }
+    return bytes;
+  }
+
+  /** Takes the snapshot only when the store reads it, so that a store that fails earlier leaves none open. */
+  async *#snapshot(): AsyncGenerator<Uint8Array> {
+    const { cluster, clock } = this.#parts;
+    const { destination } = this.#options.schedule;
+    let room = Number.POSITIVE_INFINITY;
+    if (destination.type === "local" && destination.maxBytes > 0) {
+      room = (await this.#ownFiles()).reduce((left, { bytes }) => left - bytes, destination.maxBytes);
+    }
+    for await (const chunk of await cluster.snapshot("archive", clock.monotonicMs() + SNAPSHOT_WAIT_MS)) {
+      room -= chunk.length;
+      if (room < 0) throw new BackupStoreError("the retained backups and a new one need more than local_max_space");
+      yield chunk;
+    }
+  }
+
+  async *#paced(
+    chunks: AsyncIterable<Uint8Array>,
+    hash: { update(bytes: Uint8Array): unknown },
+  ): AsyncGenerator<Uint8Array> {
+    const { clock, timers } = this.#parts;
+    const { signal } = this.#options;
+    let sliceAtMs = clock.monotonicMs();
+    for await (const chunk of chunks) {
+      signal.throwIfAborted();
+      hash.update(chunk);
+      yield chunk;
+      const spentMs = clock.monotonicMs() - sliceAtMs;
+      if (spentMs < SLICE_MS) continue;
+      await sleep(timers, Math.min(LONGEST_REST_MS, 2 * spentMs), signal);
+      sliceAtMs = clock.monotonicMs();
+    }
+  }
+
+  /** Leaves newer files alone: another leader may have written them, and not verified them yet. */
+  async #removeOld(): Promise<void> {
+    const { store, name, schedule, signal } = this.#options;
+    const { retain } = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
+    const older = (await this.#ownFiles()).filter(({ timeMs }) => timeMs < this.#run.startMs);
+    for (const file of older.sort((a, b) => b.timeMs - a.timeMs).slice(retain - 1)) {
+      await this.#files.remove(file.name, signal);
+    }
+  }
+
+  async #ownFiles(): Promise<{ readonly name: string; readonly bytes: number; readonly timeMs: number }[]> {
+    return (await this.#files.list("", this.#options.signal)).flatMap((file) => {
+      const named = parseBackupName(file.name);
+      return named?.owner === this.#owner ? [{ ...file, timeMs: named.timeMs }] : [];
+    });
+  }
+
+  #isOurs(file: string): boolean {
+    return parseBackupName(file)?.owner === this.#owner;
+  }
+
+  #nextDueMs({ intervalSeconds, destination, dueMs }: Schedule): number {
+    const { startMs, file, url } = this.#run;
+    // The operator has chosen another place meanwhile, which has no backup yet.
+    if (storeAt(destination, this.#parts.backups).url(file) !== url) return dueMs;
+    const plannedMs = this.#options.schedule.dueMs;
+    return (Math.abs(startMs - plannedMs) < PUNCTUAL_MS ? plannedMs : startMs) + intervalSeconds * 1000;
+  }
+
+  /** Returns false, and changes nothing, if the schedule was deleted meanwhile. */
+  #change(changes: (now: Schedule) => Partial<Schedule>): Promise<boolean> {
+    const { schedules } = this.#parts;
+    const { store, name, schedule } = this.#options;
+    return store.write((tx) => {
+      const now = schedules.get(tx, name);
+      if (now?.createdMs !== schedule.createdMs) return false;
+      schedules.put(tx, name, { ...now, ...changes(now) });
+      return true;
+    });
+  }
+}

@@ -1,0 +1,21 @@
+/** Every unsealed node reports these from the replicated state, so they survive restarts and changes of the leader. */
+import type { Gauge, Metrics } from "@strongroom/runtime";
+
+export type BackupMetrics = Readonly<Record<"age" | "interval" | "errors" | "bytes", Gauge>>;
+
+export function backupMetrics(metrics: Metrics, schedule: string): BackupMetrics {
+  return {
+    age: metrics.gauge(
+      "strongroom_backup_age_seconds",
+      "Age of a schedule's newest verified backup, or of the schedule if it has none.",
+      { schedule },
+    ),
+    interval: metrics.gauge("strongroom_backup_interval_seconds", "Time between two backups of a schedule.", {
+      schedule,
+    }),
+    errors: metrics.gauge("strongroom_backup_consecutive_errors", "Failed runs of a schedule since its last success.", {
+      schedule,
+    }),
+    bytes: metrics.gauge("strongroom_backup_size_bytes", "Size of a schedule's newest verified backup.", { schedule }),
+  };
+}

@@ -1,0 +1,102 @@
+/**
+ * The snapshot that is loaded for recoveries; a cluster has at most one. A replicated row names it, and its rows stay
+ * on the node that received it, from which the other nodes fetch what a request reads (ADR 30).
+ */
+import type { Barrier } from "@strongroom/barrier";
+import { JsonRow, refused } from "@strongroom/logical";
+import { type Entropy, toHex } from "@strongroom/runtime";
+import { clusterVersionOf, type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
+import { randomUuid } from "../common/base62.ts";
+import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "../node/backup-host.ts";
+import { BACKUPS } from "../node/cluster-view.ts";
+import { FetchedRows } from "./fetched-rows.ts";
+import { layoutOf, type SnapshotLayout } from "./snapshot-layout.ts";
+
+export interface LoadedSnapshot extends SnapshotPlace, VerifiedSnapshot {
+  /** The id of the cluster that loaded it. A cluster that is restored with this row lacks the snapshot's rows. */
+  readonly loadedBy: string;
+  readonly createdMs: number;
+  readonly expiresMs: number;
+  /** The schedule from whose store it was loaded, and its address there. */
+  readonly origin?: { readonly schedule: string; readonly url: string } | undefined;
+}
+
+const PATH = "core/loaded-snapshot";
+const ROW = new JsonRow<LoadedSnapshot>("the loaded snapshot", { version: 1 });
+const LIFETIME_MS = 72 * 3_600_000;
+/** A load may outlast the deadline of its request, so each of its transactions has its own. */
+const TRANSACTION_MS = 10_000;
+
+interface LoadedSnapshotsParts {
+  readonly store: ReplicatedStore;
+  readonly barrier: Barrier;
+  readonly backups: BackupHost;
+  readonly entropy: Entropy;
+}
+
+export class LoadedSnapshots {
+  readonly #parts: LoadedSnapshotsParts;
+  #known: { readonly id: string; readonly layout: SnapshotLayout } | undefined;
+
+  constructor(parts: LoadedSnapshotsParts) {
+    this.#parts = parts;
+  }
+
+  current(tx: Transaction): LoadedSnapshot | undefined {
+    const { store, barrier } = this.#parts;
+    const loaded = ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH);
+    const isValid = loaded?.loadedBy === toHex(barrier.clusterId) && store.logTimeMs() < loaded.expiresMs;
+    return isValid ? loaded : undefined;
+  }
+
+  /** Throws `LogicalError` if a snapshot is loaded already, and the errors of `BackupHost.load`. */
+  async load(file: AsyncIterable<Uint8Array>, origin?: LoadedSnapshot["origin"]): Promise<LoadedSnapshot> {
+    const { store, barrier, backups, entropy } = this.#parts;
+    await this.#transact("read", (tx) => this.#requireRoom(tx));
+    const verified = await backups.load(randomUuid(entropy), file);
+    // If this fails, the node's sweep removes the rows.
+    return this.#transact("write", (tx) => {
+      this.#requireRoom(tx);
+      const createdMs = Math.floor(store.logTimeMs());
+      const times = { createdMs, expiresMs: createdMs + LIFETIME_MS };
+      const loaded = { ...verified, ...times, origin, loadedBy: toHex(barrier.clusterId) };
+      ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, loaded);
+      return loaded;
+    });
+  }
+
+  /** Removes the row. The caller passes the snapshot to `BackupHost.unload` after the commit. */
+  delete(tx: Transaction): void {
+    this.#parts.barrier.view(tx, SYSTEM_SCOPE).delete(PATH);
+  }
+
+  rowsOf(snapshot: LoadedSnapshot): FetchedRows {
+    return new FetchedRows((range, count) => this.#parts.backups.rows(snapshot, range, count));
+  }
+
+  async layoutOf(snapshot: LoadedSnapshot): Promise<SnapshotLayout> {
+    if (this.#known?.id === snapshot.id) return this.#known.layout;
+    const layout = await layoutOf(this.rowsOf(snapshot), this.#parts.barrier);
+    this.#known = { id: snapshot.id, layout };
+    return layout;
+  }
+
+  /** Forgets the decrypted names of namespaces and mounts. */
+  release(): void {
+    this.#known = undefined;
+  }
+
+  #requireRoom(tx: Transaction): void {
+    if (clusterVersionOf(tx) < BACKUPS) {
+      throw refused("a member of the cluster runs an older version that cannot load snapshots: upgrade it first");
+    }
+    const other = this.current(tx);
+    if (other !== undefined) throw refused(`the snapshot ${other.id} is loaded already: unload it first`);
+  }
+
+  async #transact<T>(mode: "read" | "write", body: (tx: Transaction) => T): Promise<T> {
+    const { store } = this.#parts;
+    return (await runTransaction(store, body, { mode, deadlineMs: store.clock.monotonicMs() + TRANSACTION_MS })).result;
+  }
+}

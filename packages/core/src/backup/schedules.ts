@@ -1,0 +1,113 @@
+/** The schedules of backups, each with the outcome of its runs (docs/formats/backups.md). */
+import { type BackupStore, type BucketLocation, BucketStore, FolderStore } from "@strongroom/backup";
+import type { Barrier, BarrierView } from "@strongroom/barrier";
+import type { JobRule } from "@strongroom/logical";
+import { JsonRow, NamedRows, refused } from "@strongroom/logical";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import type { JobPlanner } from "../jobs/job-planner.ts";
+import type { JobRows } from "../jobs/job-rows.ts";
+import type { BackupHost } from "../node/backup-host.ts";
+import { BACKUPS } from "../node/cluster-view.ts";
+
+export type Destination =
+  | { readonly type: "local"; readonly pathPrefix: string; readonly maxBytes: number }
+  | ({ readonly type: "aws-s3" } & BucketLocation);
+
+export interface ScheduleSettings {
+  readonly intervalSeconds: number;
+  readonly retain: number;
+  readonly filePrefix: string;
+  readonly destination: Destination;
+}
+
+/** All times are in log time. */
+export interface Run {
+  readonly startMs: number;
+  readonly file: string;
+  readonly url: string;
+}
+
+export interface Schedule extends ScheduleSettings {
+  readonly createdMs: number;
+  readonly dueMs: number;
+  /** The number of failed runs since the last one without an error. */
+  readonly errors: number;
+  /** A run that has begun and not ended. Its file is not verified. */
+  readonly running?: Run | undefined;
+  readonly last?: Run & { readonly endMs: number; readonly error: string };
+  readonly verified?: Run & { readonly bytes: number };
+}
+
+const MAX_SCHEDULES = 32;
+const NAMES_PATH = "core/backup-schedule-names";
+const NAMES = new JsonRow<{ readonly names: readonly string[] }>("the names of backup schedules", { version: 1 });
+const ROWS = new NamedRows<Schedule>({ version: 1, folder: "core/backup-schedules/", noun: "backup schedule" });
+
+/** Each schedule has a lane of its own, so a store that hangs delays no other backup. */
+export const BACKUP_JOBS: JobRule = {
+  rows: ROWS.folder,
+  plan(storage, name) {
+    const schedule = ROWS.read(storage, name);
+    return schedule && { dueMs: schedule.dueMs, lane: name };
+  },
+};
+
+interface SchedulesParts {
+  readonly barrier: Barrier;
+  readonly jobs: JobRows;
+  readonly planner: JobPlanner;
+}
+
+export class Schedules {
+  readonly #parts: SchedulesParts;
+
+  constructor(parts: SchedulesParts) {
+    this.#parts = parts;
+  }
+
+  names(tx: Transaction): readonly string[] {
+    return NAMES.read(this.view(tx), NAMES_PATH)?.names ?? [];
+  }
+
+  get(tx: Transaction, name: string): Schedule | undefined {
+    return ROWS.read(this.view(tx), name);
+  }
+
+  /** Throws `LogicalError` during an upgrade, and for one schedule too many. */
+  put(tx: Transaction, name: string, schedule: Schedule): void {
+    const names = this.names(tx);
+    if (!names.includes(name)) {
+      if (clusterVersionOf(tx) < BACKUPS || !this.#parts.jobs.isIndexed(tx)) {
+        throw refused("a member of the cluster runs an older version without scheduled backups: upgrade it first");
+      }
+      if (names.length >= MAX_SCHEDULES) throw refused(`a cluster has at most ${MAX_SCHEDULES} backup schedules`);
+      NAMES.write(this.view(tx), NAMES_PATH, { names: [...names, name].sort() });
+    }
+    ROWS.write(this.view(tx), name, schedule);
+  }
+
+  delete(tx: Transaction, name: string): void {
+    const names = this.names(tx);
+    if (!names.includes(name)) return;
+    NAMES.write(this.view(tx), NAMES_PATH, { names: names.filter((each) => each !== name) });
+    ROWS.delete(this.view(tx), name);
+  }
+
+  view(tx: Transaction): BarrierView {
+    const { barrier, planner } = this.#parts;
+    return barrier.view(tx, SYSTEM_SCOPE, { onWrite: planner.watcher(tx, SYSTEM_SCOPE, [BACKUP_JOBS]) });
+  }
+}
+
+/** Contacts nothing. Throws a `StrongroomError` for settings that give no address. */
+export function storeAt(destination: Destination, host: BackupHost): BackupStore {
+  return destination.type === "local"
+    ? new FolderStore(destination.pathPrefix, (path) => host.checkPath(path))
+    : new BucketStore(destination);
+}
+
+/** The time since the state of the newest verified backup, or since the schedule was created if there is none. */
+export function ageSeconds({ verified, createdMs }: Schedule, nowMs: number): number {
+  return Math.max(0, Math.floor((nowMs - (verified?.startMs ?? createdMs)) / 1000));
+}
