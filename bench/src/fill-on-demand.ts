@@ -19,6 +19,8 @@ export interface FillRequest {
   readonly leases?: { readonly mountUuid: string; readonly count: number };
   readonly identities?: IdentityFillOptions;
   readonly certificates?: CopyOptions;
+  /** Copies of the first version of a KV secret, named `filled/THOUSAND/NUMBER`. */
+  readonly secrets?: CopyOptions;
   /** Bytes to write to the log. */
   readonly logBytes?: number;
 }
@@ -54,7 +56,7 @@ function watch(dependencies: CoreDependencies): void {
 
 async function serve(
   dependencies: CoreDependencies,
-  { leases, identities, certificates, logBytes }: FillRequest,
+  { leases, identities, certificates, secrets, logBytes }: FillRequest,
 ): Promise<void> {
   const onProgress = (made: number): void => {
     if (made % 10_000 === 0) writeFileSync(`${file}.progress`, String(made));
@@ -62,9 +64,18 @@ async function serve(
   if (leases !== undefined) await fillLeases(dependencies, { ...leases, onProgress });
   if (identities !== undefined) await fillIdentities(dependencies, identities);
   if (certificates !== undefined) await fillCopies(dependencies, certificates, newCertificatePath);
+  if (secrets !== undefined) await fillSecrets(dependencies, secrets);
   if (logBytes !== undefined) await fillLog(dependencies.store, logBytes);
 }
 
 function newCertificatePath(): string {
   return certificateRowPath(randomInt(0x40, 0x80).toString(16) + randomBytes(19).toString("hex"));
+}
+
+async function fillSecrets(dependencies: CoreDependencies, options: CopyOptions): Promise<void> {
+  const fillRows = (pathOf: (name: string) => string): Promise<void> =>
+    fillCopies(dependencies, { ...options, source: pathOf(options.source) }, (number) =>
+      pathOf(`filled/${Math.floor(number / 1000)}/${number}`),
+    );
+  await Promise.all([fillRows((name) => `metadata/${name}`), fillRows((name) => `versions/${name}/1`)]);
 }

@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME [options]`: the macro benchmarks. Each prints a table and writes its figures as JSON. */
 
 import { auditBench } from "./audit-bench.ts";
+import { backupBench } from "./backup.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
@@ -23,6 +24,7 @@ import { watchBench } from "./watch.ts";
 import { whoCanBench } from "./who-can.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  backup: backupBench,
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,
