@@ -249,12 +249,12 @@ describe("the layers", () => {
     }
   });
 
-  it("only the commands of the cli that run a server, or prepare its start, import it", () => {
+  it("only the commands of the cli that run a server, prepare its start or open its state import it", () => {
     const broken = all.filter(
       ({ owner, file, specifier }) =>
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
-        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-restore)|validate-config))\.ts$/.test(file),
+        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|restore))|validate-config))\.ts$/.test(file),
     );
     expect(broken.map(({ file }) => file)).toEqual([]);
   });
