@@ -254,7 +254,9 @@ describe("the layers", () => {
       ({ owner, file, specifier }) =>
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
-        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|restore))|validate-config))\.ts$/.test(file),
+        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|restore))|validate-config))\.ts$/.test(
+          file,
+        ),
     );
     expect(broken.map(({ file }) => file)).toEqual([]);
   });
