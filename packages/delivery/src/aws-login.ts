@@ -1,5 +1,5 @@
 /** Logs in with credentials of AWS. They only sign a request, so the secret key stays on this machine. */
-import { ClientOptionsError, type LoginMethod } from "@strongroom/client/http";
+import { ClientOptionsError, type JsonObject } from "@strongroom/client/http";
 import { boundedWait } from "@strongroom/network";
 import { asError, trimAround } from "@strongroom/runtime";
 
@@ -18,7 +18,10 @@ export interface AwsLoginOptions {
 }
 
 /** The method throws `ClientOptionsError` if it cannot sign. */
-export function awsLogin(options: AwsLoginOptions, environment: NodeJS.ProcessEnv = process.env): LoginMethod {
+export function awsLogin(
+  options: AwsLoginOptions,
+  environment: NodeJS.ProcessEnv = process.env,
+): () => Promise<{ readonly path: string; readonly data: JsonObject }> {
   const { mount = "aws", role = "", headerValue = "", accessKey = "", secretKey = "", sessionToken = "" } = options;
   const { AWS_REGION, AWS_DEFAULT_REGION } = environment;
   const region = (options.region === "auto" ? AWS_REGION || AWS_DEFAULT_REGION : options.region) ?? "";
@@ -28,11 +31,11 @@ export function awsLogin(options: AwsLoginOptions, environment: NodeJS.ProcessEn
       throw new ClientOptionsError("the region is a name such as eu-west-1, or auto");
     }
     if ((accessKey === "") !== (secretKey === "")) {
-      throw new ClientOptionsError("give the access key ID and the secret access key together");
+      throw new ClientOptionsError("give aws_access_key_id and aws_secret_access_key together");
     }
     const signer = { accessKey, secretKey, sessionToken, serverId: headerValue, region };
     const signed = await signIdentityRequest(signer, boundedWait(undefined).signal).catch((cause: unknown) => {
-      throw new ClientOptionsError(`cannot sign the login: ${asError(cause).message}`, { cause });
+      throw new ClientOptionsError(asError(cause).message, { cause });
     });
     return { path: `auth/${trimAround(mount, "/")}/login`, data: { role, ...signed } };
   };

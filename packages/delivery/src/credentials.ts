@@ -45,8 +45,8 @@ export class Credentials {
     return credential;
   }
 
-  release(credential: Credential, holder: object): void {
-    if (credential.holders.delete(holder) && credential.holders.size === 0) void this.#retire(credential);
+  release(credential: Credential, holder: object, overlapMs: number = this.#around.overlapMs): void {
+    if (credential.holders.delete(holder) && credential.holders.size === 0) void this.#retire(credential, overlapMs);
   }
 
   /** Registers a token that a login created. `isShared` tells whether other programs may have received it. */
@@ -113,8 +113,8 @@ export class Credentials {
     return clock.monotonicMs() >= endMs + deadlineMs;
   }
 
-  async #retire(credential: Credential): Promise<void> {
-    const { context, stopped, overlapMs } = this.#around;
+  async #retire(credential: Credential, overlapMs: number): Promise<void> {
+    const { context, stopped } = this.#around;
     await sleep(context.timers, overlapMs, stopped);
     if (stopped.aborted) return;
     credential.released.abort();

@@ -20,7 +20,7 @@ import { parseState, SavedState } from "./saved-state.ts";
 import { Sources } from "./sources.ts";
 import { Subscriber } from "./subscription.ts";
 import type { Surroundings } from "./surroundings.ts";
-import type { Consumer, DeliveryOptions, DeliveryParts, DeliveryStatus, Subscription } from "./types.ts";
+import type { Consumer, DeliveryOptions, DeliveryParts, DeliveryStatus, SecretOptions, Subscription } from "./types.ts";
 
 const OVERLAP_MS = 30_000;
 const POLL_MS = 300_000;
@@ -114,6 +114,11 @@ export class Delivery {
     );
     this.#subscribers.add(subscriber);
     return subscriber;
+  }
+
+  /** Returns the path that a reader reads for `path`, such as `secret/data/app` for `secret/app`. */
+  async resolve(path: string, options: SecretOptions = {}): Promise<string> {
+    return (await this.#sources.mounts.secret(path, undefined, options)).request.path;
   }
 
   /**

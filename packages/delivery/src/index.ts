@@ -10,6 +10,7 @@ export {
   type RawReply,
   type RawRequest,
   ResponseError,
+  replyOf,
   type SecretSource,
 } from "@strongroom/client/http";
 export { type AwsLoginOptions, awsLogin } from "./aws-login.ts";

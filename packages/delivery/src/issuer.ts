@@ -44,9 +44,12 @@ export function issuedIn({ around, wanted }: IssuerParts, { secret, token }: Res
   const lease = leaseOf(around, secret, wanted.request.path);
   const certificate = wanted.request.method === "GET" ? undefined : certificateIn(secret);
   if (lease !== undefined) return { secret, token, lease, certificate, ttlSeconds: lease.ttlSeconds, ageSeconds: 0 };
-  return (
-    certificate && { secret, token, lease, certificate, ...newValidity(certificate, around.context.clock.wallMs()) }
-  );
+  if (certificate !== undefined) {
+    return { secret, token, lease, certificate, ...newValidity(certificate, around.context.clock.wallMs()) };
+  }
+  return wanted.once
+    ? { secret, token, lease, certificate, ttlSeconds: Number.POSITIVE_INFINITY, ageSeconds: 0 }
+    : undefined;
 }
 
 /** What an earlier process was issued, if it is still valid: the saved response, or else the `existing` certificate. */
@@ -63,6 +66,7 @@ export async function restore(parts: IssuerParts, existing: Certificate | undefi
     const ttlSeconds = Math.max(left, Number.isFinite(issued.ttlSeconds) ? issued.ttlSeconds : 0);
     return { ...issued, ttlSeconds, ageSeconds: ttlSeconds - left };
   }
+  if (issued !== undefined && issued.certificate === undefined) return issued;
   for (const certificate of [issued?.certificate, existing]) {
     const validity = certificate && remainingValidity(certificate, context.clock.wallMs());
     if (validity) return { secret: certificate.secret, token: undefined, lease: undefined, certificate, ...validity };
@@ -91,11 +95,11 @@ export class Issuer {
   }
 
   /** Stops renewing, and releases the credential unless the whole delivery closes. */
-  close(): Promise<void> {
+  close(overlapMs: number): Promise<void> {
     const { around, credentials, saved, key } = this.#parts;
     this.#closed = true;
     if (!around.stopped.aborted) {
-      if (this.#current?.credential !== undefined) credentials.release(this.#current.credential, this);
+      if (this.#current?.credential !== undefined) credentials.release(this.#current.credential, this, overlapMs);
       saved.delete(key);
     }
     return this.#keeper.stop();

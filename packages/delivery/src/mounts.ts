@@ -17,9 +17,10 @@ export interface Wanted {
   readonly request: Pick<ApiRequest, "method" | "path" | "query" | "data">;
   readonly kvVersion?: 1 | 2 | undefined;
   readonly watched?: Watched | undefined;
+  readonly once?: boolean | undefined;
 }
 
-export interface Watched {
+interface Watched {
   readonly mount: string;
   /** The name of a secret below the mount, or of a folder with a trailing slash. The mount's own folder is empty. */
   readonly name: string;

@@ -25,7 +25,8 @@ export class Reading implements Reader {
   }
 
   async secret(path: string, parameters?: JsonObject, options: SecretOptions = {}): Promise<Secret | undefined> {
-    return (await this.#read(await this.#parts.sources.mounts.secret(path, parameters, options))).secret;
+    const wanted = await this.#parts.sources.mounts.secret(path, parameters, options);
+    return (await this.#read({ ...wanted, once: options.once && wanted.watched === undefined })).secret;
   }
 
   async list(path: string): Promise<readonly string[]> {

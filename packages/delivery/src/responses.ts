@@ -1,5 +1,6 @@
 /** Makes the request of a wanted secret, and reads the response. */
-import { CallError, type JsonObject, parseObject, uuidV7 } from "@strongroom/client/http";
+import { type JsonObject, parseObject, replyOf, uuidV7 } from "@strongroom/client/http";
+import { fromUtf8 } from "@strongroom/runtime";
 import type { Wanted } from "./mounts.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { Secret } from "./types.ts";
@@ -19,10 +20,17 @@ export async function request({ session, context }: Surroundings, wanted: Wanted
     const { text, body, token } = await session.call({ ...wanted.request, requestId });
     return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token };
   } catch (error) {
-    if (isRead && error instanceof CallError && error.code === "not_found")
-      return { secret: undefined, token: undefined };
+    if (isRead && isMissing(error)) return { secret: undefined, token: undefined };
     throw error;
   }
+}
+
+/** A missing mount or namespace, or the error page of a proxy, must not look like a deleted secret. */
+function isMissing(error: unknown): boolean {
+  const reply = replyOf(error);
+  const body = reply?.status === 404 ? parseObject(fromUtf8(reply.body)) : undefined;
+  const errors = body?.["errors"];
+  return Array.isArray(errors) ? errors.length === 0 : body !== undefined && "data" in body;
 }
 
 export function secretOf(json: string, { kvVersion }: Wanted, body: JsonObject = parseObject(json) ?? {}): Secret {

@@ -77,11 +77,11 @@ export class Source {
   }
 
   /** Resolves when no request is running. */
-  async close(): Promise<void> {
+  async close(overlapMs: number): Promise<void> {
     this.#closed = true;
     this.#cancelTimer?.();
     this.#unlisten?.();
-    await Promise.all([this.#issuer?.close(), this.#loading]);
+    await Promise.all([this.#issuer?.close(overlapMs), this.#loading]);
   }
 
   #reload(): void {
@@ -144,7 +144,7 @@ export class Source {
     const wasClosed = this.#closed;
     this.#issuer = issuer;
     await issuer.replace();
-    if (wasClosed) await issuer.close();
+    if (wasClosed) await issuer.close(0);
   }
 
   #publish(version: Version): void {

@@ -25,6 +25,8 @@ export class Sources {
   readonly #byKey = new Map<string, Source>();
   readonly #places = new Map<Source, { readonly key: string; readonly mount: string | undefined }>();
   readonly #watches = new Map<string, MountWatch>();
+  /** The requests of sources that have lost their last dependent. They may yet issue a credential. */
+  readonly #closing = new Set<Promise<unknown>>();
   readonly #slots = new Slots(REQUESTS_AT_ONCE);
 
   constructor(around: Surroundings, credentials: Credentials, saved: SavedState) {
@@ -46,13 +48,14 @@ export class Sources {
     return source;
   }
 
-  leave(source: Source, dependent: Dependent): void {
+  leave(source: Source, dependent: Dependent, overlapMs: number): void {
     const place = this.#places.get(source);
     source.dependents.delete(dependent);
     if (place === undefined || source.dependents.size > 0) return;
     this.#byKey.delete(place.key);
     this.#places.delete(source);
-    void source.close();
+    const closing: Promise<unknown> = source.close(overlapMs).then(() => this.#closing.delete(closing));
+    this.#closing.add(closing);
     if (place.mount === undefined || this.#watches.get(place.mount)?.isIdle !== true) return;
     this.#watches.get(place.mount)?.close();
     this.#watches.delete(place.mount);
@@ -65,7 +68,7 @@ export class Sources {
     const sources = [...this.#places.keys()];
     this.#places.clear();
     this.#watches.clear();
-    await Promise.all(sources.map((source) => source.close()));
+    await Promise.all([...this.#closing, ...sources.map((source) => source.close(0))]);
   }
 
   #create(key: string, wanted: Want): Source {
@@ -86,8 +89,15 @@ export class Sources {
 }
 
 /** Equal for equal requests, whatever the order of their parameters. Scopes do not separate what a watch covers. */
-function keyOf({ request: { method, path, query = {}, data = {} }, scope = "", watched, certificate }: Want): string {
+function keyOf({
+  request: { method, path, query = {}, data = {} },
+  scope = "",
+  watched,
+  certificate,
+  once,
+}: Want): string {
   const sorted = (object: JsonObject): unknown => Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1));
-  const kind = certificate !== undefined ? "certificate" : method === "GET" ? "read" : "write";
+  const plain = method === "GET" ? "read" : "write";
+  const kind = certificate !== undefined ? "certificate" : once ? "once" : plain;
   return JSON.stringify([watched?.mount ?? `scope ${scope}`, kind, path, sorted(query), sorted(data)]);
 }

@@ -65,18 +65,18 @@ export class Subscriber<Value> implements Subscription, Dependent {
     if (this.#status.state === "failing") this.#wake();
   }
 
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
+  close({ overlapMs = this.#around.overlapMs }: { overlapMs?: number } = {}): Promise<void> {
+    this.#closing ??= this.#close(overlapMs);
     return this.#closing;
   }
 
-  async #close(): Promise<void> {
+  async #close(overlapMs: number): Promise<void> {
     this.#cancelRetry?.();
     this.#outcome.resolve(closedError());
     this.#reading?.end();
     this.#onClosed();
     // A running delivery may yet write a credential to the target.
-    const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map()));
+    const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map(), overlapMs));
     if (this.#running === undefined) await release;
   }
 
@@ -127,7 +127,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
       if (this.#closing !== undefined) return undefined;
       unsent.clear();
       await this.#consumer.deliver(value);
-      this.#keepOnly(reading.seen);
+      this.#keepOnly(reading.seen, this.#around.overlapMs);
       return undefined;
     } catch (error) {
       reading.end();
@@ -159,19 +159,19 @@ export class Subscriber<Value> implements Subscription, Dependent {
     }
   }
 
-  #keepOnly(seen: Reading["seen"]): void {
+  #keepOnly(seen: Reading["seen"], overlapMs: number): void {
     const used = new Set([...seen.values()].map((version) => version?.credential));
-    for (const credential of this.#held) if (!used.has(credential)) this.#release(credential);
+    for (const credential of this.#held) if (!used.has(credential)) this.#release(credential, overlapMs);
     for (const source of this.#joined) {
       if (seen.has(source)) continue;
       this.#joined.delete(source);
-      this.#sources.leave(source, this);
+      this.#sources.leave(source, this, overlapMs);
     }
   }
 
-  #release(credential: Credential): void {
+  #release(credential: Credential, overlapMs?: number): void {
     this.#held.delete(credential);
-    this.#sources.credentials.release(credential, this);
+    this.#sources.credentials.release(credential, this, overlapMs);
   }
 }
 

@@ -4,7 +4,7 @@ import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
 
 export interface DeliveryOptions {
   readonly connection: HttpConnection;
-  /** A method of `auth`. Without one, only `send` works. */
+  /** A method of `auth`. Without one, requests carry no token, as for a proxy that adds its own. */
   readonly login?: LoginMethod | undefined;
   /** The namespace of the login, if it differs from the connection's. */
   readonly loginNamespace?: string | undefined;
@@ -86,6 +86,8 @@ export interface SecretOptions {
   readonly exact?: boolean | undefined;
   /** On KV version 2, takes the path for the name of a secret even if it begins with `data/` or `metadata/`. */
   readonly isName?: boolean | undefined;
+  /** A response without a lease, such as a generated password, is saved and replaced only by `reissue`. Not for KV. */
+  readonly once?: boolean | undefined;
 }
 
 /** A response of the API. It is shared between consumers, which must not change it. */
@@ -120,7 +122,7 @@ export interface Subscription {
   /** Renders and delivers again. `reread` reads unleased secrets again; `reissue` also replaces the credentials. */
   refresh(options?: { readonly reread?: boolean; readonly reissue?: boolean }): void;
   /** Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Idempotent. */
-  close(): Promise<void>;
+  close(options?: { readonly overlapMs?: number }): Promise<void>;
 }
 
 export interface SubscriptionStatus {

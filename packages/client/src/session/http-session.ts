@@ -15,6 +15,7 @@ import { type ResumeOptions, resume } from "./resume.ts";
 import { TokenSession } from "./token-session.ts";
 
 export interface HttpIdentity {
+  /** Without a method, requests carry no token. */
   readonly method: LoginMethod | undefined;
   /** The namespace of the login, if it is not the connection's. */
   readonly namespace: string | undefined;
@@ -76,7 +77,7 @@ export class HttpSession extends TokenSession {
 
   /** Resolves once there is a token that the server has not refused. Throws the error of the last login, if it failed. */
   async authenticated(options: CallOptions = {}): Promise<void> {
-    if (this.#keeper === undefined) throw new ClientOptionsError("there is no login method");
+    if (this.#keeper === undefined) return;
     if (this.#lost && this.#loginError === undefined) await this.nextLogin(options);
     if (this.#lost) throw this.#loginError ?? new ClientOptionsError("this client is closed");
   }
@@ -176,11 +177,18 @@ export class HttpSession extends TokenSession {
     this.#isLookupDeferred = false;
     const calls = defers ? { ...this.#calls, lookUp: skipLookup } : this.#calls;
     try {
-      return this.#grant((await this.#resume()) ?? (await logIn(calls, method, this.context)), startMs);
+      const login = (await this.#resume()) ?? (await logIn(calls, method, this.context));
+      return this.#grant(login.created ? login : await this.#renewedAtOnce(login), startMs);
     } catch (error) {
       this.#endAttempt(asError(error));
       throw error;
     }
+  }
+
+  /** A token that was given may have little of its TTL left. A failure leaves the renewal to the keeper. */
+  async #renewedAtOnce(login: Login): Promise<Login> {
+    if (!login.renewable || login.token === this.token) return login;
+    return { ...login, ...(await this.#calls.renew(login.token, { signal: this.context.closed }).catch(() => login)) };
   }
 
   async #resume(): Promise<Login | undefined> {
