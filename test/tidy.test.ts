@@ -47,6 +47,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "network",
     "seal",
     "client",
+    "delivery",
     "logical",
     "cloud",
     "policy",

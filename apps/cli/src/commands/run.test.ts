@@ -149,10 +149,28 @@ describe("run", () => {
     "-on-change=reload",
     "-stop-timeout=1s",
     "-cache-max-age=1h",
+    "-method=approle -login=secret=x",
+    "-method=cert -cache=c",
     "-cache=c -cache-max-age=x",
     "-cache=c -cache-key-file=/dev/null",
   ])("refuses %s", async (flags) => {
     expect(await run([...flags.split(" "), "secret/app", "--", "echo", "ran"])).toMatchObject({ code: 1, out: "" });
+  });
+
+  it("logs in with a JWT from a file, revokes that token, and caches no lease", async () => {
+    const file = join(home, "jwt");
+    writeFileSync(file, "a.b.c\n");
+    Object.assign(harness.routes, {
+      "POST /v1/auth/ci/login": [200, { auth: { client_token: "hvs.new", lease_duration: 600 } }],
+      "GET /v1/db/creds/app": [200, { lease_id: "db/creds/app/1", lease_duration: 600, data: { user: "u" } }],
+      "PUT /v1/auth/token/revoke-self": [200, {}],
+    });
+    const login = ["-method=jwt", "-path=ci", `-login=jwt=@${file}`];
+    const ran = await run([...login, "-keep-token", "secret/base", "--", "printenv", "VAULT_TOKEN"]);
+    expect(ran).toMatchObject({ code: 0, out: "hvs.new\n", err: "" });
+    expect(harness.seen.at(-1)).toMatchObject({ url: "/v1/auth/token/revoke-self" });
+    const cached = await run([`-cache=${join(home, "leased")}`, "db/creds/app", "--", "true"]);
+    expect(cached).toMatchObject({ code: 1, err: expect.stringContaining("has a lease") });
   });
 
   it("reports a command that cannot run as a shell does", async () => {

@@ -1,20 +1,22 @@
+import { auth } from "@strongroom/delivery";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
-import { ServerApi } from "../http/server-api.ts";
+import { CONNECTION_FLAGS, connectionFrom, parseAddress } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
-import { readFresh, readOrRestore, type SecretReader } from "../run/cached-read.ts";
-import { followSecrets } from "../run/follow-secrets.ts";
 import { cacheFrom, RUN_FLAGS, reactionFrom, stopTimeoutFrom } from "../run/run-flags.ts";
+import { loginFrom } from "../run/run-login.ts";
 import { endAs } from "../run/run-program.ts";
+import { SecretFeed } from "../run/secret-feed.ts";
 import { SecretFiles } from "../run/secret-files.ts";
-import { pathOf, refuseCode, variablesFrom } from "../run/sources.ts";
+import { refuseCode } from "../run/sources.ts";
 import { Supervisor } from "../run/supervisor.ts";
 
 /** The default timeout with -cache or -on-change: a server that hangs must not delay the start or the end for long. */
 const SHORT_TIMEOUT_MS = 5000;
+/** The time that a program has to stop using a replaced credential, after its restart or signal. */
+const OVERLAP_MS = 30_000;
 
 export const run: Command = defineCommand({
   usage: "[options] PATH… -- COMMAND [ARGUMENT…]",
@@ -24,12 +26,16 @@ With -files the values are in files instead, and the variable NAME_FILE contains
 
 The command receives signals, and its exit code becomes that of strongroom. The token is not passed on.
 
+A leased secret, such as a database user, is requested once, renewed while the command runs, and revoked when it ends. With -method, run logs in by itself.
+
 With -on-change the command is restarted or signalled when a value changes. With -cache it also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -prefix=DB_ -upper secret/db -- ./migrate
   strongroom run PGPASSWORD=secret/db#password -- psql -h db
+  strongroom run PGUSER=database/creds/app#username PGPASSWORD=database/creds/app#password -- psql
+  strongroom run -method=approle -login=role_id=web -login=secret_id=@secret-id secret/app -- ./server
   strongroom run -files secret/tls -- sh -c 'nginx-start "$cert_FILE"'`,
   flags: { ...CONNECTION_FLAGS, ...RUN_FLAGS },
   positional: { min: 1, max: 65_536 },
@@ -42,43 +48,44 @@ With -on-change the command is restarted or signalled when a value changes. With
     if (sources.length === 0) throw new LocalError("Give the path of at least one secret before --.");
     const reaction = reactionFrom(flags);
     const stopTimeoutMs = stopTimeoutFrom(flags);
-    const cache = cacheFrom(flags, connectionFrom(context, flags), sources);
+    const given = connectionFrom(context, flags);
+    const cache = cacheFrom(flags, given, sources);
     const defaults = cache === undefined && reaction === undefined ? {} : { timeoutMs: SHORT_TIMEOUT_MS };
-    const connection = (): Connection => ({ ...defaults, ...connectionFrom(context, flags) });
     const warn = (text: string): void => context.terminal.error(`strongroom: ${text}\n`);
-    const reader: SecretReader = {
-      read: () => variablesFrom(new ServerApi(connection()), sources, flags),
+    // The token is read again when it ends, because a new login may have replaced the stored one.
+    const stored = auth.token(() => connectionFrom(context, flags).token ?? "");
+    const feed = new SecretFeed({
+      connection: { ...defaults, ...given },
+      fallbacks: flags["fallback-address"].map(parseAddress),
+      login: loginFrom(context, flags) ?? (given.token === undefined ? undefined : stored),
+      follows: reaction !== undefined,
+      overlapMs: stopTimeoutMs + OVERLAP_MS,
+      sharesToken: flags["keep-token"],
+      sources,
+      names: flags,
       cache,
       warn,
-    };
-    const variables = await readOrRestore(reader);
-    // The cache may have been saved with other options, or by an earlier release.
-    if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
-
+    });
     const environment = (): NodeJS.ProcessEnv => ({
       ...inherited(context),
-      ...(flags["keep-token"] && { VAULT_TOKEN: connection().token }),
+      ...(flags["keep-token"] && { VAULT_TOKEN: feed.token }),
     });
-    const files = flags.files ? new SecretFiles(context.environment) : undefined;
-    const supervisor = new Supervisor(
-      { program, args, environment, files, stopTimeoutMs, timers: nodeTimers, warn },
-      variables,
-    );
-    const stop = new AbortController();
-    const following =
-      reaction &&
-      followSecrets({
-        connection,
-        paths: sources.map(pathOf),
-        refresh: async () => supervisor.update(await readFresh(reader), reaction),
-        warn,
-        signal: stop.signal,
-      });
-    const ended = await supervisor.run(context).finally(() => {
-      stop.abort();
-      files?.remove();
-    });
-    await following;
+    const supervise = async (): Promise<number | NodeJS.Signals> => {
+      const variables = await feed.start();
+      // The cache may have been saved with other options, or by an earlier release.
+      if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
+      const files = flags.files ? new SecretFiles(context.environment) : undefined;
+      const options = { program, args, environment, files, stopTimeoutMs, timers: nodeTimers, warn };
+      const supervisor = new Supervisor(options, variables);
+      if (reaction !== undefined) feed.onChange = (next) => supervisor.update(next, reaction);
+      return supervisor.run(context).finally(() => files?.remove());
+    };
+    let ended: number | NodeJS.Signals;
+    try {
+      ended = await supervise();
+    } finally {
+      await feed.close();
+    }
     return endAs(ended);
   },
 });

@@ -150,7 +150,7 @@ interface ConnectionFlagValues {
 }
 
 /** Maximum delay of Node's timers. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 const LOOPBACK_HOSTS = new Set(["127.0.0.1", "[::1]", "localhost"]);
 
 export function connectionFrom(context: Context, flags: ConnectionFlagValues): Connection {

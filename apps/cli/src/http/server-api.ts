@@ -66,7 +66,7 @@ export interface ApiBody {
 }
 
 const TOO_LARGE = 413;
-const TIMEOUT_MS = 60_000;
+export const TIMEOUT_MS = 60_000;
 const FOREIGN_TEXT_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -262,7 +262,7 @@ function targetOf({ method, path, query = {} }: ApiRequest): string {
 }
 
 /** A CA that is given by its fingerprint comes from the chain that the server presents on a connection without data. */
-async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
+export async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
   const { address, caCertificates, caFingerprint, serverName, skipVerify, client, proxy } = connection;
   const tls = { cert: client?.certificate, key: client?.key, serverName, insecure: skipVerify };
   if (caFingerprint === undefined || address.protocol !== "https:") {
@@ -318,7 +318,7 @@ export function failingLocally<T>(answer: Promise<T>): Promise<T> {
   });
 }
 
-function parseBody(text: string): ApiBody | undefined {
+export function parseBody(text: string): ApiBody | undefined {
   if (text.trim() === "") return undefined;
   try {
     const value = parseExactly(text);
@@ -360,7 +360,7 @@ function foreignText(text: string): string {
   return start === "" ? "" : `\n${start}`;
 }
 
-async function unreachable(connection: Connection, cause: Error): Promise<StrongroomError> {
+export async function unreachable(connection: Connection, cause: Error): Promise<StrongroomError> {
   if (cause instanceof StrongroomError) return cause;
   const code = "code" in cause ? String(cause.code) : "";
   const { advice = DEFAULT_ADVICE } = connection;

@@ -7,6 +7,7 @@ import { LocalError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { CacheFile } from "./cache-file.ts";
+import { RUN_LOGIN_METHODS } from "./run-login.ts";
 import type { Reaction } from "./supervisor.ts";
 
 export const RUN_FLAGS = {
@@ -14,6 +15,19 @@ export const RUN_FLAGS = {
   upper: { kind: "switch", help: "Convert the names of variables to upper case." },
   files: { kind: "switch", help: "Pass the values in files." },
   "keep-token": { kind: "switch", help: "Pass the token in use to the command, as VAULT_TOKEN." },
+  "fallback-address": { kind: "list", value: "URL", help: "Another node to connect to. Can be repeated." },
+  method: {
+    kind: "string",
+    value: "TYPE",
+    values: RUN_LOGIN_METHODS as readonly string[],
+    help: "Auth method to log in with: approle, aws, cert, jwt, kubernetes, ldap, token or userpass.",
+  },
+  path: { kind: "string", value: "PATH", help: "Path at which the method is enabled.", default: "its type" },
+  login: {
+    kind: "list",
+    value: "KEY=VALUE",
+    help: "Argument of the login, such as role=NAME or secret_id=@FILE. Can be repeated.",
+  },
   "on-change": {
     kind: "string",
     value: "ACTION",
@@ -64,6 +78,9 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
   if (path === undefined) {
     if ((keyFile ?? maxAge) !== undefined) throw new LocalError("-cache-key-file and -cache-max-age need -cache=FILE.");
     return undefined;
+  }
+  if (keyFile === undefined && flags.method !== undefined) {
+    throw new LocalError("-cache with -method needs -cache-key-file, because each login has another token.");
   }
   const key = keyFile === undefined ? connection.token : readKey(keyFile);
   if (key === undefined) throw new LocalError("-cache needs a token or -cache-key-file.");

@@ -1,7 +1,6 @@
 /** Turns the arguments PATH and NAME=PATH#KEY of `run` into variables. */
 import { LocalError } from "../errors.ts";
-import { readSecret } from "../http/kv-secret.ts";
-import type { ServerApi } from "../http/server-api.ts";
+import { fullPath } from "../http/kv-path.ts";
 import { loadsCode } from "../output/code-variables.ts";
 import { checkVariableName, type VariableNames, variablesOf, variableText } from "../output/variables.ts";
 
@@ -14,9 +13,10 @@ export interface SourceOptions extends VariableNames {
   readonly files?: boolean | undefined;
 }
 
-/** The path of the secret that a source reads. */
-export function pathOf(source: string): string {
-  return (SINGLE_KEY.exec(source)?.[2] ?? source).replace(/^\/+/, "");
+export interface SecretValues {
+  /** The path of the API, such as `secret/data/app`. */
+  readonly path: string;
+  readonly data: Readonly<Record<string, unknown>>;
 }
 
 /**
@@ -24,24 +24,17 @@ export function pathOf(source: string): string {
  * unusable source or key.
  */
 export async function variablesFrom(
-  api: ServerApi,
+  read: (path: string) => Promise<SecretValues>,
   sources: readonly string[],
   options: SourceOptions,
 ): Promise<Variables> {
-  // One read for each secret, so that a user name and its password come from the same version.
-  const reads = new Map<string, ReturnType<typeof readSecret>>();
-  const readOnce = (path: string): ReturnType<typeof readSecret> => {
-    const reading = reads.get(path) ?? readSecret(api, path);
-    reads.set(path, reading);
-    return reading;
-  };
   const found = await Promise.all(
     sources.map(async (source) => {
       const [, name, path = "", key = ""] = SINGLE_KEY.exec(source) ?? [];
-      if (name === undefined) return [...variablesOf((await readOnce(source)).data, options)];
+      if (name === undefined) return [...variablesOf((await read(fullPath(source, undefined))).data, options)];
       checkVariableName(name);
-      const { data, path: read } = await readOnce(path);
-      if (!Object.hasOwn(data, key)) throw new LocalError(`${read} has no key ${JSON.stringify(key)}.`);
+      const { data, path: origin } = await read(fullPath(path, undefined));
+      if (!Object.hasOwn(data, key)) throw new LocalError(`${origin} has no key ${JSON.stringify(key)}.`);
       return [[name, variableText(name, data[key])] as const];
     }),
   );

@@ -1,0 +1,160 @@
+/**
+ * The secrets of a program, from its start to its end. After the start, failures are reported and retried; none of them
+ * stops the program. The cache covers outages, never refusals.
+ */
+import type { Delivery, DeliveryOptions, LoginMethod, Reader } from "@strongroom/delivery";
+import { asError } from "@strongroom/runtime";
+import { LocalError, RemoteError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
+import { isTemporary } from "../http/live-stream.ts";
+import { parseExactly } from "../input/exact-json.ts";
+import { pause } from "../wait.ts";
+import type { CacheFile } from "./cache-file.ts";
+import { commandError, openDelivery } from "./open-delivery.ts";
+import { type SecretValues, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
+
+interface FeedOptions extends Pick<DeliveryOptions, "follows" | "overlapMs"> {
+  readonly connection: Connection;
+  readonly fallbacks: readonly URL[];
+  readonly login: LoginMethod | undefined;
+  readonly sources: readonly string[];
+  readonly names: SourceOptions;
+  readonly cache: CacheFile | undefined;
+  /** The program receives the token. */
+  readonly sharesToken: boolean;
+  readonly warn: (text: string) => void;
+}
+
+/** Changes within this time cause one update. */
+const SETTLE_MS = 250;
+
+export class SecretFeed {
+  /** Receives each later set of values. If it throws, the program keeps the previous one. */
+  onChange: (variables: Variables) => void = () => {};
+  readonly #options: FeedOptions;
+  readonly #delivery: Delivery;
+  readonly #first = Promise.withResolvers<Variables>();
+  #hasStarted = false;
+  /** The warnings since the last update. Retries do not repeat them. */
+  readonly #warned = new Set<string>();
+
+  /** Starts to log in. */
+  constructor(options: FeedOptions) {
+    const { connection, fallbacks, login, follows, overlapMs, sharesToken } = options;
+    this.#options = options;
+    this.#delivery = openDelivery(connection, fallbacks, {
+      login,
+      follows,
+      overlapMs,
+      onToken: sharesToken ? () => {} : undefined,
+      onError: (error) => void this.#report(error),
+    });
+  }
+
+  get token(): string | undefined {
+    return this.#delivery.token;
+  }
+
+  /** Returns the first values, from the cache if the cluster is unavailable. Throws `RemoteError` and `LocalError`. */
+  async start(): Promise<Variables> {
+    const { connection, cache, follows, sharesToken, warn } = this.#options;
+    const subscription = this.#delivery.subscribe({
+      render: (reader) => this.#render(reader),
+      deliver: (variables) => this.#deliver(variables),
+      failed: (error) => this.#failed(error),
+    });
+    try {
+      return await this.#first.promise;
+    } catch (thrown) {
+      const error = await commandError(asError(thrown), connection);
+      if (!follows) await subscription.close();
+      if (cache === undefined || !isTemporary(error)) throw error;
+      try {
+        const { variables, savedAt } = cache.load();
+        warn(`The cluster is unavailable. Using the secrets cached at ${savedAt.toISOString()}.`);
+        return variables;
+      } catch (cause) {
+        throw new RemoteError(`${error.message}\n${asError(cause).message}`, error.status, { cause });
+      }
+    } finally {
+      // Nothing needs the token any more.
+      if (!follows && !sharesToken && this.#delivery.status.leases === 0) void this.close();
+    }
+  }
+
+  /** Revokes the leases, and the token of a login. Idempotent. */
+  close(): Promise<void> {
+    return this.#delivery.close({ revoke: true });
+  }
+
+  async #render(reader: Reader): Promise<Variables> {
+    const { connection, sources, names } = this.#options;
+    if (this.#hasStarted) await pause(SETTLE_MS);
+    if (this.token === undefined) {
+      await this.#delivery.authenticated().catch(async (thrown: unknown) => {
+        const error = await commandError(asError(thrown), connection);
+        throw error instanceof RemoteError ? new RemoteError(`Cannot log in: ${error.message}`, error.status) : error;
+      });
+    }
+    return variablesFrom((path) => this.#read(reader, path), sources, names);
+  }
+
+  async #read(reader: Reader, path: string): Promise<SecretValues> {
+    const { connection, cache } = this.#options;
+    const secret = await reader.secret(path, undefined, { isName: true }).catch(async (error: unknown) => {
+      throw await commandError(asError(error), connection, path);
+    });
+    if (secret?.leaseId && cache !== undefined) {
+      throw new LocalError(`${path} has a lease, which ends with the command, so -cache cannot keep it.`);
+    }
+    const { data } = (secret === undefined ? {} : parseExactly(secret.json)) as { data?: SecretValues["data"] | null };
+    const values = (secret?.kvVersion === 2 ? data?.["data"] : data) as SecretValues["data"] | null | undefined;
+    const read = await this.#delivery.resolve(path, { isName: true });
+    if (values == null) throw new RemoteError(`No data found at ${read}`, 404);
+    // The time until a static role rotates differs at each read, which must not restart the program.
+    const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
+    return { path: read, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
+  }
+
+  #deliver(variables: Variables): void {
+    this.#updateCache((cache) => cache.save(variables));
+    if (this.#hasStarted) this.onChange(variables);
+    this.#hasStarted = true;
+    this.#warned.clear();
+    this.#first.resolve(variables);
+  }
+
+  #failed(error: Error): void {
+    // A revoked token or a deleted secret must not return in the next outage.
+    if (error instanceof RemoteError && [403, 404].includes(error.status)) this.#updateCache((cache) => cache.remove());
+    if (!this.#hasStarted) this.#first.reject(error);
+    else if (!isTemporary(error)) this.#warnOnce(`The command keeps its current secrets. ${error.message}`);
+    this.#hasStarted = true;
+  }
+
+  /** Reports a failed login, renewal, watch or revocation. Before the start, `start` throws the reason instead. */
+  async #report(thrown: Error): Promise<void> {
+    if (!this.#hasStarted) return;
+    const isLogin = thrown === this.#delivery.status.loginError;
+    const error = await commandError(thrown, this.#options.connection);
+    if (isLogin && !this.#delivery.status.authenticated && !isTemporary(error)) {
+      this.#failed(error instanceof RemoteError ? new RemoteError(`Cannot log in: ${error.message}`, 403) : error);
+    } else {
+      this.#warnOnce(error.message);
+    }
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warned.has(text)) this.#options.warn(text);
+    this.#warned.add(text);
+  }
+
+  /** A cache that cannot be updated causes only a warning. */
+  #updateCache(change: (cache: CacheFile) => void): void {
+    try {
+      if (this.#options.cache !== undefined) change(this.#options.cache);
+    } catch (error) {
+      this.#warnOnce(asError(error).message);
+    }
+  }
+}
