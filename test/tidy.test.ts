@@ -141,6 +141,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "grpc",
     "websocket",
   ],
+  "apps/agent": ["errors.ts", "parts.ts", "health.ts", "config", "host", "templates", "auth", "targets", "proxy"],
   "apps/cli": [
     "errors.ts",
     "wait.ts",

@@ -1,5 +1,6 @@
 /** `npm run bench -- NAME [options]`: the macro benchmarks. Each prints a table and writes its figures as JSON. */
 
+import { agentBench } from "./agent.ts";
 import { auditBench } from "./audit-bench.ts";
 import { backupBench } from "./backup.ts";
 import { clientBench } from "./client-bench.ts";
@@ -25,6 +26,7 @@ import { whoCanBench } from "./who-can.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   backup: backupBench,
+  agent: agentBench,
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,

@@ -1,4 +1,4 @@
-/** Builds the Debian package from the files of an archive. It adds the user, the directories and the systemd unit. */
+/** Builds the Debian package from the files of an archive. It adds the user, the directories and the systemd units. */
 import { execFileSync } from "node:child_process";
 import { chmodSync, copyFileSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -12,6 +12,7 @@ const COMPLETIONS = {
   zsh: "usr/share/zsh/vendor-completions/_strongroom",
   fish: "usr/share/fish/vendor_completions.d/strongroom.fish",
 };
+const UNITS = ["strongroom.service", "strongroom-agent.service"];
 const SCRIPTS = ["postinst", "prerm", "postrm"];
 
 /** Creates the package in `release`. */
@@ -31,7 +32,7 @@ export function debianPackage(root: string, release: string, files: string, arch
     writeFileSync(place(path), execFileSync(join(root, "bin/strongroom"), ["completion", shell]));
   }
   const source = join(root, "packaging/debian");
-  copyFileSync(join(source, "strongroom.service"), place("usr/lib/systemd/system/strongroom.service"));
+  for (const unit of UNITS) copyFileSync(join(source, unit), place(`usr/lib/systemd/system/${unit}`));
   copyFileSync(join(source, "strongroom.hcl"), place("etc/strongroom/strongroom.hcl"));
   writeFileSync(place("DEBIAN/control"), control(directory, architecture));
   writeFileSync(place("DEBIAN/conffiles"), "/etc/strongroom/strongroom.hcl\n");

@@ -1,3 +1,4 @@
 /** The agent and the proxy, which keep an application's token and secrets current. */
 
-export { AgentError } from "./errors.ts";
+export type { Overrides } from "./config/agent-config.ts";
+export { runAgent } from "./run-agent.ts";

@@ -22,6 +22,13 @@ const SERVER_FLAGS = [
   "--report-exclude-env",
   `--import=${import.meta.resolve("./compile-cache.js")}`,
 ];
+/** For an agent: no inspector on a signal, and a small heap, since one runs beside every application. */
+const AGENT_FLAGS = [...BASE_FLAGS, "--disable-sigusr1", "--report-exclude-env", "--max-semi-space-size=1"];
+const FLAGS_OF_SERVICES = new Map([
+  ["server", SERVER_FLAGS],
+  ["agent", AGENT_FLAGS],
+  ["proxy", AGENT_FLAGS],
+]);
 
 /**
  * Settings of glibc's allocator for a server, which it reads only when a process starts. By default it keeps freed memory in
@@ -35,7 +42,7 @@ const ALLOCATOR = {
 
 const script = fileURLToPath(import.meta.url);
 const commandArguments = process.argv.slice(2);
-const flags = commandArguments[0] === "server" ? SERVER_FLAGS : BASE_FLAGS;
+const flags = FLAGS_OF_SERVICES.get(commandArguments[0]) ?? BASE_FLAGS;
 const node = Number(process.versions.node.split(".")[0]) >= NODE_MAJOR_MIN ? process.execPath : bundledNode();
 
 if (node === undefined) {
@@ -49,7 +56,7 @@ if (node === undefined) {
     import("../src/main.ts"),
     import("../src/broken-pipe.ts"),
   ]);
-  mindBrokenPipes([process.stdout, process.stderr], flags === SERVER_FLAGS, (code) => process.exit(code));
+  mindBrokenPipes([process.stdout, process.stderr], flags !== BASE_FLAGS, (code) => process.exit(code));
   process.exitCode = await main(commandArguments);
 } else {
   become(node, [...flags, script, ...commandArguments]);

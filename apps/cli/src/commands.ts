@@ -7,6 +7,10 @@ import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 
 export const COMMANDS: Commands = {
+  agent: {
+    summary: "Keep a token, files and variables current",
+    load: async () => (await import("./commands/agent/agent.ts")).agentCommand("agent"),
+  },
   completion: {
     summary: "Print a script for completion in a shell",
     load: async () => (await import("./commands/completion/completion.ts")).completion(COMMANDS),
@@ -53,6 +57,10 @@ export const COMMANDS: Commands = {
     summary: "Show the server's help for a path",
     load: async () => (await import("./commands/path-help.ts")).pathHelp,
   },
+  proxy: {
+    summary: "Serve the API locally, with a login and a cache",
+    load: async () => (await import("./commands/agent/agent.ts")).agentCommand("proxy"),
+  },
   read: { summary: "Read a path", load: async () => (await import("./commands/read.ts")).read },
   recover: {
     summary: "Recover secrets from a loaded backup",
@@ -85,6 +93,10 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/version-history.ts")).versionHistory,
   },
   write: { summary: "Write to a path", load: async () => (await import("./commands/write.ts")).write },
+  "agent ready": {
+    summary: "Check that an agent has written its files",
+    load: async () => (await import("./commands/agent/ready.ts")).agentReady,
+  },
   "audit disable": {
     summary: "Disable an audit device",
     load: async () => (await import("./commands/audit/disable.ts")).auditDisable,

@@ -27,7 +27,7 @@ const FIRST_BACKOFF_MS = 100;
 
 /** A pause that doubles with each failure. It is random, so that clients do not return all at once after an outage. */
 export function backoffMs(
-  { random }: Context,
+  { random }: Pick<Context, "random">,
   { failures, minMs = FIRST_BACKOFF_MS, maxMs }: { failures: number; minMs?: number; maxMs: number },
 ): number {
   const halfMs = Math.ceil(Math.min(maxMs, minMs * 2 ** failures) / 2);

@@ -1,0 +1,155 @@
+/** Connects the `auto_auth` block to a delivery, which logs in and renews, and writes each token to the sinks. */
+import { backoffMs } from "@strongroom/client/http";
+import { type Activity, Delivery, type HttpConnection, type LoginMethod } from "@strongroom/delivery";
+import { asError, sleep } from "@strongroom/runtime";
+import type { AgentConfig } from "../config/agent-config.ts";
+import type { MethodConfig } from "../config/auto-auth-config.ts";
+import { AgentError } from "../errors.ts";
+import type { LoginStatus } from "../health.ts";
+import type { SavedText } from "../host/persistent-cache.ts";
+import type { Parts } from "../parts.ts";
+import { loginMethodOf } from "./login-method.ts";
+import { Sink } from "./sink.ts";
+import { followTls } from "./tls-material.ts";
+import { wrappedLogin } from "./wrapping.ts";
+
+interface AutoAuthParts extends Parts {
+  readonly saved: SavedText | undefined;
+  /** Called when the sinks have a new token. */
+  readonly onProgress: () => void;
+  readonly end: (error: Error) => void;
+}
+
+export class AutoAuth {
+  readonly delivery: Delivery;
+  readonly #config: AgentConfig;
+  readonly #parts: AutoAuthParts;
+  readonly #sinks: readonly Sink[];
+  readonly #stop = new AbortController();
+  #hasLoggedIn = false;
+  #wrappedLoginError: Error | undefined;
+
+  /** Starts to log in, if the configuration has a method. Throws `AgentError` or `ClientOptionsError`. */
+  constructor(config: AgentConfig, parts: AutoAuthParts) {
+    const { autoAuth, templateSettings, templates, exitAfterAuth } = config;
+    const { clock, timers, random, entropy, saved } = parts;
+    const login = autoAuth && loginMethodOf(autoAuth, parts.environment);
+    const ttlSeconds = autoAuth?.method.wrapTtlSeconds;
+    const isShared = (autoAuth?.sinks.length ?? 0) > 0 || config.tokenUse !== "never";
+    this.#config = config;
+    this.#parts = parts;
+    this.#sinks = (autoAuth?.sinks ?? []).map((sink) => new Sink(sink, parts));
+    this.delivery = new Delivery(
+      {
+        connection: connectionOf(config, parts),
+        login: ttlSeconds === undefined ? login : undefined,
+        loginNamespace: config.cluster.loginNamespace,
+        loginBackoff: autoAuth?.method.backoff,
+        state: saved?.restored,
+        save: saved && ((state) => saved.save(state)),
+        // A template with `wait` writes a new credential that much later.
+        overlapMs: templateSettings.overlapMs + Math.max(0, ...templates.map(({ wait }) => wait?.maxMs ?? 0)),
+        pollMs: templateSettings.pollMs,
+        follows: !exitAfterAuth,
+        onToken: isShared ? (token) => this.#writeSinks(token) : undefined,
+        onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
+        onActivity: (activity) => this.#note(activity),
+      },
+      { clock, timers, random, entropy },
+    );
+    if (autoAuth && login && ttlSeconds !== undefined) void this.#logInWrapped(login, autoAuth.method, ttlSeconds);
+  }
+
+  get status(): LoginStatus {
+    const { authenticated, loginError } = this.delivery.status;
+    const { autoAuth } = this.#config;
+    const hasLoggedIn = this.#hasLoggedIn || autoAuth === undefined;
+    const keepsToken = autoAuth !== undefined && autoAuth.method.wrapTtlSeconds === undefined;
+    return {
+      hasLoggedIn,
+      authenticated: keepsToken ? authenticated : hasLoggedIn,
+      error: loginError ?? this.#wrappedLoginError,
+      sinks: this.#sinks.map((sink) => sink.status),
+    };
+  }
+
+  close({ revoke }: { readonly revoke: boolean }): Promise<void> {
+    this.#stop.abort();
+    return this.delivery.close({ revoke });
+  }
+
+  /** One failing sink does not keep the token from the others. */
+  async #writeSinks(token: string): Promise<void> {
+    const results = await Promise.allSettled(this.#sinks.map((sink) => sink.write(token, this.delivery)));
+    for (const result of results) if (result.status === "rejected") throw asError(result.reason);
+    this.#parts.onProgress();
+  }
+
+  /** Logs in once. The receiver of the wrapped token renews it. */
+  async #logInWrapped(login: LoginMethod, { backoff }: MethodConfig, ttlSeconds: number): Promise<void> {
+    const { signal } = this.#stop;
+    let wrapped: string | undefined;
+    for (let failures = 0; !signal.aborted; failures++) {
+      try {
+        if (wrapped === undefined) {
+          wrapped = await wrappedLogin(this.delivery, login, {
+            ttlSeconds,
+            namespace: this.#config.cluster.loginNamespace,
+          });
+          this.#wrappedLoginError = undefined;
+          this.#note({ kind: "login", path: "auth/token" });
+        }
+        return await this.#writeSinks(wrapped);
+      } catch (error) {
+        if (wrapped === undefined) this.#wrappedLoginError = asError(error);
+        this.#failed(asError(error), wrapped === undefined);
+      }
+      await sleep(this.#parts.timers, backoffMs(this.#parts, { ...backoff, failures }), signal);
+    }
+  }
+
+  #note({ kind, path }: Activity): void {
+    const { logger, metrics, onProgress } = this.#parts;
+    metrics.count(kind);
+    logger.debug(kind, { path });
+    if (kind !== "login") return;
+    this.#hasLoggedIn = true;
+    metrics.logins.add();
+    // Scripts for Vault's agent wait for these words.
+    logger.info("authentication successful");
+    onProgress();
+  }
+
+  #failed(error: Error, isLogin: boolean): void {
+    const { logger, metrics, end } = this.#parts;
+    if (this.#stop.signal.aborted) return;
+    if (isLogin) metrics.failedLogins.add();
+    if (!isLogin) logger.warn("a step failed and will be repeated", { error });
+    else if (this.#config.autoAuth?.method.exitsOnError === true)
+      end(new AgentError(`the login failed: ${error.message}`));
+    else logger.error("error authenticating", { error });
+  }
+}
+
+function connectionOf({ cluster, autoAuth }: AgentConfig, { clock }: Parts): HttpConnection {
+  const credentials = autoAuth?.method.credentials;
+  const own = credentials?.type === "cert" ? credentials : undefined;
+  const files = {
+    caCert: own?.caCert ?? cluster.caCert,
+    clientCert: own?.clientCert ?? cluster.clientCert,
+    clientKey: own?.clientKey ?? cluster.clientKey,
+  };
+  const tls = followTls({ ...cluster, ...files }, clock);
+  const { addresses, namespace, serverName, skipVerify } = cluster;
+  const followed = (part: "ca" | "cert" | "key"): (() => string) | undefined =>
+    tls()[part] === undefined ? undefined : () => tls()[part] ?? "";
+  return {
+    addresses,
+    namespace,
+    serverName,
+    skipVerify,
+    caCert: followed("ca"),
+    clientCert: followed("cert"),
+    clientKey: followed("key"),
+  };
+}

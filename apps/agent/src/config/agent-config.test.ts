@@ -1,0 +1,109 @@
+import { ConfigError } from "@strongroom/hcl/config";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { type AgentConfig, type Overrides, parseAgentConfig } from "./agent-config.ts";
+
+const METHOD = 'method "token_file" { config = { token_file_path = "t" } }';
+const LOGIN = `auto_auth { ${METHOD} }\n`;
+const TEMPLATE = 'template { contents = "x", destination = "out" }\n';
+
+function parse(
+  sources: string | readonly string[],
+  overrides: Overrides = {},
+  program: "agent" | "proxy" = "agent",
+): AgentConfig {
+  const files = [sources].flat().map((source, index) => ({ name: `${index}.hcl`, source }));
+  return parseAgentConfig(files, { program, overrides, environment: {} });
+}
+
+describe("parseAgentConfig", () => {
+  it("reads every spelling of a block alike", () => {
+    const method = { type: "kubernetes", mount_path: "auth/k8s/", config: { role: "app" } };
+    const sink = { type: "file", config: { path: "sink", mode: 0o600 } };
+    const spellings = [
+      'auto_auth { method "kubernetes" { mount_path = "auth/k8s", config = { role = "app" } } sink "file" { config { path = "sink", mode = 0600 } } }',
+      'auto_auth { method { type = "kubernetes", mount_path = "k8s", config { role = "app" } } sinks { sink { type = "file", config = { path = "sink", mode = "0600" } } } }',
+      JSON.stringify({ auto_auth: { method, sink: [sink] } }),
+      JSON.stringify({ auto_auth: { method: [method], sinks: [{ sink }] } }),
+    ];
+    const [first, ...others] = spellings.map((source) => parse(source).autoAuth);
+    expect(first).toMatchObject({ method: { mount: "k8s" }, sinks: [{ path: "sink", mode: 0o600 }] });
+    for (const other of others) expect(other).toEqual(first);
+  });
+
+  it("joins files, and lets flags and variables win", () => {
+    const files = [
+      'vault { addresses = ["https://a:8200/", "https://b:8200"], ca_cert = "ca" }',
+      "vault { retry { num_retries = -1 } }",
+      LOGIN,
+      TEMPLATE,
+    ];
+    expect(parse(files).cluster).toMatchObject({
+      addresses: ["https://a:8200", "https://b:8200"],
+      caCert: "ca",
+      retries: 0,
+    });
+    expect(parse(files, { address: "http://c, http://d", caPath: "cas" }).cluster).toMatchObject({
+      addresses: ["http://c", "http://d"],
+      caCert: undefined,
+      caPath: "cas",
+    });
+  });
+
+  it.each([
+    ['command = "a b"', { reaction: { command: ["/bin/sh", "-c", "a b"], timeoutMs: 30_000 } }],
+    ['exec = { command = ["a", "b c"], timeout = "5s" }', { reaction: { command: ["a", "b c"], timeoutMs: 5000 } }],
+    ['wait = "2s"', { wait: { minMs: 2000, maxMs: 8000 } }],
+    ['wait { min = "1s", max = "3s" }', { wait: { minMs: 1000, maxMs: 3000 } }],
+    ['perms = "", command = ""', { mode: undefined, reaction: undefined }],
+  ])("reads %s", (keys, expected) => {
+    expect(parse(`${LOGIN}template { contents = "x", destination = "out", ${keys} }`).templates).toMatchObject([
+      expected,
+    ]);
+  });
+
+  it.each([
+    ["\n\ncache { cache_static_secrets = true }", /^2.hcl: line 3, .*cache_static_secrets is not supported/],
+    ['\ntemplate { contents = "x", destination = "b", colour = 1 }', /^2.hcl: line 2, .*no key "colour"/],
+    ['template { contents = "x", destination = "b", perms = 644 }', /perms must be a file mode/],
+    ['listener "tcp" { address = "127.0.0.1:1" }', /needs tls_cert_file/],
+    ['env_template "A" { contents = "x" }', /env_template needs exec/],
+    [TEMPLATE, /written by two blocks/],
+  ])("refuses %j", (source, message) => {
+    expect(() => parse([LOGIN, TEMPLATE, source])).toThrow(message);
+  });
+
+  it("names the line of a method that it lacks, and refuses templates for the proxy", () => {
+    expect(() => parse('auto_auth {\n method "gcp" { config = { role = "a" } } }')).toThrow(
+      /line 2, .*"gcp" is not supported/,
+    );
+    expect(() => parse(LOGIN + TEMPLATE, {}, "proxy")).toThrow(/line 2, .*template is not supported/);
+  });
+
+  it("accepts or refuses any nesting of its keys, and never crashes", () => {
+    const key = fc.constantFrom(
+      ..."auto_auth method sink sinks config type file template wait exec command cache persist listener tcp vault address retry env_template perms".split(
+        " ",
+      ),
+    );
+    const { value } = fc.letrec((tie) => ({
+      value: fc.oneof(
+        { depthSize: "small" },
+        key,
+        fc.integer(),
+        fc.boolean(),
+        fc.array(tie("value"), { maxLength: 2 }),
+        fc.dictionary(key, tie("value"), { maxKeys: 3 }),
+      ),
+    }));
+    fc.assert(
+      fc.property(fc.dictionary(key, value, { maxKeys: 2 }), (tree) => {
+        try {
+          parse([LOGIN, TEMPLATE, JSON.stringify(tree)]);
+        } catch (error) {
+          expect(error).toBeInstanceOf(ConfigError);
+        }
+      }),
+    );
+  });
+});

@@ -1,0 +1,193 @@
+/** The `auto_auth` block: one login method, and the files that receive the token. */
+import { ConfigError } from "@strongroom/hcl/config";
+import type { Section } from "./section.ts";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface TlsFiles {
+  readonly caCert: string | undefined;
+  readonly clientCert: string | undefined;
+  readonly clientKey: string | undefined;
+}
+
+export type Credentials =
+  | {
+      readonly type: "approle";
+      readonly roleIdFile: string;
+      readonly secretIdFile: string | undefined;
+      readonly removesFile: boolean;
+      /** The path that must have created the wrapping token in `secretIdFile`. */
+      readonly wrappedBy: string | undefined;
+    }
+  | { readonly type: "kubernetes"; readonly role: string; readonly file: string }
+  | {
+      readonly type: "jwt";
+      readonly role: string | undefined;
+      readonly file: string;
+      readonly removesFile: boolean;
+      readonly followsLinks: boolean;
+    }
+  | ({ readonly type: "cert"; readonly name: string | undefined } & TlsFiles)
+  | {
+      readonly type: "aws";
+      readonly role: string | undefined;
+      readonly region: string | undefined;
+      readonly headerValue: string | undefined;
+      readonly accessKey: string | undefined;
+      readonly secretKey: string | undefined;
+      readonly sessionToken: string | undefined;
+    }
+  | { readonly type: "token_file"; readonly file: string };
+
+export interface MethodConfig {
+  readonly credentials: Credentials;
+  /** The path below `auth/`. */
+  readonly mount: string;
+  readonly namespace: string | undefined;
+  readonly wrapTtlSeconds: number | undefined;
+  readonly backoff: { readonly minMs: number; readonly maxMs: number };
+  readonly exitsOnError: boolean;
+}
+
+export interface SinkEncryption {
+  readonly publicKeyFile: string;
+  readonly derivesKey: boolean;
+  readonly aad: string;
+}
+
+export interface SinkConfig {
+  readonly path: string;
+  readonly mode: number;
+  readonly user: string | undefined;
+  readonly group: string | undefined;
+  readonly wrapTtlSeconds: number | undefined;
+  readonly encryption: SinkEncryption | undefined;
+}
+
+export interface AutoAuthConfig {
+  readonly method: MethodConfig;
+  readonly sinks: readonly SinkConfig[];
+  readonly revokesOnShutdown: boolean;
+}
+
+export const SERVICE_ACCOUNT_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+
+export function readAutoAuth(section: Section, environment: Environment): AutoAuthConfig {
+  const [method, second] = section.typed("method", readMethod);
+  if (method === undefined || second !== undefined) section.fail("needs exactly one method");
+  const sinksOf = (parent: Section): SinkConfig[] =>
+    parent.typed("sink", (sink, type) => readSink(sink, type, environment));
+  const sinks = [...sinksOf(section), ...section.each("sinks", sinksOf).flat()];
+  if (method.wrapTtlSeconds !== undefined && (sinks.length !== 1 || sinks[0]?.wrapTtlSeconds !== undefined)) {
+    section.fail("needs exactly one sink, without wrap_ttl, because its method has wrap_ttl");
+  }
+  section.ignore({ enable_reauth_on_new_credentials: "each login reads the credentials again" });
+  return { method, sinks, revokesOnShutdown: section.boolean("revoke_on_shutdown") ?? false };
+}
+
+function readMethod(section: Section, type: string): MethodConfig {
+  const credentials = section.merged("config", (config) => readCredentials(config, type));
+  const minMs = section.delayMs("min_backoff") ?? 1000;
+  const maxMs = section.delayMs("max_backoff") ?? Math.max(minMs, 300_000);
+  if (minMs > maxMs) section.fail("has a min_backoff above its max_backoff");
+  const wrapTtlSeconds = readWrapTtl(section);
+  if (wrapTtlSeconds !== undefined && type === "token_file") section.fail("cannot wrap: give its sink wrap_ttl");
+  const segments = (section.text("mount_path") ?? type).split("/").filter((segment) => segment !== "");
+  return {
+    credentials,
+    mount: segments.slice(segments[0] === "auth" && segments.length > 1 ? 1 : 0).join("/"),
+    namespace: section.text("namespace"),
+    wrapTtlSeconds,
+    backoff: { minMs, maxMs },
+    exitsOnError: section.boolean("exit_on_err") ?? false,
+  };
+}
+
+function readCredentials(config: Section, type: string): Credentials {
+  switch (type) {
+    case "approle":
+      return {
+        type,
+        roleIdFile: config.required("role_id_file_path"),
+        secretIdFile: config.text("secret_id_file_path"),
+        removesFile: config.boolean("remove_secret_id_file_after_reading") ?? true,
+        wrappedBy: config.text("secret_id_response_wrapping_path"),
+      };
+    case "kubernetes":
+      return { type, role: config.required("role"), file: config.text("token_path") ?? SERVICE_ACCOUNT_TOKEN };
+    case "jwt":
+      // Each login reads the file.
+      config.skip("jwt_read_period");
+      return {
+        type,
+        role: config.text("role"),
+        file: config.required("path"),
+        removesFile: config.boolean("remove_jwt_after_reading") ?? true,
+        followsLinks: config.boolean("remove_jwt_follows_symlinks") ?? false,
+      };
+    case "cert":
+      // The files are always read again.
+      config.skip("reload", "reload_period");
+      return { type, name: config.text("name"), ...readTlsFiles(config) };
+    case "aws":
+      return readAws(config);
+    case "token_file":
+      return { type, file: config.required("token_file_path") };
+    default:
+      throw new ConfigError(
+        `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws or token_file`,
+        config.position,
+      );
+  }
+}
+
+export function readTlsFiles(section: Section): TlsFiles {
+  const [clientCert, clientKey] = [section.text("client_cert"), section.text("client_key")];
+  if ((clientCert === undefined) !== (clientKey === undefined)) section.fail("needs both client_cert and client_key");
+  return { caCert: section.text("ca_cert"), clientCert, clientKey };
+}
+
+function readAws(config: Section): Credentials {
+  const at = config.at("type");
+  if ((config.text("type") ?? "iam") !== "iam") throw new ConfigError('type is not supported unless it is "iam"', at);
+  // Each login asks for the current credentials.
+  config.skip("credential_poll_interval");
+  config.refuse({ nonce: "it belongs to the type ec2" });
+  return {
+    type: "aws",
+    role: config.text("role"),
+    region: config.text("region"),
+    headerValue: config.text("header_value"),
+    accessKey: config.text("access_key"),
+    secretKey: config.text("secret_key"),
+    sessionToken: config.text("session_token"),
+  };
+}
+
+function readSink(section: Section, type: string, environment: Environment): SinkConfig {
+  if (type !== "file") section.fail('is not supported: the only type is "file"');
+  const file = section.merged("config", (config) => ({
+    path: config.required("path"),
+    mode: config.mode("mode") ?? 0o640,
+    user: config.text("owner"),
+    group: config.text("group"),
+  }));
+  return { ...file, wrapTtlSeconds: readWrapTtl(section), encryption: readEncryption(section, environment) };
+}
+
+function readEncryption(section: Section, environment: Environment): SinkEncryption | undefined {
+  const curve = section.choice("dh_type", ["curve25519"]);
+  const publicKeyFile = section.text("dh_path");
+  const derivesKey = section.boolean("derive_key") ?? false;
+  const [given, variable] = [section.text("aad"), section.text("aad_env_var")];
+  if (curve === undefined) {
+    if (derivesKey || (publicKeyFile ?? given ?? variable) !== undefined) section.fail("needs dh_type to encrypt");
+    return undefined;
+  }
+  if (publicKeyFile === undefined) section.fail("needs dh_path with dh_type");
+  return { publicKeyFile, derivesKey, aad: (variable === undefined ? given : environment[variable]) ?? "" };
+}
+
+function readWrapTtl(section: Section): number | undefined {
+  return Math.ceil((section.durationMs("wrap_ttl") ?? 0) / 1000) || undefined;
+}

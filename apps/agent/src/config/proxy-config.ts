@@ -1,0 +1,159 @@
+/** The blocks `listener`, `api_proxy` and `cache`. */
+import { ConfigError } from "@strongroom/hcl/config";
+import { SERVICE_ACCOUNT_TOKEN } from "./auto-auth-config.ts";
+import type { Section } from "./section.ts";
+
+export interface ListenerTls {
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly minVersion: "TLSv1.2" | "TLSv1.3";
+  readonly maxVersion: "TLSv1.2" | "TLSv1.3";
+  readonly clientCaFile: string | undefined;
+  readonly requiresClientCert: boolean;
+}
+
+export interface SocketFile {
+  readonly path: string;
+  readonly mode: number | undefined;
+  readonly user: string | undefined;
+  readonly group: string | undefined;
+}
+
+export interface ListenerConfig {
+  /** An empty host means all interfaces. */
+  readonly address: { readonly host: string; readonly port: number } | SocketFile;
+  readonly tls: ListenerTls | undefined;
+  readonly requiresRequestHeader: boolean;
+  readonly metricsOnly: boolean;
+  readonly allowsQuit: boolean;
+  readonly maxRequestBytes: number;
+  readonly maxRequestDurationMs: number;
+  readonly readHeaderTimeoutMs: number;
+  readonly readTimeoutMs: number;
+  readonly idleTimeoutMs: number;
+}
+
+/** Says which requests get the auto-auth token. */
+export type TokenUse = "never" | "if-missing" | "force";
+
+export interface ApiProxyConfig {
+  readonly tokenUse: TokenUse | undefined;
+  readonly prependsNamespace: boolean;
+}
+
+export interface PersistConfig {
+  readonly directory: string;
+  readonly keyFile: string;
+  /** True if the key is a service account's token, which Kubernetes replaces from time to time. */
+  readonly keyRotates: boolean;
+  readonly exitsOnError: boolean;
+}
+
+export interface CacheConfig {
+  readonly tokenUse: TokenUse | undefined;
+  readonly persist: PersistConfig | undefined;
+}
+
+const REQUEST_BYTES = { default: 32 * 2 ** 20, max: 2 ** 30 } as const;
+const TLS_VERSIONS = ["tls10", "tls11", "tls12", "tls13"] as const;
+
+export function readListener(section: Section, type: string): ListenerConfig {
+  if (type !== "tcp" && type !== "unix") section.fail('is not supported: use "tcp" or "unix"');
+  const quit = (api: Section): boolean => api.boolean("enable_quit") ?? false;
+  const size =
+    section.integer("max_request_size", -Number.MAX_SAFE_INTEGER, REQUEST_BYTES.max) || REQUEST_BYTES.default;
+  // The agent's metrics never need a token.
+  section.merged("telemetry", (telemetry) => telemetry.skip("unauthenticated_metrics_access"));
+  section.ignore({ http_write_timeout: "max_request_duration limits the wait for a response" });
+  return {
+    address: type === "tcp" ? readHostAndPort(section) : readSocketFile(section),
+    tls: readTls(section, type),
+    requiresRequestHeader: section.boolean("require_request_header") ?? false,
+    metricsOnly: section.choice("role", ["default", "metrics_only"]) === "metrics_only",
+    allowsQuit: [section.merged("agent_api", quit), section.merged("proxy_api", quit)].includes(true),
+    maxRequestBytes: size < 0 ? REQUEST_BYTES.max : size,
+    maxRequestDurationMs: section.delayMs("max_request_duration") ?? 90_000,
+    readHeaderTimeoutMs: section.delayMs("http_read_header_timeout") ?? 10_000,
+    readTimeoutMs: section.delayMs("http_read_timeout") ?? 30_000,
+    idleTimeoutMs: section.delayMs("http_idle_timeout") ?? 300_000,
+  };
+}
+
+export function readApiProxy(section: Section): ApiProxyConfig {
+  return {
+    tokenUse: readTokenUse(section),
+    prependsNamespace: section.boolean("prepend_configured_namespace") ?? false,
+  };
+}
+
+export function readCache(section: Section): CacheConfig {
+  const at = section.at("cache_static_secrets");
+  if (section.boolean("cache_static_secrets") === true) {
+    throw new ConfigError("cache_static_secrets is not supported: each read of a KV secret goes to the cluster", at);
+  }
+  const [persist, second] = section.typed("persist", readPersist);
+  if (second !== undefined) section.fail("has more than one persist");
+  return { tokenUse: readTokenUse(section), persist };
+}
+
+function readPersist(section: Section, type: string): PersistConfig {
+  if (type !== "file" && type !== "kubernetes") section.fail('is not supported: use "file" or "kubernetes"');
+  // The file is always kept, so that any number of restarts issues nothing.
+  section.skip("keep_after_import");
+  const keyRotates = type === "kubernetes";
+  return {
+    directory: section.required("path"),
+    keyFile: keyRotates
+      ? (section.text("service_account_token_file") ?? SERVICE_ACCOUNT_TOKEN)
+      : section.required("key_file"),
+    keyRotates,
+    exitsOnError: section.boolean("exit_on_err") ?? true,
+  };
+}
+
+function readTokenUse(section: Section): TokenUse | undefined {
+  // Every read is linearizable.
+  section.skip("enforce_consistency", "when_inconsistent");
+  const node = section.node("use_auto_auth_token");
+  if (node === undefined) return undefined;
+  const text = "value" in node ? String(node.value).toLowerCase() : "";
+  if (text === "force") return "force";
+  if (["true", "t", "1"].includes(text)) return "if-missing";
+  if (["false", "f", "0"].includes(text)) return "never";
+  throw new ConfigError('use_auto_auth_token must be true, false or "force"', node.at);
+}
+
+function readHostAndPort(section: Section): ListenerConfig["address"] {
+  const at = section.at("address");
+  const match = /^(?:\[([^[\]]+)\]|([^:[\]/\s]*)):(\d{1,5})$/.exec(section.text("address") ?? "127.0.0.1:8200");
+  if (match === null || Number(match[3]) > 65_535) throw new ConfigError("address must be host:port", at);
+  return { host: match[1] ?? match[2] ?? "", port: Number(match[3]) };
+}
+
+function readSocketFile(section: Section): SocketFile {
+  return {
+    path: section.required("address"),
+    mode: section.mode("socket_mode"),
+    user: section.text("socket_user"),
+    group: section.text("socket_group"),
+  };
+}
+
+function readTls(section: Section, type: "tcp" | "unix"): ListenerTls | undefined {
+  const [certFile, keyFile] = [section.text("tls_cert_file"), section.text("tls_key_file")];
+  const disabled = section.boolean("tls_disable") ?? (type === "unix" && certFile === undefined);
+  const requiresClientCert = section.boolean("tls_require_and_verify_client_cert") ?? false;
+  const settings = {
+    minVersion: section.choice("tls_min_version", TLS_VERSIONS) === "tls13" ? "TLSv1.3" : "TLSv1.2",
+    maxVersion: (section.choice("tls_max_version", TLS_VERSIONS) ?? "tls13") === "tls13" ? "TLSv1.3" : "TLSv1.2",
+    clientCaFile: section.text("tls_client_ca_file"),
+  } as const;
+  section.skip("tls_disable_client_certs", "tls_prefer_server_cipher_suites");
+  section.ignore({ tls_cipher_suites: "the listener offers the suites of Node" });
+  if (disabled && requiresClientCert) section.fail("disables TLS and requires client certificates: remove one");
+  if (disabled) return undefined;
+  if (certFile === undefined || keyFile === undefined) {
+    section.fail("needs tls_cert_file and tls_key_file, or tls_disable = true");
+  }
+  return { certFile, keyFile, requiresClientCert, ...settings };
+}

@@ -1,0 +1,148 @@
+/** The blocks `template`, `env_template`, `template_config` and `exec`. */
+import { ConfigError } from "@strongroom/hcl/config";
+import { parseDurationMs } from "@strongroom/runtime";
+import type { Section } from "./section.ts";
+
+/** The settings that templates of files and of variables have in common. */
+export interface TemplateSource {
+  /** The destination or the variable, for logs and health. */
+  readonly name: string;
+  readonly text: { readonly contents: string } | { readonly file: string };
+  readonly leftDelimiter: string | undefined;
+  readonly rightDelimiter: string | undefined;
+  readonly errorOnMissingKey: boolean;
+  readonly sandboxPath: string | undefined;
+  readonly functionDenylist: readonly string[];
+}
+
+/** What follows a change of a file. A signal without `pidFile` goes to the program of `exec`. */
+export type Reaction =
+  | { readonly kind: "command"; readonly command: readonly string[]; readonly timeoutMs: number }
+  | { readonly kind: "signal"; readonly signal: NodeJS.Signals; readonly pidFile: string | undefined };
+
+/** A change is written once the result has been stable for `minMs`, and after `maxMs` at the latest. */
+export interface Wait {
+  readonly minMs: number;
+  readonly maxMs: number;
+}
+
+export interface TemplateConfig extends TemplateSource {
+  readonly destination: string;
+  readonly createsDirectories: boolean;
+  readonly mode: number | undefined;
+  readonly user: string | undefined;
+  readonly group: string | undefined;
+  readonly backup: boolean;
+  readonly wait: Wait | undefined;
+  readonly reaction: Reaction | undefined;
+}
+
+export interface TemplateSettings {
+  readonly exitsOnRetryFailure: boolean;
+  readonly pollMs: number | undefined;
+  readonly overlapMs: number;
+}
+
+export interface ExecConfig {
+  readonly command: readonly string[];
+  readonly restarts: boolean;
+  readonly stopSignal: NodeJS.Signals;
+  /** The time between `stopSignal` and SIGKILL. */
+  readonly stopTimeoutMs: number;
+  readonly stdoutFile: string | undefined;
+  readonly stderrFile: string | undefined;
+}
+
+const TIMEOUT_MS = 30_000;
+
+export function readTemplate(section: Section): TemplateConfig {
+  const destination = section.required("destination");
+  return {
+    ...readSource(section, destination),
+    destination,
+    createsDirectories: section.boolean("create_dest_dirs") ?? true,
+    mode: section.mode("perms"),
+    user: section.text("user") ?? section.text("uid"),
+    group: section.text("group") ?? section.text("gid"),
+    backup: section.boolean("backup") ?? false,
+    wait: readWait(section),
+    reaction: readReaction(section),
+  };
+}
+
+export function readEnvTemplate(section: Section, variable: string): TemplateSource {
+  if (!/^[^=\0]+$/.test(variable)) section.fail("needs the name of a variable");
+  return readSource(section, variable);
+}
+
+export function readTemplateSettings(section: Section): TemplateSettings {
+  section.ignore({
+    max_connections_per_host: "the agent keeps at most 64 connections to a node",
+    lease_renewal_threshold: "a lease is replaced early enough for lease_overlap",
+  });
+  return {
+    exitsOnRetryFailure: section.boolean("exit_on_retry_failure") ?? false,
+    pollMs: section.delayMs("static_secret_render_interval"),
+    overlapMs: section.delayMs("lease_overlap") ?? TIMEOUT_MS,
+  };
+}
+
+export function readExec(section: Section): ExecConfig {
+  return {
+    command: section.command("command") ?? section.fail("needs command"),
+    restarts: section.choice("restart_on_secret_changes", ["always", "never"]) !== "never",
+    stopSignal: section.signal("restart_stop_signal") ?? "SIGTERM",
+    stopTimeoutMs: section.delayMs("stop_timeout") ?? TIMEOUT_MS,
+    stdoutFile: section.text("child_process_stdout"),
+    stderrFile: section.text("child_process_stderr"),
+  };
+}
+
+function readSource(section: Section, name: string): TemplateSource {
+  const [contents, file] = [section.text("contents"), section.text("source")];
+  if (contents !== undefined && file !== undefined) section.fail("has both contents and source: remove one");
+  section.ignore({ error_fatal: "template_config has exit_on_retry_failure for this" });
+  return {
+    name,
+    text: file === undefined ? { contents: contents ?? section.fail("needs contents or source") } : { file },
+    leftDelimiter: section.text("left_delimiter"),
+    rightDelimiter: section.text("right_delimiter"),
+    errorOnMissingKey: section.boolean("error_on_missing_key") ?? false,
+    sandboxPath: section.text("sandbox_path"),
+    functionDenylist: [...(section.texts("function_denylist") ?? []), ...(section.texts("function_blacklist") ?? [])],
+  };
+}
+
+function readReaction(section: Section): Reaction | undefined {
+  const timeoutMs = section.delayMs("command_timeout") ?? TIMEOUT_MS;
+  const older = section.command("command");
+  const exec = section.optional("exec", (block) => ({
+    command: block.command("command"),
+    timeoutMs: block.delayMs("timeout"),
+  }));
+  const signal = section.optional("signal", (block) => ({
+    signal: block.signal("name") ?? "SIGHUP",
+    pidFile: block.text("pid_file"),
+  }));
+  const command = exec?.command ?? older;
+  if (command === undefined) return signal && { kind: "signal", ...signal };
+  if (signal !== undefined) section.fail("has both a command and a signal: remove one");
+  return { kind: "command", command, timeoutMs: exec?.timeoutMs ?? timeoutMs };
+}
+
+/** Reads `wait = "2s:10s"` or `wait { min = "2s", max = "10s" }`. The maximum defaults to four times the minimum. */
+function readWait(section: Section): Wait | undefined {
+  const at = section.at("wait");
+  if (at === undefined) return undefined;
+  const bounds = section.isBlock("wait")
+    ? section.merged("wait", (wait) => {
+        const given = [wait.durationMs("min") ?? 0, wait.durationMs("max")];
+        return wait.boolean("enabled") === false ? [0] : given.filter((ms) => ms !== undefined);
+      })
+    : (section.text("wait") ?? "0").split(":").map((text) => parseDurationMs(text.trim()) ?? Number.NaN);
+  const [minMs = 0, maxMs = 4 * minMs] = bounds;
+  if (bounds.length > 2 || !(minMs >= 0 && minMs <= maxMs && maxMs <= 86_400_000)) {
+    throw new ConfigError('wait must be a minimum and a maximum of at most a day, such as "2s:10s"', at);
+  }
+  return minMs === 0 ? undefined : { minMs, maxMs };
+}

@@ -1,0 +1,115 @@
+/** The encrypted file from which a restarted agent takes its token and leases. See docs/formats/agent-cache.md. */
+import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { asError, type Entropy, type Logger } from "@strongroom/runtime";
+import { replaceFile } from "@strongroom/runtime/files";
+import type { PersistConfig } from "../config/proxy-config.ts";
+import { AgentError } from "../errors.ts";
+
+/** The parts of the agent that save their state, each as one text. */
+export type CachePart = "delivery" | "proxy" | "reactions";
+
+/** The saved state of one part. */
+export interface SavedText {
+  readonly restored: string | undefined;
+  /** Throws `AgentError`. */
+  save(text: string): void;
+}
+
+const FILE_NAME = "strongroom-agent-cache";
+const HEADER = Buffer.from(`${FILE_NAME} 1\n`);
+const CIPHER = "aes-256-gcm";
+const BYTES = { salt: 32, key: 32, nonce: 12, tag: 16 } as const;
+
+export class PersistentCache {
+  readonly #config: PersistConfig;
+  readonly #path: string;
+  readonly #entropy: Entropy;
+  #parts: Partial<Record<CachePart, string>> = {};
+  #key: Buffer;
+
+  /** Reads the file, if there is one. Throws `AgentError` without a key, and for a bad file if `exit_on_err` is set. */
+  constructor(config: PersistConfig, { entropy, logger }: { readonly entropy: Entropy; readonly logger: Logger }) {
+    this.#config = config;
+    this.#path = join(config.directory, FILE_NAME);
+    this.#entropy = entropy;
+    try {
+      mkdirSync(config.directory, { recursive: true, mode: 0o700 });
+      if (!config.keyRotates && !existsSync(config.keyFile) && !existsSync(this.#path)) this.#createKey();
+      this.#key = this.#readKey();
+    } catch (cause) {
+      throw new AgentError(`cannot use the cache in ${config.directory}: ${asError(cause).message}`, { cause });
+    }
+    try {
+      if (existsSync(this.#path)) this.#parts = this.#decrypt(readFileSync(this.#path));
+    } catch (cause) {
+      const problem = `cannot restore the cache ${this.#path}: ${asError(cause).message}`;
+      // Kubernetes may have replaced the token while the agent was down. An exit would then repeat for ever.
+      if (config.exitsOnError && !config.keyRotates) throw new AgentError(`${problem}. Remove it to start anew`);
+      logger.warn(`${problem}. The agent starts without it`);
+    }
+  }
+
+  part(name: CachePart): SavedText {
+    return {
+      restored: this.#parts[name],
+      save: (text) => {
+        this.#parts[name] = text;
+        this.#write(this.#key);
+      },
+    };
+  }
+
+  /** Encrypts the file again if the key has been replaced. Throws `AgentError` or an error of the file system. */
+  followKey(): void {
+    const key = this.#readKey();
+    if (key.equals(this.#key)) return;
+    this.#write(key);
+    this.#key = key;
+  }
+
+  #createKey(): void {
+    const { keyFile } = this.#config;
+    mkdirSync(dirname(keyFile), { recursive: true, mode: 0o700 });
+    const text = `${Buffer.from(this.#entropy.bytes(BYTES.key)).toString("base64")}\n`;
+    writeFileSync(keyFile, text, { mode: 0o600, flag: "wx", flush: true });
+  }
+
+  #readKey(): Buffer {
+    const key = readFileSync(this.#config.keyFile);
+    if (key.length < BYTES.key) throw new Error(`${this.#config.keyFile} must hold at least ${BYTES.key} random bytes`);
+    return key;
+  }
+
+  #write(key: Buffer): void {
+    const salt = this.#entropy.bytes(BYTES.salt);
+    const cipher = createCipheriv(CIPHER, ...keyAndNonce(key, salt)).setAAD(HEADER);
+    const sealed = [cipher.update(JSON.stringify(this.#parts)), cipher.final(), cipher.getAuthTag()];
+    try {
+      replaceFile(this.#path, Buffer.concat([HEADER, salt, ...sealed]), 0o600, { flush: true });
+    } catch (cause) {
+      throw new AgentError(`cannot write the cache ${this.#path}: ${asError(cause).message}`, { cause });
+    }
+  }
+
+  #decrypt(file: Buffer): Partial<Record<CachePart, string>> {
+    if (!file.subarray(0, HEADER.length).equals(HEADER)) throw new Error("its format is unknown");
+    try {
+      const start = HEADER.length + BYTES.salt;
+      const secrets = keyAndNonce(this.#key, file.subarray(HEADER.length, start));
+      const decipher = createDecipheriv(CIPHER, ...secrets, { authTagLength: BYTES.tag });
+      decipher.setAAD(HEADER).setAuthTag(file.subarray(-BYTES.tag));
+      const plain = Buffer.concat([decipher.update(file.subarray(start, -BYTES.tag)), decipher.final()]);
+      return JSON.parse(plain.toString()) as Partial<Record<CachePart, string>>;
+    } catch {
+      throw new Error("it is damaged, or was written with another key");
+    }
+  }
+}
+
+/** Each write has a new salt, and so a new key. */
+function keyAndNonce(key: Uint8Array, salt: Uint8Array): [Buffer, Buffer] {
+  const derived = Buffer.from(hkdfSync("sha256", key, salt, FILE_NAME, BYTES.key + BYTES.nonce));
+  return [derived.subarray(0, BYTES.key), derived.subarray(BYTES.key)];
+}

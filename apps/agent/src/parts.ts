@@ -1,0 +1,14 @@
+import type { Clock, Entropy, Logger, Random, Timers } from "@strongroom/runtime";
+import type { AgentMetrics } from "./agent-metrics.ts";
+
+/** The outside world, as every part of the agent gets it. */
+export interface Parts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly entropy: Entropy;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly metrics: AgentMetrics;
+  /** The variables that templates and commands see. */
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}

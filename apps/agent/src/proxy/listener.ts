@@ -1,0 +1,156 @@
+/** One `listener` block: a TCP port or a Unix socket, with or without TLS. */
+import { once } from "node:events";
+import { chmodSync, chownSync, lstatSync, readFileSync, rmSync } from "node:fs";
+import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import { createServer as createTlsServer, Server as TlsServer } from "node:https";
+import type { AddressInfo, Socket } from "node:net";
+import type { SecureContextOptions } from "node:tls";
+import { MethodShim } from "@strongroom/network/method-shim";
+import { asError, present } from "@strongroom/runtime";
+import type { ListenerConfig, ListenerTls, SocketFile } from "../config/proxy-config.ts";
+import { AgentError } from "../errors.ts";
+import { idOf } from "../host/owners.ts";
+import type { Parts } from "../parts.ts";
+import { jsonReply, Refusal, type Reply, sendReply } from "./messages.ts";
+
+/** Both methods may throw: the listener turns the error into a response. */
+export interface Handler {
+  serve(request: IncomingMessage, method: string, response: ServerResponse, listener: ListenerConfig): Promise<void>;
+  upgrade(request: IncomingMessage, socket: Socket, listener: ListenerConfig): Promise<void>;
+}
+
+/** The time that running requests get at shutdown. */
+const GRACE_MS = 2000;
+const CONNECTIONS_MAX = 10_000;
+
+export class Listener {
+  readonly #config: ListenerConfig;
+  readonly #parts: Parts;
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+  readonly #shims = new WeakMap<Socket, MethodShim>();
+
+  /** Throws `AgentError` if the TLS files cannot be used. */
+  constructor(config: ListenerConfig, handler: Handler, parts: Parts) {
+    this.#config = config;
+    this.#parts = parts;
+    this.#server = createNodeServer(config);
+    this.#server.maxConnections = CONNECTIONS_MAX;
+    this.#server.on("connection", (socket: Socket) => {
+      this.#sockets.add(socket);
+      socket.once("close", () => this.#sockets.delete(socket));
+    });
+    this.#server.on(config.tls === undefined ? "connection" : "secureConnection", (socket: Socket) => {
+      this.#shims.set(socket, new MethodShim(socket));
+    });
+    this.#server.on("request", (request, response) => void this.#serve(handler, request, response));
+    this.#server.on("upgrade", (request, socket: Socket, head) => {
+      socket.on("error", () => socket.destroy());
+      this.#shimOf(socket).detach(head);
+      handler.upgrade(request, socket, config).catch((error: unknown) => {
+        const { status, body } = this.#replyTo(error);
+        socket.end(
+          `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n${String(body)}`,
+          () => socket.destroy(),
+        );
+      });
+    });
+  }
+
+  /** Returns the address for the log. Throws `AgentError`. */
+  async open(): Promise<string> {
+    const { address, tls } = this.#config;
+    try {
+      if ("path" in address) return await this.#openSocket(address);
+      await once(
+        this.#server.listen({ port: address.port, ...(address.host !== "" && { host: address.host }) }),
+        "listening",
+      );
+      const { address: host, port, family } = this.#server.address() as AddressInfo;
+      return `${tls === undefined ? "http" : "https"}://${family === "IPv6" ? `[${host}]` : host}:${port}`;
+    } catch (cause) {
+      throw new AgentError(`cannot listen: ${asError(cause).message}`, { cause });
+    }
+  }
+
+  /** Reads the TLS files again. If they cannot be used, the previous ones stay. */
+  reload(): void {
+    const { tls } = this.#config;
+    try {
+      if (tls !== undefined && this.#server instanceof TlsServer) this.#server.setSecureContext(contextOf(tls));
+    } catch (error) {
+      this.#parts.logger.error("the listener's certificate was not reloaded", { error: asError(error) });
+    }
+  }
+
+  async close(): Promise<void> {
+    const cancel = this.#parts.timers.after(GRACE_MS, () => {
+      for (const socket of this.#sockets) socket.destroy();
+    });
+    await new Promise((resolve) => this.#server.close(resolve));
+    cancel();
+  }
+
+  async #openSocket({ path, mode, user, group }: SocketFile): Promise<string> {
+    const [uid = -1, gid = -1] = [idOf("passwd", user), idOf("group", group)];
+    // An agent that was killed leaves its socket behind.
+    if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path);
+    // No other user may connect before the mode is set.
+    const mask = mode === undefined ? undefined : process.umask(0o177);
+    this.#server.listen({ path });
+    if (mask !== undefined) process.umask(mask);
+    await once(this.#server, "listening");
+    if (uid >= 0 || gid >= 0) chownSync(path, uid, gid);
+    if (mode !== undefined) chmodSync(path, mode);
+    return `unix://${path}`;
+  }
+
+  async #serve(handler: Handler, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const admission = this.#shimOf(request.socket).admit(request, response);
+    try {
+      if ("refusal" in admission) throw new Refusal(400, admission.refusal);
+      await handler.serve(request, admission.method, response, this.#config);
+    } catch (error) {
+      if (response.headersSent || response.destroyed) response.destroy();
+      else {
+        if ("refusal" in admission || !request.complete) response.setHeader("connection", "close");
+        sendReply(response, this.#replyTo(error));
+      }
+    }
+  }
+
+  #replyTo(thrown: unknown): Reply {
+    if (thrown instanceof Refusal) return jsonReply(thrown.status, { errors: [thrown.message] });
+    const error = asError(thrown);
+    this.#parts.logger.warn("a request was not answered", { error });
+    return jsonReply(502, { errors: [`the agent got no response from the cluster: ${error.message}`] });
+  }
+
+  #shimOf(socket: Socket): MethodShim {
+    return present(this.#shims.get(socket), "every connection has a shim");
+  }
+}
+
+function createNodeServer({ tls, readHeaderTimeoutMs, readTimeoutMs, idleTimeoutMs }: ListenerConfig): Server {
+  const options = {
+    headersTimeout: Math.ceil(Math.min(readHeaderTimeoutMs, readTimeoutMs)),
+    requestTimeout: Math.ceil(readTimeoutMs),
+    keepAliveTimeout: Math.ceil(idleTimeoutMs),
+    noDelay: true,
+    // Other requests to upgrade, such as curl's to HTTP/2, are served without.
+    shouldUpgradeCallback: (request: IncomingMessage) =>
+      request.method === "GET" && request.headers.upgrade?.toLowerCase() === "websocket",
+  };
+  if (tls === undefined) return createServer(options);
+  try {
+    const requires = tls.requiresClientCert;
+    return createTlsServer({ ...options, ...contextOf(tls), requestCert: requires, rejectUnauthorized: requires });
+  } catch (cause) {
+    throw new AgentError(`cannot use the listener's certificate: ${asError(cause).message}`, { cause });
+  }
+}
+
+function contextOf({ certFile, keyFile, clientCaFile, minVersion, maxVersion }: ListenerTls): SecureContextOptions {
+  const ca = clientCaFile === undefined ? undefined : readFileSync(clientCaFile);
+  return { cert: readFileSync(certFile), key: readFileSync(keyFile), ca, minVersion, maxVersion };
+}

@@ -1,0 +1,77 @@
+/** Runs the agent or the proxy as this process: with its configuration, its log and its signals. */
+import { ConfigError, readConfigFiles } from "@strongroom/hcl/config";
+import { asError, type Logger, lineLogger } from "@strongroom/runtime";
+import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { Agent } from "./agent.ts";
+import { AgentMetrics } from "./agent-metrics.ts";
+import { type AgentConfig, type ConfigContext, parseAgentConfig } from "./config/agent-config.ts";
+import { LogFile } from "./host/log-file.ts";
+
+export interface AgentOptions extends ConfigContext {
+  /** Files or folders. Without any, the configuration comes from a variable. */
+  readonly configPaths: readonly string[];
+  readonly writeLog: (line: string) => void;
+}
+
+/** Vault's injector sets the second. */
+const CONFIG_VARIABLES = ["STRONGROOM_AGENT_CONFIG", "VAULT_CONFIG"];
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
+
+/** Returns the exit code after a signal, or when the work is done. Throws if the configuration or the log file cannot be used. */
+export async function runAgent(options: AgentOptions): Promise<number> {
+  const config = readConfig(options);
+  const file = config.log.file && new LogFile(config.log.file, nodeClock);
+  let { level } = config.log;
+  const write = (line: string): void => {
+    options.writeLog(line);
+    file?.write(line);
+  };
+  const logger = lineLogger({ level: () => level, format: config.log.format, write });
+  for (const warning of config.warnings) logger.warn(warning);
+  // The configuration may hold keys, which commands must not inherit.
+  const environment = Object.fromEntries(
+    Object.entries(options.environment).filter(([name]) => !CONFIG_VARIABLES.includes(name)),
+  );
+  const world = { clock: nodeClock, timers: nodeTimers, entropy: nodeEntropy, random: nodeRandom };
+  const agent = new Agent(options.program, config, { ...world, logger, environment, metrics: new AgentMetrics() });
+  const stop = (): void => agent.stop();
+  const reload = (): void => {
+    file?.close();
+    level = reloaded(options, logger)?.log.level ?? level;
+    agent.reload();
+    logger.info("reloaded");
+  };
+  for (const signal of STOP_SIGNALS) process.on(signal, stop);
+  process.on("SIGHUP", reload);
+  try {
+    return await agent.run();
+  } catch (error) {
+    logger.error(asError(error).message);
+    return 1;
+  } finally {
+    for (const signal of STOP_SIGNALS) process.off(signal, stop);
+    process.off("SIGHUP", reload);
+    file?.close();
+  }
+}
+
+function readConfig(options: AgentOptions): AgentConfig {
+  const { configPaths, environment } = options;
+  if (configPaths.length > 0) return parseAgentConfig(readConfigFiles(configPaths), options);
+  const name = CONFIG_VARIABLES.find((one) => environment[one]);
+  if (name === undefined)
+    throw new ConfigError(`Give a configuration with -config=FILE, or in ${CONFIG_VARIABLES[0]}.`);
+  const text = environment[name]?.trim() ?? "";
+  // Every configuration has a brace, and base64 has none.
+  const source = text.includes("{") ? text : Buffer.from(text, "base64").toString();
+  return parseAgentConfig([{ name, source }], options);
+}
+
+function reloaded(options: AgentOptions, logger: Logger): AgentConfig | undefined {
+  try {
+    return readConfig(options);
+  } catch (error) {
+    logger.error("the configuration was not reloaded", { error: asError(error) });
+    return undefined;
+  }
+}

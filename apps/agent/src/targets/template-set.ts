@@ -1,0 +1,72 @@
+/** The compiled templates of a configuration. */
+import { readFileSync } from "node:fs";
+import type { Reader } from "@strongroom/delivery";
+import { asError, present } from "@strongroom/runtime";
+import { TemplateError, textOf } from "@strongroom/template";
+import type { TemplateConfig, TemplateSource } from "../config/template-config.ts";
+import { AgentError } from "../errors.ts";
+import type { Parts } from "../parts.ts";
+import { type AgentTemplate, compileTemplate, type Rendered, renderTemplate } from "../templates/index.ts";
+
+/** The template does not fit the secrets that it has read, as with a missing key. */
+export class TemplateMistake extends AgentError {}
+
+export class TemplateSet {
+  readonly #parts: Parts;
+  readonly #compiled = new Map<TemplateSource, AgentTemplate>();
+
+  /** Throws `AgentError` for a template that cannot be read or parsed. */
+  constructor(sources: readonly (TemplateSource | TemplateConfig)[], parts: Parts) {
+    this.#parts = parts;
+    for (const source of sources) this.#compiled.set(source, compile(source));
+  }
+
+  /** Reads the `source` files again. A template with an error keeps its previous text. */
+  reload(): void {
+    for (const [source, previous] of this.#compiled) {
+      try {
+        const next = compile(source);
+        if (next.settings.source !== previous.settings.source) this.#compiled.set(source, next);
+      } catch (error) {
+        this.#parts.logger.error("the template was not reloaded", { error: asError(error) });
+      }
+    }
+  }
+
+  /** Throws `TemplateMistake`, or an error that a later attempt may not meet. */
+  async render(source: TemplateSource, reader: Reader): Promise<Rendered> {
+    const { clock, entropy, environment: env } = this.#parts;
+    const template = present(this.#compiled.get(source), "every template is compiled at the start");
+    let missesSecret = false;
+    const noting: Reader = {
+      list: (path) => reader.list(path),
+      certificate: (...args) => reader.certificate(...args),
+      secret: async (...args) => {
+        const secret = await reader.secret(...args);
+        missesSecret ||= secret === undefined;
+        return secret;
+      },
+    };
+    try {
+      return await renderTemplate(template, {
+        reader: noting,
+        clock,
+        entropy,
+        env,
+        templates: [...this.#compiled.values()],
+      });
+    } catch (cause) {
+      throw cause instanceof TemplateError && !missesSecret ? new TemplateMistake(cause.message, { cause }) : cause;
+    }
+  }
+}
+
+function compile(config: TemplateSource | TemplateConfig): AgentTemplate {
+  const { text, name } = config;
+  try {
+    const source = "file" in text ? textOf(readFileSync(text.file)) : text.contents;
+    return compileTemplate({ ...config, source, name: "file" in text ? text.file : name });
+  } catch (cause) {
+    throw new AgentError(`the template for ${name} cannot be used: ${asError(cause).message}`, { cause });
+  }
+}

@@ -1,0 +1,158 @@
+import type { Overrides } from "@strongroom/agent";
+import { parseDurationMs } from "@strongroom/runtime";
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import type { Context } from "../../input/context.ts";
+import { fromEnvironment } from "../../input/environment.ts";
+import type { FlagValues } from "../../input/flags.ts";
+
+const FLAGS = {
+  config: {
+    kind: "list",
+    value: "FILE",
+    help: "Configuration file in HCL or JSON with Vault's keys, or a directory of such files. May be given more than once. Without it, STRONGROOM_AGENT_CONFIG holds the configuration, as text or in base64.",
+  },
+  "exit-after-auth": {
+    kind: "switch",
+    help: "Exit once the sinks and templates are written and their commands have run.",
+  },
+  address: {
+    kind: "string",
+    value: "URL",
+    help: "Address of the cluster, or several with commas.",
+    variable: "VAULT_ADDR",
+  },
+  namespace: {
+    kind: "string",
+    alias: "ns",
+    value: "PATH",
+    help: "Namespace of the login and the templates.",
+    variable: "VAULT_NAMESPACE",
+  },
+  "ca-cert": { kind: "string", value: "FILE", help: "PEM file with the cluster's CA.", variable: "VAULT_CACERT" },
+  "ca-path": { kind: "string", value: "DIRECTORY", help: "Directory of PEM files with CAs.", variable: "VAULT_CAPATH" },
+  "client-cert": {
+    kind: "string",
+    value: "FILE",
+    help: "PEM file with the client certificate.",
+    variable: "VAULT_CLIENT_CERT",
+  },
+  "client-key": {
+    kind: "string",
+    value: "FILE",
+    help: "PEM file with the client certificate's key.",
+    variable: "VAULT_CLIENT_KEY",
+  },
+  "tls-server-name": {
+    kind: "string",
+    value: "NAME",
+    help: "Name that the server's certificate must contain.",
+    variable: "VAULT_TLS_SERVER_NAME",
+  },
+  "tls-skip-verify": {
+    kind: "switch",
+    help: "Do not verify the server's certificate. An attacker in the network can then read all secrets.",
+    variable: "VAULT_SKIP_VERIFY",
+  },
+  "log-level": {
+    kind: "string",
+    value: "LEVEL",
+    values: ["debug", "info", "warn", "error"],
+    help: "Log level: debug, info, warn or error.",
+    default: "info",
+    variable: "VAULT_LOG_LEVEL",
+  },
+  "log-format": {
+    kind: "string",
+    value: "FORMAT",
+    values: ["standard", "json"],
+    help: "Log format: standard or json.",
+    default: "standard",
+    variable: "VAULT_LOG_FORMAT",
+  },
+  "log-file": { kind: "string", value: "FILE", help: "Also write the log to this file." },
+  "log-rotate-bytes": { kind: "integer", value: "BYTES", help: "Size at which the log file is rotated." },
+  "log-rotate-duration": {
+    kind: "string",
+    value: "DURATION",
+    help: "Age at which the log file is rotated.",
+    default: "24h",
+  },
+  "log-rotate-max-files": {
+    kind: "integer",
+    value: "COUNT",
+    help: "Number of rotated log files to keep: 0 for all, -1 for none.",
+    default: 0,
+  },
+} as const;
+
+const DESCRIPTIONS = {
+  agent: `Logs in, and keeps a token, files and variables current until it gets SIGINT or SIGTERM. It runs the configuration files of Vault's and OpenBao's agents.
+
+Render templates, and again when a secret changes:
+
+  strongroom agent -config=/etc/strongroom-agent
+
+Write the files once, as in an init container:
+
+  strongroom agent -config=agent.hcl -exit-after-auth`,
+  proxy: `Serves the cluster's API on a local address until it gets SIGINT or SIGTERM. It can log in for its clients, and cache and renew their leases. It runs the configuration files of Vault's and OpenBao's proxies.
+
+  strongroom proxy -config=proxy.hcl`,
+};
+
+/** The command `agent` or `proxy`. This file imports little, since the process stays for long and must be small. */
+export function agentCommand(program: "agent" | "proxy"): Command {
+  return defineCommand({
+    usage: "-config=FILE [options]",
+    description: `${DESCRIPTIONS[program]}\n\nFlags take precedence over variables, and variables over the configuration.`,
+    flags: FLAGS,
+    positional: { min: 0, max: 0 },
+    async run({ terminal, environment }, { flags }) {
+      const overrides = overridesOf(flags, environment);
+      const { runAgent } = await import("@strongroom/agent");
+      return runAgent({
+        program,
+        configPaths: flags.config,
+        overrides,
+        environment,
+        writeLog: (line) => terminal.error(line),
+      });
+    },
+  });
+}
+
+function overridesOf(flags: FlagValues<typeof FLAGS>, environment: Context["environment"]): Overrides {
+  const variable = (name: string): string | undefined => fromEnvironment(environment, name);
+  const [skipVerify, retries, rotation] = [
+    variable("SKIP_VERIFY"),
+    variable("MAX_RETRIES"),
+    flags["log-rotate-duration"],
+  ];
+  const logRotateMs = rotation === undefined ? undefined : parseDurationMs(rotation);
+  if (retries !== undefined && !/^\d{1,4}$/.test(retries))
+    throw new LocalError("Invalid VAULT_MAX_RETRIES: give a whole number.");
+  if (rotation !== undefined && !(Number(logRotateMs) >= 0)) {
+    throw new LocalError(`Invalid value "${rotation}" for flag -log-rotate-duration: use a duration such as 24h.`);
+  }
+  return {
+    address: flags.address ?? variable("ADDR"),
+    namespace: flags.namespace ?? variable("NAMESPACE"),
+    caCert: flags["ca-cert"] ?? variable("CACERT"),
+    caCertBytes: variable("CACERT_BYTES"),
+    caPath: flags["ca-path"] ?? variable("CAPATH"),
+    clientCert: flags["client-cert"] ?? variable("CLIENT_CERT"),
+    clientKey: flags["client-key"] ?? variable("CLIENT_KEY"),
+    tlsServerName: flags["tls-server-name"] ?? variable("TLS_SERVER_NAME"),
+    tlsSkipVerify:
+      flags["tls-skip-verify"] || (skipVerify === undefined ? undefined : /^(?:1|t|true)$/i.test(skipVerify)),
+    numRetries: retries === undefined ? undefined : Number(retries),
+    exitAfterAuth: flags["exit-after-auth"] || undefined,
+    logLevel: flags["log-level"] ?? variable("LOG_LEVEL"),
+    logFormat: flags["log-format"] ?? variable("LOG_FORMAT"),
+    logFile: flags["log-file"],
+    logRotateBytes: flags["log-rotate-bytes"],
+    logRotateMs,
+    logRotateMaxFiles: flags["log-rotate-max-files"],
+  };
+}

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# nginx with TLS. It starts once another program has written FOLDER/tls.crt and FOLDER/tls.key, and reloads on SIGHUP.
+. "$(dirname "$0")/lib.sh"
+PATH=$PATH:/usr/sbin
+need nginx nginx-light
+cat >"$dir/nginx.conf" <<CONF
+daemon off;
+pid $dir/nginx.pid;
+events {}
+http {
+  access_log off;
+  client_body_temp_path $dir/body;
+  proxy_temp_path $dir/proxy;
+  fastcgi_temp_path $dir/fastcgi;
+  uwsgi_temp_path $dir/uwsgi;
+  scgi_temp_path $dir/scgi;
+  server {
+    listen 127.0.0.1:$port ssl;
+    ssl_certificate $dir/tls.crt;
+    ssl_certificate_key $dir/tls.key;
+    location / { return 200 "ok\n"; }
+  }
+}
+CONF
+until [ -s "$dir/tls.crt" ] && [ -s "$dir/tls.key" ]; do sleep 0.1; done
+exec nginx -e stderr -p "$dir" -c "$dir/nginx.conf"
