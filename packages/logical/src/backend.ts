@@ -36,7 +36,7 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
 }
 
 /** The use of a path with a loaded snapshot. Its read and list handlers then get the snapshot's rows and time. */
-export interface SnapshotSupport<S extends FieldSchemas> {
+interface SnapshotSupport<S extends FieldSchemas> {
   /**
    * Reads a secret of the snapshot, and returns the function that writes it to today's mount, possibly under another
    * name. Undefined if the snapshot has no such secret. It may run several times.

@@ -5,7 +5,7 @@ import { backupFileName, newestBackup } from "../store/backup-name.ts";
 import { type BackupStore, BackupStoreError } from "../store/backup-store.ts";
 
 export const NEVER: AbortSignal = new AbortController().signal;
-export const MIB: number = 1024 * 1024;
+const MIB = 1024 * 1024;
 
 /** Streams bytes in chunks whose size divides no part. */
 export async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
