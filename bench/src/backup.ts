@@ -80,8 +80,8 @@ async function measure(
   cluster: LocalCluster,
   { directory, secrets, seconds }: { readonly directory: string; readonly secrets: number; readonly seconds: number },
 ): Promise<Figures> {
-  const { pid, apiAddress } = present(cluster.nodes[0], "the cluster has a node");
-  const residentMib = (): number => processMemory(present(pid, "the node runs")).residentMib;
+  const { apiAddress } = present(cluster.nodes[0], "the cluster has a node");
+  const residentMib = (): number => processMemory(present(cluster.nodes[0]?.pid, "the node runs")).residentMib;
   const schedule = (name: string, interval: number) =>
     call(cluster, `${AUTO}/config/${name}`, { storage_type: "local", path_prefix: join(directory, name), interval });
   const writes = async (duration: number): Promise<number> => {
