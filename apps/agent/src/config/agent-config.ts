@@ -71,7 +71,7 @@ export interface LogFileConfig {
   readonly maxFiles: number;
 }
 
-export interface LogConfig {
+interface LogConfig {
   readonly level: LogLevel;
   readonly format: "standard" | "json";
   readonly file: LogFileConfig | undefined;

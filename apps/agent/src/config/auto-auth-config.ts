@@ -10,7 +10,7 @@ export interface TlsFiles {
   readonly clientKey: string | undefined;
 }
 
-export type Credentials =
+type Credentials =
   | {
       readonly type: "approle";
       readonly roleIdFile: string;

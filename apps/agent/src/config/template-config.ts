@@ -21,7 +21,7 @@ export type Reaction =
   | { readonly kind: "signal"; readonly signal: NodeJS.Signals; readonly pidFile: string | undefined };
 
 /** A change is written once the result has been stable for `minMs`, and after `maxMs` at the latest. */
-export interface Wait {
+interface Wait {
   readonly minMs: number;
   readonly maxMs: number;
 }
