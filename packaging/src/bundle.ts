@@ -41,7 +41,12 @@ export async function bundle(root: string): Promise<void> {
     comments: false,
     // One file for what most commands share loads faster than twenty.
     codeSplitting: {
-      groups: [{ name: "command", test: /\/apps\/cli\/src\/(http|input|output(?!\/yaml)|[^/]+\.ts$)/ }],
+      groups: [
+        {
+          name: "command",
+          test: /\/apps\/cli\/src\/(http|input|output(?!\/yaml)|commands\/[^/]+\/group\.ts$|[^/]+\.ts$)/,
+        },
+      ],
       includeDependenciesRecursively: false,
     },
   });
