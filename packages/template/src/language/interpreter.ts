@@ -25,6 +25,8 @@ export interface RenderOptions<Context> {
   readonly missingKey?: "default" | "zero" | "error" | undefined;
   /** The bytes count every value that is passed or produced, and the output (default 2,000,000 steps, 64 MiB). */
   readonly limits?: BudgetLimits | undefined;
+  /** A budget that several renderings share, in place of `limits`. */
+  readonly budget?: Budget | undefined;
 }
 
 const LIMITS: BudgetLimits = { steps: 2_000_000, bytes: 64 * 1024 * 1024 };
@@ -75,11 +77,11 @@ class Interpreter<Context> {
   #at = 0;
   #depth = 0;
 
-  constructor(template: Template<Context>, { context, missingKey, limits = LIMITS }: RenderOptions<Context>) {
+  constructor(template: Template<Context>, { context, missingKey, limits = LIMITS, budget }: RenderOptions<Context>) {
     this.#template = template;
     this.#missingKey = missingKey;
     // A function that ignores its own failures does not catch this type.
-    this.#budget = new Budget(limits, (reason) => this.#invalid(reason));
+    this.#budget = budget ?? new Budget(limits, (reason) => this.#invalid(reason));
     this.#call = { budget: this.#budget, context };
   }
 
