@@ -8,7 +8,7 @@ const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "test/**/
 /** These start a real service, or call a program that a machine may lack, such as openssl. */
 const WITH_SERVICES = [
   "apps/cli/src/http/trust.test.ts",
-  "apps/kubernetes/src/cluster/control-plane.test.ts",
+  "apps/kubernetes/src/{cluster/control-plane,external-secrets/pkcs12}.test.ts",
   "packages/api/src/grpc/grpcurl.test.ts",
   "packages/audit/src/consumer/devices.test.ts",
   "packages/backup/src/store/bucket-store.test.ts",

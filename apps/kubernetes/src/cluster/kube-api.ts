@@ -115,6 +115,12 @@ export class KubeApi {
     }
   }
 
+  /** True for the client's own token, and for any other token of the same service account. */
+  async isOwnToken(token: string): Promise<boolean> {
+    const { token: own } = await this.#access.server();
+    return own !== "" && (subjectOf(token) ?? token) === (subjectOf(own) ?? own);
+  }
+
   /** Sends any request, and returns the JSON of a successful answer. */
   async call<Answer>(call: ApiCall): Promise<Answer> {
     const server = await this.#access.server();
@@ -157,6 +163,14 @@ function parsed<Answer>(json: string): Answer {
   } catch {
     // The parser's message would quote the answer, which may be a Secret.
     throw new KubernetesError(200, "the answer is not JSON");
+  }
+}
+
+function subjectOf(jwt: string): unknown {
+  try {
+    return parsed<{ sub?: unknown }>(Buffer.from(jwt.split(".")[1] ?? "", "base64url").toString()).sub;
+  } catch {
+    return undefined;
   }
 }
 

@@ -2,7 +2,7 @@
 
 export type TextMap = Readonly<Record<string, string>>;
 
-export interface OwnerReference {
+interface OwnerReference {
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
@@ -10,7 +10,7 @@ export interface OwnerReference {
   readonly controller?: boolean;
 }
 
-export interface Metadata {
+interface Metadata {
   readonly name: string;
   readonly namespace?: string;
   readonly uid: string;

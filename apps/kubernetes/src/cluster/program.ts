@@ -1,4 +1,5 @@
 /** The frame of each long-running `strongroom kubernetes` command: log, metrics, health and signals. */
+import { setFlagsFromString } from "node:v8";
 import {
   type Clock,
   type Entropy,
@@ -32,9 +33,13 @@ export interface Program {
   setReady(isReady: boolean): void;
 }
 
+/** By default V8 lets the heap grow to four times its live objects, and a pod is killed at its memory limit. */
+const HEAP_GROWING_PERCENT = 30;
+
 /** Runs `main`, which should return soon after `stop` is aborted. */
 export async function runProgram(options: ProgramOptions, main: (program: Program) => Promise<void>): Promise<void> {
   const { logger, healthAddress } = options;
+  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
   const metrics = new MetricsRegistry();
   const stopping = new AbortController();
   let isReady = false;

@@ -25,6 +25,11 @@ export class WorkQueue {
     this.#options = options;
   }
 
+  /** True if no key waits for its turn. */
+  get hasRunAll(): boolean {
+    return this.#waiting.size === 0;
+  }
+
   /** Begins to work. Keys that were added earlier have waited for this. */
   start(): void {
     if (this.#state === "new") this.#state = "started";

@@ -2,20 +2,21 @@
 import { hostname } from "node:os";
 import { StrongroomError, toHex } from "@strongroom/runtime";
 import { type Access, type AccessOptions, findAccess } from "../cluster/access.ts";
+import { SetupError } from "../cluster/errors.ts";
 import { EventRecorder } from "../cluster/events.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
 import { LeaderElection } from "../cluster/leader-election.ts";
 import { OwnedSecrets } from "../cluster/owned-secrets.ts";
-import { aborted, type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
+import { type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
 import type { Reconciler } from "../cluster/reconciler.ts";
+import { externalSecrets } from "../external-secrets/external-secrets.ts";
+import type { SyncOptions } from "../external-secrets/options.ts";
 import { leaderGauge } from "./controller-metrics.ts";
 
-export interface ControllerOptions extends ProgramOptions, AccessOptions {
+export interface ControllerOptions extends ProgramOptions, AccessOptions, SyncOptions {
   /** Holds the Lease and the saved state. Default: the namespace of the pod or of the context. */
   readonly namespace?: string | undefined;
   readonly watchNamespace?: string | undefined;
-  /** The name of the Lease. Replicas with the same name stand in for each other. */
-  readonly name: string;
   readonly leaseSeconds: number;
 }
 
@@ -26,6 +27,12 @@ class NotLeaderError extends StrongroomError {
 /** Runs until SIGTERM or SIGINT. Throws `SetupError` if it cannot start. */
 export function runController(options: ControllerOptions): Promise<void> {
   return runProgram(options, async (program) => {
+    if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(options.name) || options.name.endsWith("-")) {
+      throw new SetupError(
+        "the controller's name must be a DNS label: at most 63 lower-case letters, digits and hyphens",
+      );
+    }
+    const reconcilers = reconcilersOf(options);
     const access = await findAccess(options, program.clock);
     const namespace = options.namespace ?? access.namespace;
     const leader = leaderGauge(program.metrics);
@@ -40,21 +47,22 @@ export function runController(options: ControllerOptions): Promise<void> {
         leader.set(election.isHeld ? 1 : 0);
       },
     });
-    await election.run((signal) => lead({ program, access, election, namespace, signal }, options), program.stop);
+    const setting = { program, access, election, reconcilers, namespace, watchNamespace: options.watchNamespace };
+    await election.run((signal) => lead(setting, signal), program.stop);
   });
 }
 
-interface Leadership {
+interface Setting {
   readonly program: Program;
   readonly access: Access;
   readonly election: LeaderElection;
   readonly namespace: string;
-  readonly signal: AbortSignal;
+  readonly watchNamespace: string | undefined;
+  readonly reconcilers: readonly Reconciler[];
 }
 
-async function lead(leadership: Leadership, options: ControllerOptions): Promise<void> {
-  const { program, access, election, namespace, signal } = leadership;
-  const { watchNamespace } = options;
+async function lead(setting: Setting, signal: AbortSignal): Promise<void> {
+  const { program, access, election, reconcilers, namespace, watchNamespace } = setting;
   let hasEnded = false;
   const api = new KubeApi(access, () => {
     if (hasEnded || !election.isHeld) throw new NotLeaderError("this replica has not renewed its Lease in time");
@@ -65,12 +73,12 @@ async function lead(leadership: Leadership, options: ControllerOptions): Promise
   if (signal.aborted) return;
   const term = { ...parts, events: new EventRecorder(parts), secrets, namespace, watchNamespace, signal };
   try {
-    await Promise.all([aborted(signal), ...reconcilersOf(options).map((reconcile) => reconcile(term))]);
+    await Promise.all(reconcilers.map((reconcile) => reconcile(term)));
   } finally {
     hasEnded = true;
   }
 }
 
-function reconcilersOf(_options: ControllerOptions): Reconciler[] {
-  return [];
+function reconcilersOf(options: ControllerOptions): Reconciler[] {
+  return [externalSecrets(options)];
 }

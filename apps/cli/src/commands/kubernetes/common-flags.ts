@@ -1,5 +1,5 @@
 /** The flags that the long-running commands of this group share. */
-import { LOG_LEVELS, type Logger, logLevelOf, plainLogLine, SinkLogger } from "@strongroom/runtime";
+import { LOG_LEVELS, type Logger, lineLogger, logLevelOf } from "@strongroom/runtime";
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
@@ -7,7 +7,7 @@ import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
 
 type TextFlags<Name extends string> = Readonly<Record<Name, FlagDeclaration & { readonly kind: "string" }>>;
 
-export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level"> = {
+export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level" | "log-format"> = {
   "health-address": {
     kind: "string",
     value: "HOST:PORT",
@@ -20,6 +20,14 @@ export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level"> = {
     help: "Log level: debug, info, warn or error.",
     default: "info",
     variable: "VAULT_LOG_LEVEL",
+  },
+  "log-format": {
+    kind: "string",
+    value: "FORMAT",
+    values: ["standard", "json"],
+    help: "Log format: standard or json.",
+    default: "standard",
+    variable: "VAULT_LOG_FORMAT",
   },
 };
 
@@ -41,9 +49,8 @@ export function programOptions(
 ): { readonly logger: Logger; readonly healthAddress: string | undefined } {
   const level = logLevelOf(flags["log-level"] ?? fromEnvironment(environment, "LOG_LEVEL") ?? "info");
   if (level === undefined) throw new LocalError("Invalid log level: use debug, info, warn or error.");
-  const logger = new SinkLogger((lineLevel, message, fields) => {
-    if (LOG_LEVELS.indexOf(lineLevel) < LOG_LEVELS.indexOf(level)) return;
-    terminal.error(`${plainLogLine(lineLevel, message, fields)}\n`);
-  }, {});
+  const format = flags["log-format"] ?? fromEnvironment(environment, "LOG_FORMAT") ?? "standard";
+  if (format !== "standard" && format !== "json") throw new LocalError("Invalid log format: use standard or json.");
+  const logger = lineLogger({ level, format, write: (line) => terminal.error(line) });
   return { logger, healthAddress: flags["health-address"] };
 }

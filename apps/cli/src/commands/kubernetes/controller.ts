@@ -1,5 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { durationFlagMs } from "../../input/duration-flag.ts";
 import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
 
 export const kubernetesController: Command = defineCommand({
@@ -23,10 +24,27 @@ The address and the login come from each SecretStore, never from this command's 
       value: "NAME",
       help: "Serve only this namespace, and no ClusterSecretStore. A Role is then enough.",
     },
+    "controller-class": {
+      kind: "string",
+      value: "CLASS",
+      help: "Serve only the stores and generators with this spec.controller.",
+      default: "those without one",
+    },
+    "allowed-address": {
+      kind: "list",
+      value: "URL",
+      help: "Refuse stores that name another server than this. May be given more than once.",
+    },
+    overlap: {
+      kind: "string",
+      value: "DURATION",
+      help: "How long a replaced credential stays valid after its Secret has changed.",
+      default: "2m",
+    },
     name: {
       kind: "string",
       value: "NAME",
-      help: "The name of the Lease. Each separate controller in one namespace needs its own.",
+      help: "The name of the Lease and the prefix of the saved state. Each separate controller in one namespace needs its own.",
       default: "strongroom-controller",
     },
     "lease-seconds": {
@@ -50,6 +68,9 @@ The address and the login come from each SecretStore, never from this command's 
       watchNamespace: flags["watch-namespace"] || undefined,
       name: flags.name || "strongroom-controller",
       leaseSeconds,
+      controllerClass: flags["controller-class"] ?? "",
+      allowedAddresses: flags["allowed-address"],
+      overlapMs: durationFlagMs("overlap", flags.overlap ?? "2m", { minMs: 0, maxMs: 86_400_000 }),
     });
     return EXIT.ok;
   },

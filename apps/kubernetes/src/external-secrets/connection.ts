@@ -1,0 +1,153 @@
+/** One login of a store or a generator, with the delivery that serves all its ExternalSecrets. */
+import { Delivery, type LoginMethod } from "@strongroom/delivery";
+import { isLinkLocal } from "@strongroom/network";
+import { HttpClient } from "@strongroom/network/http";
+import { asError, type Logger } from "@strongroom/runtime";
+import { SetupError } from "../cluster/errors.ts";
+import type { Term } from "../cluster/reconciler.ts";
+import type { Source } from "./catalog.ts";
+import type { SyncMetrics } from "./external-secrets-metrics.ts";
+import { loginOf } from "./login.ts";
+import { MAX_INTERVAL_MS } from "./plan.ts";
+import { References } from "./references.ts";
+import type { SavedState } from "./saved-state.ts";
+import type { Provider } from "./specs.ts";
+
+export interface ConnectionParts {
+  readonly term: Term;
+  readonly state: SavedState;
+  readonly metrics: SyncMetrics;
+  readonly overlapMs: number;
+  /** Receives the store or generator whose login has succeeded or failed. */
+  readonly onLogin: (source: Source) => void;
+}
+
+const MAX_CHECKS_BETWEEN_LOGINS = 64;
+
+export class Connection {
+  readonly id: string;
+  checkIntervalMs = 0;
+  readonly #parts: ConnectionParts;
+  readonly #source: Source;
+  readonly #provider: Provider;
+  readonly #references: References;
+  readonly #login: LoginMethod;
+  readonly #logger: Logger;
+  #tls = { ca: "", cert: "", key: "" };
+  #opening: Promise<Delivery> | undefined;
+  #delivery: Delivery | undefined;
+  #reported = "";
+  #checkedAtMs = 0;
+  #wasDenied = false;
+  #deniedChecks = 0;
+
+  /** `home` is the namespace of the references that name none. Throws `SetupError`. */
+  constructor(parts: ConnectionParts, { id, source, home }: { id: string; source: Source; home: string }) {
+    const { kind, metadata } = source.object;
+    this.id = id;
+    this.#parts = parts;
+    this.#source = source;
+    this.#provider = source.provider;
+    this.#references = new References(parts.term.api, home);
+    this.#login = loginOf(source.provider, this.#references);
+    this.#logger = parts.term.logger.child({ kind, namespace: home || undefined, name: metadata.name });
+  }
+
+  /** Returns the delivery, which may not have logged in yet. Throws if the certificates cannot be read. */
+  open(): Promise<Delivery> {
+    this.#opening ??= this.#open().catch((error: unknown) => {
+      this.#opening = undefined;
+      throw error;
+    });
+    return this.#opening;
+  }
+
+  /** Notes that the server has refused a request for lack of a policy. */
+  denied(): void {
+    this.#wasDenied = true;
+  }
+
+  /** Follows changes to the Secrets and ConfigMaps that the provider names, and to the policies of its role. */
+  checkIfDue(): void {
+    const nowMs = this.#parts.term.clock.monotonicMs();
+    if (this.#delivery === undefined || nowMs - this.#checkedAtMs < this.checkIntervalMs) return;
+    this.#checkedAtMs = nowMs;
+    this.#check(this.#delivery).catch((error: unknown) => this.#report(asError(error)));
+  }
+
+  async close(options: { readonly revoke: boolean }): Promise<void> {
+    const delivery = await this.#opening?.catch(() => undefined);
+    await delivery?.close(options);
+  }
+
+  async #check(delivery: Delivery): Promise<void> {
+    await this.#readTls();
+    const { tokenSecretRef, kubernetes, jwt } = this.#provider.auth ?? {};
+    if (tokenSecretRef && (await this.#references.credential(tokenSecretRef)) !== delivery.token) delivery.logInAgain();
+    // A token keeps the policies that it began with. A new login replaces all leases, and may use up a secret ID.
+    this.#deniedChecks = this.#wasDenied ? this.#deniedChecks + 1 : 0;
+    this.#wasDenied = false;
+    const isDue = Number.isInteger(Math.log2(this.#deniedChecks % MAX_CHECKS_BETWEEN_LOGINS));
+    if (isDue && (kubernetes ?? jwt) !== undefined && delivery.status.leases === 0) delivery.logInAgain();
+  }
+
+  #report(error: Error): void {
+    if (error.message !== this.#reported) this.#logger.warn("a login has a problem", { error });
+    this.#reported = error.message;
+    this.#parts.onLogin(this.#source);
+  }
+
+  async #open(): Promise<Delivery> {
+    await this.#readTls();
+    const { term, state, metrics, overlapMs, onLogin } = this.#parts;
+    const { server, namespace, headers, auth } = this.#provider;
+    this.#checkedAtMs = term.clock.monotonicMs();
+    const isSecure = /^https:/i.test(server);
+    this.#delivery = new Delivery(
+      {
+        connection: {
+          addresses: [server],
+          namespace,
+          headers,
+          ...(isSecure && this.#tls.ca !== "" && { caCert: () => this.#tls.ca }),
+          ...(isSecure &&
+            this.#tls.cert !== "" && { clientCert: () => this.#tls.cert, clientKey: () => this.#tls.key }),
+        },
+        login: this.#login,
+        loginNamespace: auth?.namespace,
+        state: state.read(this.id),
+        save: (text) => state.write(this.id, text),
+        overlapMs,
+        // Each ExternalSecret sets its own pace.
+        pollMs: MAX_INTERVAL_MS,
+        onError: (error) => this.#report(error),
+        onActivity: ({ kind }) => {
+          metrics.requests(kind).add();
+          if (kind === "login") onLogin(this.#source);
+        },
+      },
+      // The author of a store must not reach the cloud's metadata service through the controller.
+      { ...term, http: () => new HttpClient({ forbids: isLinkLocal }) },
+    );
+    return this.#delivery;
+  }
+
+  async #readTls(): Promise<void> {
+    const { caBundle = "", caProvider, tls: { certSecretRef: cert, keySecretRef: key } = {} } = this.#provider;
+    const references = this.#references;
+    if ((cert === undefined) !== (key === undefined)) throw new SetupError("tls needs certSecretRef and keySecretRef");
+    const texts = [caBundle, caProvider === undefined ? "" : await references.text(caProvider.type, caProvider)];
+    this.#tls = {
+      ca: texts.flatMap((text) => (text === "" ? [] : pemOf(text))).join("\n"),
+      cert: cert === undefined ? "" : await references.text("Secret", { ...cert, key: cert.key || "tls.crt" }),
+      key: key === undefined ? "" : await references.text("Secret", { ...key, key: key.key || "tls.key" }),
+    };
+  }
+}
+
+/** An authority is PEM, which may be in base64. */
+function pemOf(text: string): string {
+  const pem = [text, Buffer.from(text, "base64").toString()].find((one) => one.includes("-----BEGIN CERTIFICATE"));
+  if (pem === undefined) throw new SetupError("caBundle or caProvider has no certificate in PEM");
+  return pem;
+}

@@ -1,0 +1,164 @@
+/** The subscriptions of one ExternalSecret: one for each login that its entries use. */
+import { type Delivery, PermissionDeniedError, type Reader, type Subscription } from "@strongroom/delivery";
+import { StrongroomError } from "@strongroom/runtime";
+import type { Source } from "./catalog.ts";
+import type { Connection } from "./connection.ts";
+import { type Fetched, fetchEntry } from "./fetch.ts";
+import { failureAt } from "./limits.ts";
+import type { Entry } from "./plan.ts";
+
+export interface Wish {
+  readonly connection: Connection;
+  readonly delivery: Delivery;
+  readonly entries: readonly Entry[];
+  readonly source: Source;
+  /** A new scope gets new credentials. */
+  readonly scope: string;
+  readonly pollMs: number;
+}
+
+/** The values of all entries at one moment, by the fields of the entries. */
+export interface Snapshot {
+  readonly fetched: ReadonlyMap<string, Fetched>;
+  /** Reports that the Secret has these values, so that the credentials before them may end. */
+  readonly written: () => void;
+}
+
+type CloseOptions = Parameters<Subscription["close"]>[0];
+
+/** Makes a delivery keep the old credentials and try again. */
+class NotWrittenError extends StrongroomError {
+  readonly code = "not_written";
+}
+
+class Feed {
+  readonly wish: Wish;
+  readonly subscription: Subscription;
+  results: readonly (readonly [string, Fetched])[] | undefined;
+  error: Error | undefined;
+  generatedAtMs: number | undefined;
+  /** The delivery of `results` waits for this. */
+  waiting: PromiseWithResolvers<void> | undefined;
+
+  constructor(wish: Wish, onChange: () => void) {
+    const { delivery, scope, pollMs } = wish;
+    this.wish = wish;
+    this.subscription = delivery.subscribe({
+      scope,
+      pollMs,
+      render: (reader) => Promise.all(wish.entries.map((entry) => this.#fetch(reader, entry))),
+      deliver: (results) => {
+        this.results = results;
+        this.error = undefined;
+        this.waiting = Promise.withResolvers();
+        onChange();
+        return this.waiting.promise;
+      },
+      failed: (error) => {
+        if (error instanceof NotWrittenError) return;
+        this.error = error;
+        onChange();
+      },
+    });
+  }
+
+  refuse(): void {
+    this.waiting?.reject(new NotWrittenError("the Secret was not written"));
+  }
+
+  close(options?: CloseOptions): void {
+    void this.subscription.close(options);
+    this.refuse();
+  }
+
+  async #fetch(reader: Reader, entry: Entry): Promise<readonly [string, Fetched]> {
+    try {
+      return [entry.field, await fetchEntry(reader, entry, this.wish.source)];
+    } catch (error) {
+      if (error instanceof PermissionDeniedError) this.wish.connection.denied();
+      throw failureAt("remote" in entry ? `${entry.field} (key ${entry.remote.key})` : entry.field, error);
+    }
+  }
+}
+
+export class Feeds {
+  readonly #onChange: () => void;
+  /** The wanted feeds, by their signatures. */
+  #current = new Map<string, Feed>();
+  /** Feeds of an earlier spec. They keep their credentials alive until the Secret has the new ones. */
+  readonly #outgoing = new Map<string, Feed>();
+
+  /** `onChange` is called for each new value or failure. */
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+  }
+
+  get connections(): Connection[] {
+    return [...this.#current.values(), ...this.#outgoing.values()].map(({ wish }) => wish.connection);
+  }
+
+  want(wishes: readonly Wish[]): void {
+    const earlier = [...this.#current.values()];
+    for (const [signature, feed] of this.#current) this.#outgoing.set(signature, feed);
+    this.#current = new Map();
+    for (const wish of wishes) {
+      const { connection, entries, source, scope, pollMs } = wish;
+      const signature = JSON.stringify([connection.id, entries, source.generator, scope, pollMs]);
+      const feed = this.#outgoing.get(signature) ?? new Feed(wish, this.#onChange);
+      this.#outgoing.delete(signature);
+      this.#current.set(signature, feed);
+      const isForced = earlier.some((old) => old.wish.scope !== scope);
+      if (isForced) for (const old of earlier) if (old.wish.source.store) old.subscription.refresh({ reread: true });
+    }
+    for (const [signature, feed] of this.#outgoing) {
+      // One that has never delivered has nothing in the Secret.
+      if (feed.results === undefined && this.#outgoing.delete(signature)) feed.close();
+    }
+  }
+
+  /** Returns undefined while a value has yet to arrive. Throws the failure of a feed. */
+  snapshot(): Snapshot | undefined {
+    const feeds = [...this.#current.values()];
+    const failure = feeds.find(({ error }) => error !== undefined)?.error;
+    if (failure !== undefined) throw failure;
+    if (feeds.some(({ results }) => results === undefined)) return undefined;
+    const waiting = feeds.map((feed) => feed.waiting);
+    return {
+      fetched: new Map(feeds.flatMap(({ results = [] }) => results)),
+      written: () => {
+        for (const one of waiting) one?.resolve();
+        for (const feed of this.#outgoing.values()) feed.close();
+        this.#outgoing.clear();
+      },
+    };
+  }
+
+  /**
+   * Generates values without a lease again when their interval is over. `sinceMs` is the time of those that an earlier
+   * process generated. Returns the time of the next call, or infinity.
+   */
+  regenerate({ nowMs, sinceMs }: { readonly nowMs: number; readonly sinceMs: number }): number {
+    const fixed = [...this.#current.values()].filter(({ results }) => results?.some(([, { isFixed }]) => isFixed));
+    const times = fixed.map((feed) => {
+      feed.generatedAtMs ??= sinceMs;
+      if (nowMs >= feed.generatedAtMs + feed.wish.pollMs) {
+        feed.generatedAtMs = nowMs;
+        feed.subscription.refresh({ reissue: true });
+      }
+      return feed.generatedAtMs + feed.wish.pollMs;
+    });
+    return Math.min(...times);
+  }
+
+  /** Reports that the delivered values are not in the Secret. */
+  refuse(): void {
+    for (const feed of [...this.#current.values(), ...this.#outgoing.values()]) feed.refuse();
+  }
+
+  /** Ends all subscriptions. Their credentials are revoked after the overlap. */
+  close(options?: CloseOptions): void {
+    for (const feed of [...this.#current.values(), ...this.#outgoing.values()]) feed.close(options);
+    this.#current.clear();
+    this.#outgoing.clear();
+  }
+}

@@ -1,0 +1,136 @@
+/** Reads what one entry of an ExternalSecret asks for. The delivery runs this again when something that it read changes. */
+import type { JsonObject, Reader } from "@strongroom/delivery";
+import { parseJson, toValue, type Value } from "@strongroom/template";
+import { Pattern } from "@strongroom/template/regexp";
+import { SetupError } from "../cluster/errors.ts";
+import type { Source } from "./catalog.ts";
+import { newBudget } from "./limits.ts";
+import { checkedPath, kvPath, pathIn } from "./paths.ts";
+import type { Entry } from "./plan.ts";
+import type { Find, GeneratorSpec, Provider, Remote } from "./specs.ts";
+
+/** The members of a secret, or for `find` the secrets by their names. Undefined if the secret does not exist. */
+type Members = ReadonlyMap<string, Value> | undefined;
+
+export interface Fetched {
+  readonly members: Members;
+  /** True for a lease, a token or a certificate that a generator has issued. */
+  readonly expires?: boolean;
+  /** True for a generated value that nothing replaces by itself, such as a password. */
+  readonly isFixed?: boolean;
+}
+
+const MAX_FOUND_NAMES = 10_000;
+const STATIC_ROLE = /\/static-creds?\//;
+
+export async function fetchEntry(reader: Reader, entry: Entry, { provider, generator }: Source): Promise<Fetched> {
+  if (entry.kind === "generate") {
+    if (generator === undefined) throw new SetupError("generatorRef must name a VaultDynamicSecret");
+    return generate(reader, generator);
+  }
+  const members =
+    entry.kind === "find" ? findAll(reader, provider, entry.find) : readRemote(reader, provider, entry.remote);
+  return { members: await members };
+}
+
+function readRemote(reader: Reader, store: Provider, { key, version, metadataPolicy }: Remote): Promise<Members> {
+  if (store.version === "v1" && metadataPolicy === "Fetch") throw new SetupError("metadataPolicy Fetch needs KV v2");
+  if (metadataPolicy === "Fetch") return readTags(reader, kvPath(store, key, "metadata"));
+  if (version && (store.version === "v1" || !/^\d{1,15}$/.test(version))) {
+    throw new SetupError("version must be a number, and needs KV v2");
+  }
+  return readData(reader, store, { path: kvPath(store, key, "data"), query: version ? { version } : undefined });
+}
+
+async function readData(
+  reader: Reader,
+  store: Provider,
+  { path, query }: { readonly path: string; readonly query?: JsonObject | undefined },
+): Promise<Members> {
+  const secret = await reader.secret(path, query, { method: "GET", exact: true, isName: true });
+  if (secret === undefined) return undefined;
+  const outer = memberAt(parseJson(secret.json), "data");
+  if (store.version === "v1") return withoutCountdown(outer);
+  if (outer?.has("data") !== true) throw new SetupError(`${path} is not in a KV v2 engine: check the store's version`);
+  return memberAt(outer, "data");
+}
+
+async function readTags(reader: Reader, path: string): Promise<Members> {
+  const metadata = await reader.secret(path, undefined, { method: "GET", exact: true, isName: true });
+  return metadata && (memberAt(toValue(metadata.data), "custom_metadata") ?? new Map());
+}
+
+async function findAll(reader: Reader, store: Provider, { path = "", name, tags = {} }: Find): Promise<Members> {
+  if (!store.path) throw new SetupError("find needs a store with a path");
+  const wanted = Object.entries(tags);
+  if (store.version === "v1" && wanted.length > 0) throw new SetupError("find.tags needs KV v2");
+  const pattern = name?.regexp ? new Pattern(name.regexp, newBudget()) : undefined;
+  const top = checkedPath(path);
+  const names = [top === "" ? "" : `${top}/`];
+  const isFolder = (found: string): boolean => found === "" || found.endsWith("/");
+  // The loop also visits the folders that it appends.
+  for (const folder of names) {
+    if (!isFolder(folder)) continue;
+    for (const child of await reader.list(pathIn(store, folder, "metadata"))) names.push(folder + child);
+    if (names.length > MAX_FOUND_NAMES) throw new SetupError(`find meets over ${MAX_FOUND_NAMES} names: set its path`);
+  }
+  const read = async (found: string): Promise<(readonly [string, Value])[]> => {
+    const actual = wanted.length > 0 ? await readTags(reader, pathIn(store, found, "metadata")) : undefined;
+    if (wanted.some(([tag, value]) => actual?.get(tag) !== value)) return [];
+    const data = await readData(reader, store, { path: pathIn(store, found, "data") });
+    return data === undefined ? [] : [[found, new Map(data)]];
+  };
+  const candidates = names.filter((found) => !isFolder(found) && pattern?.test(found) !== false);
+  return new Map((await Promise.all(candidates.map(read))).flat());
+}
+
+async function generate(reader: Reader, generator: GeneratorSpec): Promise<Fetched> {
+  const response = await request(reader, generator);
+  const { resultType, path, allowEmptyResponse } = generator;
+  if (response === undefined && allowEmptyResponse !== true) throw new SetupError(`${path} gave an empty response`);
+  if (!(response instanceof Map)) return { members: new Map() };
+  const members = resultType === "Raw" ? response : memberAt(response, resultType.toLowerCase());
+  const ends = [response.get("lease_id"), response.get("auth"), memberAt(response, "data")?.get("expiration")];
+  const expires = ends.some(Boolean);
+  return { members: withoutCountdown(members) ?? new Map(), expires, isFixed: !expires && !STATIC_ROLE.test(path) };
+}
+
+async function request(reader: Reader, generator: GeneratorSpec): Promise<Value | undefined> {
+  const { parameters = {}, getParameters = {} } = generator;
+  const method = generator.method?.toUpperCase() || "GET";
+  const path = checkedPath(generator.path);
+  if (method === "LIST") {
+    const keys = await reader.list(path);
+    return keys.length === 0 ? undefined : toValue({ data: { keys } });
+  }
+  if (method !== "GET" && method !== "POST" && method !== "PUT") {
+    throw new SetupError(`the generator's method ${method} is not supported`);
+  }
+  if (method === "GET" && Object.keys(parameters).length > 0) {
+    throw new SetupError("the generator's parameters need the method POST; a GET takes getParameters");
+  }
+  const query = Object.entries(getParameters).map(([name, values]) => [name, values.join(",")]);
+  const sent =
+    method === "GET" ? (query.length > 0 ? (Object.fromEntries(query) as JsonObject) : undefined) : parameters;
+  const secret =
+    method !== "GET" && issuesCertificate(path, parameters)
+      ? (await reader.certificate(path, parameters)).secret
+      : await reader.secret(path, sent, { method, exact: true, isName: true, once: !STATIC_ROLE.test(path) });
+  return secret && parseJson(secret.json);
+}
+
+/** The ssh and transit engines have paths of the same form as those of pki, but other parameters. */
+function issuesCertificate(path: string, parameters: JsonObject): boolean {
+  const names = ["common_name", "alt_names", "ip_sans", "uri_sans", "csr"];
+  return /\/(?:issue|sign|sign-verbatim)(?:\/|$)/.test(path) && names.some((name) => name in parameters);
+}
+
+/** The `ttl` of a static role differs at each read, and would change the Secret at each start of the controller. */
+function withoutCountdown(members: Members): Members {
+  return members?.has("last_vault_rotation") ? new Map([...members].filter(([name]) => name !== "ttl")) : members;
+}
+
+function memberAt(value: Value | Members, name: string): Members {
+  const member: unknown = value instanceof Map ? value.get(name) : undefined;
+  return member instanceof Map ? member : undefined;
+}

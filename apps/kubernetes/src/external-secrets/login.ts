@@ -1,0 +1,85 @@
+/** The four ways in which a store logs in, and the border around the objects that it may name. */
+import { auth, type LoginMethod } from "@strongroom/delivery";
+import { SetupError } from "../cluster/errors.ts";
+import type { Source } from "./catalog.ts";
+import { checkedPath } from "./paths.ts";
+import type { References } from "./references.ts";
+import type { Auth, KeyReference, Provider } from "./specs.ts";
+
+/**
+ * Returns the namespace in which references without one are looked up: the source's own, or for a ClusterSecretStore
+ * that of the ExternalSecret. It is "" if all references name theirs, so that all namespaces share one login. Throws
+ * `SetupError` if an object in a namespace names another one.
+ */
+export function homeOf({ object, provider }: Source, userNamespace: string | undefined): string | undefined {
+  const { namespace: own } = object.metadata;
+  const references = referencesIn(provider);
+  if (own === undefined) return references.every(({ namespace }) => namespace) ? "" : userNamespace;
+  const outside = references.find(({ namespace }) => namespace && namespace !== own);
+  if (outside !== undefined) {
+    throw new SetupError(
+      `"${outside.name}" is in the namespace "${outside.namespace}", but a ${object.kind} may refer only to its own`,
+    );
+  }
+  return own;
+}
+
+/** Each login reads its credentials anew. Throws `SetupError`. */
+export function loginOf({ auth: given = {} }: Provider, references: References): LoginMethod {
+  const { tokenSecretRef, appRole, kubernetes, jwt } = given;
+  if ([tokenSecretRef, appRole, kubernetes, jwt].filter((method) => method !== undefined).length === 1) {
+    if (tokenSecretRef) return auth.token(() => references.credential(tokenSecretRef));
+    if (appRole) return appRoleLogin(appRole, references);
+    if (kubernetes) return kubernetesLogin(kubernetes, references);
+    if (jwt) return jwtLogin(jwt, references);
+  }
+  throw new SetupError("auth must have exactly one of kubernetes, tokenSecretRef, appRole and jwt");
+}
+
+function appRoleLogin({ path, roleId, roleRef, secretRef }: Required<Auth>["appRole"], from: References): LoginMethod {
+  const role = roleId?.trim() || (roleRef && (() => from.credential(roleRef)));
+  if (!role) throw new SetupError("auth.appRole needs roleId or roleRef");
+  return auth.approle({ mount: checkedPath(path), roleId: role, secretId: () => from.credential(secretRef) });
+}
+
+function kubernetesLogin(given: Required<Auth>["kubernetes"], from: References): LoginMethod {
+  const { mountPath, role, serviceAccountRef, secretRef } = given;
+  const jwt = serviceAccountRef
+    ? () => from.accountToken(serviceAccountRef)
+    : secretRef && (() => from.credential({ ...secretRef, key: secretRef.key || "token" }));
+  if (jwt === undefined) {
+    throw new SetupError(
+      "auth.kubernetes needs serviceAccountRef or secretRef: the controller sends no token of its own",
+    );
+  }
+  return auth.jwt({ mount: checkedPath(mountPath), role, jwt });
+}
+
+function jwtLogin(given: Required<Auth>["jwt"], from: References): LoginMethod {
+  const { path, role = "", secretRef, kubernetesServiceAccountToken: request } = given;
+  const common = { mount: checkedPath(path), role: role.trim() };
+  if (secretRef) return auth.jwt({ ...common, jwt: () => from.credential(secretRef) });
+  if (request === undefined) throw new SetupError("auth.jwt needs secretRef or kubernetesServiceAccountToken");
+  const { serviceAccountRef: account, audiences = ["vault"], expirationSeconds } = request;
+  const wanted = { ...account, audiences: [...audiences, ...(account.audiences ?? [])] };
+  return auth.jwt({ ...common, jwt: () => from.accountToken(wanted, expirationSeconds) });
+}
+
+function referencesIn({
+  caProvider,
+  tls,
+  auth: { tokenSecretRef, appRole, kubernetes, jwt } = {},
+}: Provider): KeyReference[] {
+  return [
+    caProvider,
+    tls?.certSecretRef,
+    tls?.keySecretRef,
+    tokenSecretRef,
+    appRole?.roleRef,
+    appRole?.secretRef,
+    kubernetes?.serviceAccountRef,
+    kubernetes?.secretRef,
+    jwt?.secretRef,
+    jwt?.kubernetesServiceAccountToken?.serviceAccountRef,
+  ].filter((reference) => reference !== undefined);
+}

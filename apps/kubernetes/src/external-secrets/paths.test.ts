@@ -1,0 +1,23 @@
+import { describe, expect, it } from "vitest";
+import { kvPath } from "./paths.ts";
+
+describe("kvPath", () => {
+  it.each([
+    ["v2", "team/kv", "app", "team/kv/data/app"],
+    ["v2", "team/kv", "team/kv/app", "team/kv/data/app"],
+    ["v2", "team/kv", "team/kv/data/app", "team/kv/data/app"],
+    ["v2", "kv/", "/kv/a/data/b", "kv/data/a/data/b"],
+    ["v2", "kv", "data/app", "kv/data/data/app"],
+    ["v2", "", "kv/a/b", "kv/data/a/b"],
+    ["v2", "", "team/kv/data/app", "team/kv/data/app"],
+    ["v1", "kv", "kv/data/app", "kv/data/app"],
+    ["v1", "kv", "app", "kv/app"],
+    ["v1", "", "kv/app", "kv/app"],
+  ] as const)("in %s at %j reads %s from %s", (version, path, key, expected) => {
+    expect(kvPath({ version, path }, key, "data")).toBe(expected);
+  });
+
+  it("finds the metadata beside the data", () => {
+    expect(kvPath({ version: "v2" }, "team/kv/data/app", "metadata")).toBe("team/kv/metadata/app");
+  });
+});

@@ -1,0 +1,219 @@
+/** Reconciles ExternalSecrets. Nothing here waits for Strongroom: a value that arrives puts its object into the queue. */
+import { createHash } from "node:crypto";
+import { asError, present } from "@strongroom/runtime";
+import { type Condition, writeStatus } from "../cluster/conditions.ts";
+import { Informer } from "../cluster/informer.ts";
+import { type KubeObject, keyOf, timestamp } from "../cluster/objects.ts";
+import { WorkQueue } from "../cluster/work-queue.ts";
+import { type Catalog, NoAccessError, type Source } from "./catalog.ts";
+import type { Connection } from "./connection.ts";
+import type { Connections } from "./connections.ts";
+import { EXTERNAL_SECRETS } from "./definitions.ts";
+import { Feeds, type Wish } from "./feeds.ts";
+import { at, failureAt } from "./limits.ts";
+import { type Entry, FORCE_ANNOTATION, MAX_INTERVAL_MS, type Plan, planOf, referencesOf } from "./plan.ts";
+import type { Custom } from "./specs.ts";
+import { type Outcome, Target, type TargetParts } from "./target.ts";
+
+interface SyncParts extends Omit<TargetParts, "exists"> {
+  readonly catalog: Catalog;
+  readonly connections: Connections;
+  readonly controllerClass: string;
+}
+
+/** What the controller keeps of an ExternalSecret that it serves. */
+interface Served {
+  readonly uid: string;
+  readonly feeds: Feeds;
+  /** The logins of its entries, which stay open while it has no feed. */
+  connections: readonly Connection[];
+}
+
+const { kind: KIND } = EXTERNAL_SECRETS.resource;
+/** Secrets of others are not watched, so one that is missing is looked for at this pace. */
+const MISSING_MS = 10_000;
+
+export class Sync {
+  readonly informer: Informer<Custom>;
+  readonly queue: WorkQueue;
+  readonly #parts: SyncParts;
+  readonly #served = new Map<string, Served>();
+
+  constructor(parts: SyncParts) {
+    const { term } = parts;
+    this.#parts = parts;
+    this.informer = new Informer(term, { ...EXTERNAL_SECRETS, namespace: term.watchNamespace });
+    this.queue = new WorkQueue({
+      timers: term.timers,
+      work: (key) => this.#reconcile(key),
+      onError: (key, error) => term.logger.debug("an ExternalSecret will be tried again", { key, error }),
+    });
+    term.secrets.onChange(KIND, (key) => this.queue.add(key));
+  }
+
+  get connections(): Connection[] {
+    return [...this.#served.values()].flatMap(({ feeds, connections }) => [...feeds.connections, ...connections]);
+  }
+
+  /** Queues the ExternalSecrets that name a store or generator, or that are in a namespace. */
+  addDependents({ kind, metadata }: KubeObject): void {
+    const namespace = kind === "Namespace" ? metadata.name : metadata.namespace;
+    for (const object of this.informer.values()) {
+      if (namespace !== undefined && object.metadata.namespace !== namespace) continue;
+      if (kind === "Namespace" || referencesOf(object).some(({ name }) => name === metadata.name)) {
+        this.queue.add(keyOf(object.metadata));
+      }
+    }
+  }
+
+  updateGauges(): void {
+    const { ready, failing } = this.#parts.metrics;
+    const states = [...this.#served.keys()].map(
+      (key) => this.informer.get(key)?.status?.conditions?.find(({ type }) => type === "Ready")?.status,
+    );
+    ready.set(states.filter((status) => status === "True").length);
+    failing.set(states.filter((status) => status === "False").length);
+  }
+
+  async #reconcile(key: string): Promise<void> {
+    const found = this.informer.get(key);
+    const object = found !== undefined && this.#serves(found) ? found : undefined;
+    if (this.#served.get(key)?.uid !== object?.metadata.uid) {
+      const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
+      this.#served.get(key)?.feeds.close(isDeleted ? { overlapMs: 0 } : {});
+      this.#served.delete(key);
+    }
+    if (object === undefined) return;
+    const { uid } = object.metadata;
+    const served = this.#served.get(key) ?? { uid, feeds: new Feeds(() => this.queue.add(key)), connections: [] };
+    this.#served.set(key, served);
+    let outcome: Outcome | undefined;
+    try {
+      outcome = await this.#apply(object, served);
+    } catch (error) {
+      served.feeds.refuse();
+      if (error instanceof NoAccessError) {
+        served.feeds.close();
+        served.connections = [];
+      }
+      if (!this.#parts.term.signal.aborted) await this.#reportFailure(object, asError(error));
+      throw error;
+    }
+    if (outcome !== undefined) await this.#reportOutcome(object, outcome);
+  }
+
+  /** An object whose store is missing may be another controller's. Only one without a class then speaks for it. */
+  #serves(object: Custom): boolean {
+    const { catalog, controllerClass } = this.#parts;
+    const { namespace = "", deletionTimestamp } = object.metadata;
+    if (deletionTimestamp !== undefined) return false;
+    const owners = referencesOf(object).map((reference) => catalog.ownerOf(reference, namespace));
+    if (owners.includes("ours")) return true;
+    return !owners.includes("other") && (controllerClass === "" || this.#served.has(keyOf(object.metadata)));
+  }
+
+  /** Returns undefined while values have yet to arrive. */
+  async #apply(object: Custom, served: Served): Promise<Outcome | undefined> {
+    const { feeds } = served;
+    this.#checkAccess(object);
+    const plan = planOf(object);
+    const wishes = await this.#wishesOf(object, plan, served);
+    const target = new Target({ ...this.#parts, exists: (...writer) => this.#exists(...writer) }, object, plan);
+    const isSynced = object.status?.["syncedResourceVersion"] === versionOf(object);
+    const isSettled = plan.refresh === "never" || (plan.refresh === "onChange" && isSynced);
+    const settled = isSettled ? await target.intactReceipt() : undefined;
+    if (settled?.credentials === "" || (plan.refresh === "never" && (await target.isInherited()))) {
+      feeds.close();
+      return target.keep();
+    }
+    feeds.want(wishes);
+    const snapshot = feeds.snapshot();
+    if (snapshot === undefined) return undefined;
+    // A credential that ends is replaced whatever the refresh policy, or the Secret would hold a dead one.
+    const isKept = settled !== undefined && settled.credentials === (await target.credentialsDigest(snapshot));
+    const outcome = await (isKept ? target.keep() : target.update(snapshot));
+    snapshot.written();
+    const nowMs = this.#parts.term.clock.wallMs();
+    const delaysMs = outcome.reason === "SecretMissing" ? [MISSING_MS] : [];
+    if (plan.refresh === "always") {
+      const sinceMs = (!outcome.hasChanged && Date.parse(String(object.status?.["refreshTime"]))) || nowMs;
+      delaysMs.push(feeds.regenerate({ nowMs, sinceMs }) - nowMs);
+      const hasOutsideTemplate = plan.target.template?.templateFrom?.some((from) => from.configMap ?? from.secret);
+      if (hasOutsideTemplate) delaysMs.push(plan.intervalMs);
+    }
+    const delayMs = Math.min(...delaysMs);
+    if (Number.isFinite(delayMs)) this.queue.addAfter(keyOf(object.metadata), Math.min(delayMs, MAX_INTERVAL_MS));
+    return outcome;
+  }
+
+  /** An invalid spec keeps its credentials alive, but must not keep those of a store that it may no longer use. */
+  #checkAccess(object: Custom): void {
+    const { catalog } = this.#parts;
+    const { namespace = "" } = object.metadata;
+    for (const reference of referencesOf(object)) {
+      if (catalog.ownerOf(reference, namespace) === "ours") catalog.resolve(reference, namespace);
+    }
+  }
+
+  async #wishesOf({ metadata }: Custom, plan: Plan, served: Served): Promise<Wish[]> {
+    const { catalog, connections } = this.#parts;
+    const { namespace = "", uid, annotations } = metadata;
+    const bySource = Map.groupBy<Source, Entry>(plan.entries, (entry) => catalog.resolve(entry.source, namespace));
+    const groups = [...bySource].map(([source, entries]) => {
+      const title = `the ${source.object.kind} "${source.object.metadata.name}"`;
+      const connection = at(title, () => connections.of(source, namespace));
+      return { source, entries, title, connection: present(connection, "a namespace has a login") };
+    });
+    served.connections = groups.map(({ connection }) => connection);
+    const scope = `${uid} ${annotations?.[FORCE_ANNOTATION] ?? ""}`;
+    const pollMs = plan.refresh === "always" ? plan.intervalMs : MAX_INTERVAL_MS;
+    const opened = groups.map(async ({ title, ...group }) => {
+      const delivery = await group.connection.open().catch((error: unknown) => Promise.reject(failureAt(title, error)));
+      return { ...group, delivery, scope, pollMs };
+    });
+    return Promise.all(opened);
+  }
+
+  #exists(namespace: string | undefined, writer: string): boolean {
+    const [kind, name = ""] = writer.split("/");
+    return kind !== KIND || this.informer.get(keyOf({ namespace, name })) !== undefined;
+  }
+
+  async #reportOutcome(object: Custom, { reason, message, hasChanged }: Outcome): Promise<void> {
+    const { term } = this.#parts;
+    const syncedResourceVersion = versionOf(object);
+    const isNew = hasChanged || object.status?.["syncedResourceVersion"] !== syncedResourceVersion;
+    const fields = {
+      syncedResourceVersion,
+      ...(reason === "SecretSynced" && { binding: { name: planOf(object).target.name } }),
+      ...(isNew && { refreshTime: timestamp(term.clock.wallMs()) }),
+    };
+    if (hasChanged) {
+      const [done, word] = reason === "SecretDeleted" ? ["Deleted", "deleted"] : ["Updated", "written"];
+      term.events.record(object, { type: "Normal", reason: done, message: `the Secret was ${word}` });
+      term.logger.debug(`a Secret was ${word}`, { key: keyOf(object.metadata) });
+    }
+    await this.#setReady(object, { status: "True", reason, message }, fields);
+  }
+
+  async #reportFailure(object: Custom, error: Error): Promise<void> {
+    const { term } = this.#parts;
+    const { message } = error;
+    if (!(await this.#setReady(object, { status: "False", reason: "SecretSyncedError", message }))) return;
+    term.events.record(object, { type: "Warning", reason: "UpdateFailed", message });
+    term.logger.warn("an ExternalSecret fails", { key: keyOf(object.metadata), error });
+  }
+
+  #setReady(object: Custom, condition: Omit<Condition, "type">, fields = {}): Promise<boolean> {
+    const parts = { ...this.#parts.term, informer: this.informer };
+    return writeStatus(parts, object, { condition: { type: "Ready", ...condition }, fields });
+  }
+}
+
+/** Changes with the spec, the labels and the annotations of an object, and not with its status. */
+export function versionOf({ metadata: { generation = 0, labels = {}, annotations = {} } }: KubeObject): string {
+  return `${generation}-${createHash("sha256")
+    .update(JSON.stringify([labels, annotations]))
+    .digest("hex")
+    .slice(0, 32)}`;
+}

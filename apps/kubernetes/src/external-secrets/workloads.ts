@@ -1,0 +1,41 @@
+/** Restarts the workloads that an ExternalSecret names, as `kubectl rollout restart` does. */
+import { SetupError, statusOf } from "../cluster/errors.ts";
+import type { KubeApi } from "../cluster/kube-api.ts";
+import type { Resource } from "../cluster/objects.ts";
+
+export interface Workload {
+  readonly resource: Resource;
+  readonly name: string;
+}
+
+export const RESTART_ANNOTATION = "strongroom.io/restart";
+const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];
+
+/** Parses a list such as `Deployment/web, StatefulSet/db`. Throws `SetupError`. */
+export function parseWorkloads(text: string): Workload[] {
+  const items = text.split(/[\s,]+/).filter((item) => item !== "");
+  return items.map((item) => {
+    const [, given = "", name = ""] = /^(\w+)\/([a-z0-9][a-z0-9.-]*)$/.exec(item) ?? [];
+    const kind = KINDS.find((known) => known.toLowerCase() === given.toLowerCase());
+    if (kind === undefined) {
+      throw new SetupError(`${RESTART_ANNOTATION}: "${item}" is not KIND/NAME with one of ${KINDS.join(", ")}`);
+    }
+    return { resource: { apiVersion: "apps/v1", kind, plural: `${kind.toLowerCase()}s` }, name };
+  });
+}
+
+/** Returns false if the workload does not exist. A second call with the same `time` restarts nothing. */
+export async function restartWorkload(
+  api: KubeApi,
+  { resource, name }: Workload,
+  { namespace, time }: { readonly namespace: string | undefined; readonly time: string },
+): Promise<boolean> {
+  const template = { metadata: { annotations: { "strongroom.io/restarted-at": time } } };
+  try {
+    await api.patch(resource, { namespace, name }, { spec: { template } });
+    return true;
+  } catch (error) {
+    if (statusOf(error) === 404) return false;
+    throw error;
+  }
+}
