@@ -8,6 +8,7 @@ import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { identityBench } from "./identity.ts";
+import { kubernetesBench } from "./kubernetes.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
 import { memoryBench } from "./memory.ts";
@@ -32,6 +33,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   command: commandBench,
   audit: auditBench,
   identity: identityBench,
+  kubernetes: kubernetesBench,
   leases: leasesBench,
   "login-timing": loginTimingBench,
   memory: memoryBench,
