@@ -28,6 +28,7 @@ const FLAGS_OF_SERVICES = new Map([
   ["server", SERVER_FLAGS],
   ["agent", AGENT_FLAGS],
   ["proxy", AGENT_FLAGS],
+  ["kubernetes", AGENT_FLAGS],
 ]);
 
 /**
