@@ -5,11 +5,11 @@ import { isBehindSeal, ownerId } from "../../common/namespace.ts";
 import { DUE_JOBS, isHeldJob, mountOfJob } from "../../jobs/job-keys.ts";
 import { DUE_LEASES } from "../../lease/lease-keys.ts";
 import { leaseIdOf, leaseOwner } from "../../lease/lease-paths.ts";
+import { SYSTEM_MOUNT } from "../../mounts/mount-entry.ts";
 import type { JsonMembers } from "../../request/request.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
-const SYSTEM_UUID = "00000000-0000-0000-0000-000000000000";
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
 const ROWS_PER_PAGE = 512;
@@ -79,7 +79,9 @@ function jobBody(services: CoreServices, tx: Transaction, { key }: KeyedRow): Js
   const isReadable = namespace !== undefined && !isBehindSeal(namespace) && namespaceKeys.isOpen(namespace);
   return {
     namespace: namespace?.path ?? "",
-    mount: mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ?? (owner.uuid === SYSTEM_UUID ? "sys/" : ""),
+    mount:
+      mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ??
+      (owner.uuid === SYSTEM_MOUNT.uuid ? SYSTEM_MOUNT.path : ""),
     name: isReadable ? jobs.pathOf(tx, id) : "",
     due_time: formatTimestamp(jobs.get(tx, id)?.dueMs ?? 0),
   };
