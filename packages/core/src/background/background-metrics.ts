@@ -1,4 +1,4 @@
-import type { Counter, Histogram, Metrics } from "@strongroom/runtime";
+import type { Counter, Gauge, Histogram, Metrics } from "@strongroom/runtime";
 
 /** Upper bounds in milliseconds. */
 const DURATION_BOUNDS = [1, 10, 100, 1000, 10_000, 60_000];
@@ -19,4 +19,11 @@ export function taskMetrics(metrics: Metrics, task: string): TaskMetrics {
     ),
     failures: metrics.counter("strongroom_background_failures", "Failed passes of background work.", { task }),
   };
+}
+
+export function holdGauge(metrics: Metrics): Gauge {
+  return metrics.gauge(
+    "strongroom_restore_hold",
+    "1 while a restored cluster holds its revocations and scheduled jobs; reported by the leader.",
+  );
 }

@@ -4,6 +4,7 @@
  */
 import type { Gauge, Logger, Metrics } from "@strongroom/runtime";
 import { HOLD_KEY, type Transaction } from "@strongroom/storage";
+import { holdGauge } from "./background-metrics.ts";
 import type { BackgroundTask } from "./background-work.ts";
 import type { LeaderStore } from "./leader-store.ts";
 
@@ -22,10 +23,7 @@ export class HoldReporter implements BackgroundTask {
 
   constructor({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }) {
     this.#logger = logger;
-    this.#gauge = metrics.gauge(
-      "strongroom_restore_hold",
-      "1 while a restored cluster holds its revocations and scheduled jobs; reported by the leader.",
-    );
+    this.#gauge = holdGauge(metrics);
   }
 
   async run(store: LeaderStore): Promise<void> {
