@@ -16,13 +16,12 @@ import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { notifyReady } from "@strongroom/runtime/service-manager";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles, type ServerConfig } from "./config/index.ts";
 import { createLogger, type LogFormat } from "./logger.ts";
+import { Admission } from "./node/admission.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
-import { RetryJoin } from "./node/retry-join.ts";
-import { Supervisor } from "./node/supervisor.ts";
 import { CertificateReloader } from "./settings/certificate-reloader.ts";
 import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
-import { foundsCluster, type NodeSettings, resolveSettings } from "./settings/settings.ts";
+import { type NodeSettings, resolveSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
 
@@ -77,27 +76,16 @@ export async function runServer(args: ServerArguments): Promise<number> {
   });
   for (const warning of config.warnings) logger.warn(warning);
   refuseInspector();
-  const { restore } = config.storage;
-  if (restore !== undefined && resolved.joinToken === undefined && foundsCluster(config, resolved.apiAddress)) {
-    const { restoreAtStart } = await import("./node/restore-at-start.ts");
-    await restoreAtStart(restore, resolved, { ...world, logger });
-  } else if (restore !== undefined) {
-    logger.info(
-      "not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it",
-    );
-  }
-  const retryJoin = new RetryJoin(resolved, { ...world, logger });
-  const settings = retryJoin.isPossible ? { ...resolved, joinToken: await retryJoin.ask() } : resolved;
-  await requireFreeAddresses([...settings.listeners, ...settings.grpcListeners]);
+  await requireFreeAddresses([...resolved.listeners, ...resolved.grpcListeners]);
   const reloaders = Promise.withResolvers<Reloaders>();
   // A renewal may send the signal while the node starts; without a handler it would end the process.
   process.on("SIGHUP", () => void reloaders.promise.then((ready) => reloadAll(ready, logger)));
   const ended = Promise.withResolvers<number>();
-  const joinsNow =
-    settings.joinToken !== undefined && NodeIdentity.open(settings.dataDirectory).membership === undefined;
+  const isNew = NodeIdentity.open(resolved.dataDirectory).membership === undefined;
   const certified = Promise.withResolvers<void>();
   let certificates: CertificateReloader | undefined;
-  const supervisor = await Supervisor.start(settings, {
+  const admission = new Admission(config, resolved, { ...world, logger });
+  const { supervisor, settings } = await admission.start({
     ...world,
     logger,
     logBuffer: logs.buffer,
@@ -111,7 +99,13 @@ export async function runServer(args: ServerArguments): Promise<number> {
       ended.resolve(1);
     },
   });
-  if (settings.joinToken === undefined) void joinLater(retryJoin, supervisor, ended, logger);
+  const joinsNow = isNew && settings.joinToken !== undefined;
+  if (settings.joinToken === undefined) {
+    admission.joinLater(supervisor).catch((thrown: unknown) => {
+      logger.error("this node cannot join the cluster", { error: asError(thrown) });
+      ended.resolve(1);
+    });
+  }
   certificates = new CertificateReloader({
     config,
     current: {
@@ -145,26 +139,10 @@ export async function runServer(args: ServerArguments): Promise<number> {
   const stopTrimming = trimIdleHeap(nodeTimers);
   const code = await ended.promise;
   stopTrimming();
-  retryJoin.close();
+  admission.close();
   certificates.close();
   await supervisor.close();
   return code;
-}
-
-/** Joins the first member of `retry_join` that admits this node, unless an operator initialises the node before that. */
-async function joinLater(
-  retryJoin: RetryJoin,
-  supervisor: Supervisor,
-  ended: PromiseWithResolvers<number>,
-  logger: Logger,
-): Promise<void> {
-  try {
-    const token = await retryJoin.untilAdmitted();
-    if (token !== undefined) await supervisor.join(token);
-  } catch (thrown) {
-    logger.error("this node cannot join the cluster", { error: asError(thrown) });
-    ended.resolve(1);
-  }
 }
 
 function reloadAll(reloaders: Reloaders, logger: Logger): void {

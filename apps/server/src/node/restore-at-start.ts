@@ -5,20 +5,19 @@
 import { createReadStream } from "node:fs";
 import { type BackupStore, BucketStore, FolderStore, newestBackup } from "@strongroom/backup";
 import { abandonRestore, beginRestore, holdsData } from "@strongroom/cluster";
-import { HttpClient } from "@strongroom/network/http";
-import { asError, fromUtf8, StrongroomError } from "@strongroom/runtime";
-import { decodeSealRecord, type JoinLeader } from "@strongroom/seal";
+import { asError, StrongroomError } from "@strongroom/runtime";
+import { decodeSealRecord } from "@strongroom/seal";
 import type { RestoreConfig } from "../config/index.ts";
 import { buildDataDirectory, requireSignature } from "../offline/restore.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import type { NodeSettings } from "../settings/settings.ts";
-import { leaderOf, type RetryJoinParts } from "./retry-join.ts";
+import { initialisedPeer } from "./initialised-peer.ts";
+import type { RetryJoinParts } from "./retry-join.ts";
 
 class RestoreError extends StrongroomError {
   readonly code = "bad_restore_directory";
 }
 
-const PEER_TIMEOUT_MS = 5_000;
 const NEVER: AbortSignal = new AbortController().signal;
 
 /** Throws if the backup cannot be restored; the node must then not start a cluster without it. */
@@ -98,26 +97,4 @@ async function requireKey(sealRecord: Uint8Array, { seal }: NodeSettings, parts:
   } finally {
     await keyServices.close();
   }
-}
-
-/** The address of another node of `retry_join` that belongs to a cluster, sealed or not. */
-async function initialisedPeer({ retryJoin, apiAddress }: NodeSettings): Promise<string | undefined> {
-  const peers = retryJoin.filter(({ leaderApiAddress }) => leaderApiAddress !== apiAddress).map(leaderOf);
-  const answers = await Promise.all(peers.map(isInitialised));
-  return peers[answers.indexOf(true)]?.apiAddress;
-}
-
-/** Accepts any certificate: nothing is sent, and a wrong CA must not make a running cluster look absent. */
-async function isInitialised({ apiAddress, cert, key, serverName }: JoinLeader): Promise<boolean> {
-  const client = new HttpClient();
-  const tls = { cert, key, serverName, insecure: true };
-  const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
-  const response = await client
-    .send({ method: "GET", url: `${apiAddress}/v1/sys/init`, tls, followsRedirects: false, signal })
-    .catch(() => undefined);
-  client.close();
-  if (response === undefined) return false;
-  if (response.status !== 200)
-    throw new RestoreError(`Cannot tell whether ${apiAddress} is initialised: it answers ${response.status}.`);
-  return (JSON.parse(fromUtf8(response.body)) as { readonly initialized?: unknown }).initialized !== false;
 }

@@ -39,9 +39,10 @@ export class RetryJoin {
     return retryJoin.length > 0 && joinToken === undefined && NodeIdentity.open(dataDirectory).membership === undefined;
   }
 
-  /** Asks each member once. */
+  /** Asks each member once. Without a key service, no member can admit this node. */
   async ask(): Promise<string | undefined> {
     const { settings, parts } = { settings: this.#settings, parts: this.#parts };
+    if (settings.seal.keyServices.length === 0) return undefined;
     const keyServices = openKeyServices(settings.seal, parts);
     try {
       for (const config of settings.retryJoin) {
@@ -58,12 +59,16 @@ export class RetryJoin {
     }
   }
 
-  /** Repeats `ask` until there is a token; undefined if this node was initialised, or if this is closed. */
-  async untilAdmitted(): Promise<string | undefined> {
+  /**
+   * Repeats `ask` until there is a token; undefined if this node was initialised, or if this is closed. `check` runs after
+   * each round without a token, and ends the wait by throwing.
+   */
+  async untilAdmitted(check: () => Promise<void>): Promise<string | undefined> {
     while (!this.#isClosed && this.isPossible) {
       const token = await this.ask();
       // A name for all members may lead to this node, which admits itself once it is initialised or restored.
       if (token !== undefined) return this.isPossible ? token : undefined;
+      await check();
       const pause = Promise.withResolvers<void>();
       const cancel = this.#parts.timers.after(PAUSE_MS, pause.resolve);
       await Promise.race([pause.promise, this.#closed.promise]);

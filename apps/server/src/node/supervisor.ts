@@ -42,10 +42,17 @@ export interface SupervisorParts {
   readonly logBuffer: SharedArrayBuffer;
   /** The node cannot continue. Called once. */
   readonly onFatal: (error: Error) => void;
+  /** The workers are about to listen for the first time. */
+  readonly beforeListening: () => void;
   /** The listeners' certificate in the data directory is a new one. */
   readonly onHttpsCertificate: () => void;
   /** Serves `sys/config/reload`. False if the reload failed. */
   readonly reload: (subsystem: Subsystem) => Promise<boolean>;
+}
+
+/** The cluster has not admitted this node with its join token. A later attempt may succeed. */
+export class NotAdmittedError extends StrongroomError {
+  readonly code = "join_refused";
 }
 
 class ThreadFailedError extends StrongroomError {
@@ -114,6 +121,7 @@ export class Supervisor {
       prepareAuditDirectory(settings, parts);
       // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
       setFlagsFromString("--no-memory-reducer");
+      parts.beforeListening();
       const started = supervisor.#startWorkers();
       supervisor.#restarting = started.catch(() => {});
       await started;
@@ -211,7 +219,10 @@ export class Supervisor {
         if (message.type === "ready" || message.type === "start-again") resolve(message.type);
         else if (message.type === "damaged") this.#heal();
         else if (message.type === "metrics") this.#gotMetrics(message.id, message.snapshot);
-        else if (message.type === "fatal") {
+        else if (message.type === "not-admitted") {
+          this.#failed = true;
+          reject(new NotAdmittedError(message.message));
+        } else if (message.type === "fatal") {
           const error = new ThreadFailedError(message.message);
           reject(error);
           this.#fail(error);

@@ -5,7 +5,7 @@ import { createClusterCa, NodeIdentity, signNodeCertificate } from "@strongroom/
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parseServerConfigs } from "../config/index.ts";
-import { resolveSettings } from "./settings.ts";
+import { defaultWorkers, resolveSettings } from "./settings.ts";
 
 const world = { clock: new VirtualTime(), entropy: new SeededRandom(3) };
 let directory: string;
@@ -42,17 +42,25 @@ function makeMember(): void {
 }
 
 describe("join_file", () => {
-  it("contains the token, unless one is given otherwise", () => {
+  it("gives a member the token that completes its join, unless one is given otherwise", () => {
     writeFileSync(join(directory, "token"), "srjoin.file\n");
+    makeMember();
     expect(joinTokenOf()).toBe("srjoin.file");
     expect(joinTokenOf({ joinToken: "srjoin.environment" })).toBe("srjoin.environment");
   });
 
-  it("is required for a new node, and may be missing once the node is a member", () => {
-    expect(() => joinTokenOf()).toThrow(/join_file \S+token contains no join token: create one/);
+  it("may be missing or empty", () => {
+    expect(joinTokenOf()).toBeUndefined();
     writeFileSync(join(directory, "token"), "\n");
-    expect(() => joinTokenOf()).toThrow(/contains no join token/);
     makeMember();
     expect(joinTokenOf()).toBeUndefined();
+  });
+});
+
+describe("defaultWorkers", () => {
+  it("follows the cores, and the sizing table under a memory limit", () => {
+    const workers = (mebibytes: number): number => defaultWorkers(64, mebibytes * 2 ** 20);
+    expect([256, 1024, 1536, 2048, 8192].map(workers)).toEqual([1, 1, 2, 4, 16]);
+    expect([0, 2 ** 64].map((limit) => defaultWorkers(64, limit))).toEqual([64, 64]);
   });
 });

@@ -49,6 +49,8 @@ export interface NodeSettings {
   readonly listeners: readonly ListenerSettings[];
   readonly grpcListeners: readonly ListenerSettings[];
   readonly joinToken: string | undefined;
+  /** The file in which a node without a cluster waits for its join token. */
+  readonly joinFile?: string | undefined;
   /** Members that this node joins if it has no cluster. */
   readonly retryJoin: readonly RetryJoinConfig[];
   /** True if this node joins as a permanent non-voter. */
@@ -79,6 +81,7 @@ export interface NodeSettings {
 /** Number of bodies of the maximum size. */
 const BODIES_AT_ONCE = 4;
 const BODY_MEMORY_BYTES_MIN = 16 * 1024 * 1024;
+const WORKER_MEMORY_BYTES = 512 * 1024 * 1024;
 const SHARES_PORTS = process.platform === "linux";
 
 export function resolveSettings(
@@ -102,9 +105,9 @@ export function resolveSettings(
     return { ...rest, host: listenHost(host), tls: readTls(listener) };
   };
   const seal = sealSettings(config.seal, overrides.environment ?? {});
-  if (config.storage.retryJoin.length > 0 && seal.keyServices.length === 0) {
+  if (config.storage.retryJoin.length > 0 && seal.keyServices.length === 0 && !config.joinFile) {
     throw new SettingsError(
-      'retry_join needs a seal with a key service, which vouches for this node. Without one, create a join token on a running node and set join = "…".',
+      'retry_join needs a seal with a key service, which vouches for this node. Without one, create a join token on a running node and set join = "…" or join_file.',
     );
   }
   if (config.initialRequests.length > 0 && seal.keyServices.length === 0) {
@@ -124,13 +127,14 @@ export function resolveSettings(
     listeners: config.listeners.map(resolve),
     grpcListeners: config.grpcListeners.map(resolve),
     // Templated configurations leave an empty string if there is no cluster to join.
-    joinToken: overrides.joinToken || config.join || joinTokenInFile(config),
+    joinToken: overrides.joinToken || config.join || tokenOfMember(config),
+    joinFile: config.joinFile || undefined,
     seal,
     retryJoin: config.storage.retryJoin,
     nonVoter: config.storage.nonVoter,
     disk: { lowBytes: config.storage.minFreeBytes, reserveBytes: Math.floor(config.storage.minFreeBytes / 4) },
     pace: { heartbeatMs: config.storage.heartbeatMs, electionMs: config.storage.electionMs },
-    workers: SHARES_PORTS ? (config.workers ?? availableParallelism()) : 1,
+    workers: SHARES_PORTS ? (config.workers ?? defaultWorkers(availableParallelism(), process.constrainedMemory())) : 1,
     bodyMemoryBytes: Math.max(
       BODY_MEMORY_BYTES_MIN,
       ...config.listeners.map(({ maxRequestBytes }) => BODIES_AT_ONCE * maxRequestBytes),
@@ -151,22 +155,33 @@ export function resolveSettings(
   };
 }
 
-/** Of nodes that join each other with `retry_join`, only the first in the list founds the cluster. */
-export function foundsCluster({ storage: { retryJoin, nonVoter } }: ServerConfig, apiAddress: string): boolean {
-  if (nonVoter === true) return false;
-  const [first] = retryJoin;
-  return first === undefined || first.leaderApiAddress.replace(/\/$/, "") === apiAddress;
+/** One worker a core, as far as the memory limit of a container allows. 0 means no limit. See the sizing in the manual. */
+export function defaultWorkers(cores: number, memoryLimitBytes: number): number {
+  if (memoryLimitBytes === 0) return cores;
+  const shares = Math.floor(memoryLimitBytes / WORKER_MEMORY_BYTES);
+  // On a small node the replica and the log need a share of their own.
+  return Math.max(1, Math.min(cores, shares < 4 ? shares - 1 : shares));
 }
 
-/** A node without a cluster waits for the file instead of creating a cluster of its own. Throws `SettingsError`. */
-function joinTokenInFile({ joinFile, storage }: ServerConfig): string | undefined {
-  if (joinFile === undefined || joinFile === "") return undefined;
-  const token = existsSync(joinFile) ? readFileSync(joinFile, "utf8").trim() : "";
-  if (token !== "") return token;
-  if (NodeIdentity.open(storage.path).membership !== undefined) return undefined;
-  throw new SettingsError(
-    `join_file ${joinFile} contains no join token: create one with "strongroom operator raft join-token" on a running node, write it there, and start this node again`,
-  );
+/** Of nodes that join each other with `retry_join`, only the first in the list founds the cluster. */
+export function foundsCluster(
+  { storage: { retryJoin, nonVoter }, joinFile }: ServerConfig,
+  apiAddress: string,
+): boolean {
+  if (nonVoter === true) return false;
+  const [first] = retryJoin;
+  return first === undefined ? !joinFile : first.leaderApiAddress.replace(/\/$/, "") === apiAddress;
+}
+
+/** Returns undefined while the file is missing or empty. */
+export function joinTokenIn(file: string | undefined): string | undefined {
+  return (file && existsSync(file) && readFileSync(file, "utf8").trim()) || undefined;
+}
+
+/** A node that was admitted, and stopped before it had a log, completes its join with the same token. */
+function tokenOfMember({ joinFile, storage }: ServerConfig): string | undefined {
+  const token = joinTokenIn(joinFile);
+  return token !== undefined && NodeIdentity.open(storage.path).membership !== undefined ? token : undefined;
 }
 
 function auditSettings({ audit, storage }: ServerConfig): AuditStreamSettings {

@@ -2,12 +2,14 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { SharedKeys } from "@strongroom/barrier";
 import { openThreadWal, portChannel, withDiskAdvice } from "@strongroom/cluster";
-import { asError, MetricsRegistry, present } from "@strongroom/runtime";
+import { asError, MetricsRegistry, present, StrongroomError } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
 import { AwaitsMemberError, ReplicaHost } from "../node/replica-host.ts";
 import type { FromReplicaThread, ReplicaThreadData, ToReplicaThread } from "../node/thread-messages.ts";
 import { SharedLog } from "../shared-log.ts";
+
+const JOIN_FAILURES = new Set(["join_refused", "join_unavailable", "bad_join_token"]);
 
 const { settings, keysBuffer, logBuffer, walPort } = workerData as ReplicaThreadData;
 const main = present(parentPort, "this file is run as a thread");
@@ -59,5 +61,7 @@ try {
   const reason = withDiskAdvice(asError(error));
   logger.error("the replica cannot start", { error: reason });
   if (error instanceof AwaitsMemberError) tell({ type: "start-again" });
+  else if (error instanceof StrongroomError && JOIN_FAILURES.has(error.code))
+    tell({ type: "not-admitted", message: error.message });
   else onFatal(reason);
 }

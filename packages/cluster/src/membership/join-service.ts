@@ -179,7 +179,9 @@ export class JoinService {
       throw refused(`the join token is only valid from the network ${row.cidr}`);
     const { members } = await this.#authority.cluster();
     if (members.some((member) => member.name === request.name))
-      throw refused(`the cluster already has a node named "${request.name}"; give this one another name`);
+      throw refused(
+        `the cluster already has a node named "${request.name}". If this node replaces it, run "strongroom operator raft remove-peer ${request.name}"; otherwise give this one another name`,
+      );
   }
 }
 
