@@ -158,7 +158,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "command.ts",
     "commands",
   ],
-  "apps/kubernetes": ["cluster", "external-secrets", "controller"],
+  "apps/kubernetes": ["cluster", "injector", "external-secrets", "controller"],
   "apps/server": [
     "backends.ts",
     "logger.ts",

@@ -45,6 +45,10 @@ export const COMMANDS: Commands = {
     summary: "Log in and store the token",
     load: async () => (await import("./commands/login.ts")).login,
   },
+  logout: {
+    summary: "Remove the stored token",
+    load: async () => (await import("./commands/logout.ts")).logout,
+  },
   monitor: {
     summary: "The same as operator monitor",
     load: async () => (await import("./commands/operator/monitor.ts")).operatorMonitor,
@@ -164,6 +168,10 @@ export const COMMANDS: Commands = {
   "kubernetes crds": {
     summary: "Print the controller's definitions",
     load: async () => (await import("./commands/kubernetes/crds.ts")).kubernetesCrds,
+  },
+  "kubernetes injector": {
+    summary: "Add the agent to annotated pods",
+    load: async () => (await import("./commands/kubernetes/injector.ts")).kubernetesInjector,
   },
   ...KV_COMMANDS,
   "lease lookup": {

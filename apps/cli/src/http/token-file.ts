@@ -2,7 +2,7 @@
  * The token that `login` stores for later commands, like Vault's tool: `~/.vault-token`, readable only by its owner.
  */
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { asError, decodeText } from "@strongroom/runtime";
@@ -34,6 +34,17 @@ export function storeToken(environment: Context["environment"], token: string): 
       `Cannot store the token in ${file}: ${asError(cause).message}. Use -no-store and VAULT_TOKEN.`,
       { cause },
     );
+  }
+}
+
+/** Removes the stored token, if there is one. Follows links, and leaves a device in its place. Throws `LocalError`. */
+export function removeToken(environment: Context["environment"]): void {
+  const file = fileOf(environment);
+  try {
+    const { kind, path } = writeTarget(file);
+    if (kind === "file") rmSync(path, { force: true });
+  } catch (cause) {
+    throw new LocalError(`Cannot remove ${file}: ${asError(cause).message}.`, { cause });
   }
 }
 

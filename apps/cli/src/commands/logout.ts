@@ -1,0 +1,18 @@
+import { type Command, defineCommand } from "../command.ts";
+import { EXIT } from "../errors.ts";
+import { removeToken } from "../http/token-file.ts";
+
+export const logout: Command = defineCommand({
+  usage: "",
+  description: `Removes the token that \`login\` stored in ~/.vault-token. The token stays valid. To end it too, revoke it first:
+
+  strongroom token revoke -self
+  strongroom logout`,
+  flags: {},
+  positional: { min: 0, max: 0 },
+  async run({ terminal, environment }) {
+    removeToken(environment);
+    terminal.out("Success! No token is stored.\n");
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,144 @@
+/** Builds the agent's configuration from annotations. It is sent as JSON, in which their text stays text. */
+import { LOG_LEVEL_NAMES } from "@strongroom/runtime";
+import { type Annotations, refuse } from "./annotations.ts";
+import type { SecretFiles } from "./secret-files.ts";
+
+/** The volume that only the agent mounts. */
+export const HOME = "/home/vault";
+export const READY_FILE: string = `${HOME}/ready`;
+
+/** The settings for pods whose annotations do not replace them. */
+export interface ServerDefaults {
+  readonly address: string;
+  readonly authPath: string;
+  readonly namespace?: string | undefined;
+  /** The CA of `address`, in PEM. */
+  readonly caCert?: string | undefined;
+}
+
+export interface ConfigParts {
+  readonly server: ServerDefaults;
+  readonly files: SecretFiles;
+  readonly isSidecar: boolean;
+  /** The service account's token in the agent's container, if it has one. */
+  readonly accountToken: string | undefined;
+}
+
+export interface AgentConfig {
+  readonly config: object;
+  readonly authType: string;
+  /** The CA to pass in a variable, unless the pod brings its own. */
+  readonly caCert: string | undefined;
+}
+
+/** The keys of each method's `config` block. Those before the bar are required. */
+const METHOD_KEYS: Readonly<Record<string, string>> = {
+  kubernetes: "role | token_path",
+  jwt: "path | role remove_jwt_after_reading remove_jwt_follows_symlinks",
+  approle:
+    "role_id_file_path | secret_id_file_path remove_secret_id_file_after_reading secret_id_response_wrapping_path",
+  cert: "| name ca_cert client_cert client_key",
+  aws: "| role type region header_value",
+};
+
+/** Throws `SetupError`. */
+export function readAgentConfig(annotations: Annotations, parts: ConfigParts): AgentConfig {
+  const { server, files, isSidecar } = parts;
+  const authType = annotations.choice("auth-type", Object.keys(METHOD_KEYS)) ?? "kubernetes";
+  const vault = readServer(annotations, server);
+  const sink = (path: string, mode: string): object => ({ type: "file", config: { path, mode } });
+  const config = {
+    vault,
+    auto_auth: {
+      method: {
+        type: authType,
+        mount_path: annotations.text("auth-path") ?? (authType === "kubernetes" ? server.authPath : authType),
+        config: readCredentials(annotations, authType, parts.accountToken),
+        min_backoff: annotations.duration("auth-min-backoff"),
+        max_backoff: annotations.duration("auth-max-backoff"),
+        exit_on_err: annotations.boolean("agent-auto-auth-exit-on-err"),
+      },
+      // The application usually runs as another user.
+      sink: [sink(`${HOME}/.vault-token`, "0600"), ...(files.tokenFile ? [sink(files.tokenFile, "0644")] : [])],
+      revoke_on_shutdown: isSidecar ? annotations.boolean("agent-revoke-on-shutdown") : undefined,
+    },
+    template: files.templates,
+    template_config: {
+      // A sidecar that ends during an outage could not renew its leases afterwards.
+      exit_on_retry_failure: annotations.boolean("template-config-exit-on-retry-failure") ?? !isSidecar,
+      static_secret_render_interval: annotations.duration("template-static-secret-render-interval"),
+    },
+    log_level: annotations.choice("log-level", LOG_LEVEL_NAMES),
+    log_format: annotations.choice("log-format", ["standard", "json"]),
+    ...(isSidecar && readSidecar(annotations)),
+  };
+  const bringsTrust = (vault.ca_cert ?? vault.ca_path) !== undefined;
+  return { config, authType, caCert: bringsTrust ? undefined : server.caCert };
+}
+
+function readServer(
+  annotations: Annotations,
+  server: ServerDefaults,
+): Readonly<Record<string, unknown> & Record<"ca_cert" | "ca_path", string | undefined>> {
+  const isUrl = (text: string): boolean => /^https?:$/.test(URL.parse(text)?.protocol ?? "");
+  const [cert, key] = [annotations.text("client-cert"), annotations.text("client-key")];
+  if ((cert === undefined) !== (key === undefined)) refuse("client-cert", "and client-key need each other");
+  const retries = annotations.integer("client-max-retries", { min: 0, max: 1000 });
+  return {
+    address: annotations.checked("service", isUrl, "a URL such as https://host:8200") ?? server.address,
+    namespace: annotations.text("namespace") ?? server.namespace,
+    ca_cert: annotations.text("ca-cert"),
+    ca_path: annotations.text("ca-key"),
+    client_cert: cert,
+    client_key: key,
+    tls_server_name: annotations.text("tls-server-name"),
+    tls_skip_verify: annotations.boolean("tls-skip-verify"),
+    // The agent reads 0 as its default, and -1 as no retry.
+    retry: retries === undefined ? undefined : { num_retries: retries || -1 },
+  };
+}
+
+function readCredentials(annotations: Annotations, type: string, accountToken: string | undefined): object {
+  const [required = [], optional = []] = (METHOD_KEYS[type] ?? "").split("|").map((keys) => keys.match(/\w+/g) ?? []);
+  const annotationOf = (key: string): string => `auth-config-${key.replaceAll("_", "-")}`;
+  const config = new Map<string, string | boolean | undefined>();
+  for (const key of [...required, ...optional]) {
+    const [dashed, plain] = [annotationOf(key), `auth-config-${key}`].map((name) =>
+      key.startsWith("remove_") ? annotations.boolean(name) : annotations.text(name),
+    );
+    config.set(key, (key === "role" ? annotations.text("role") : undefined) ?? dashed ?? plain);
+  }
+  const missing = required.find((key) => config.get(key) === undefined);
+  if (missing !== undefined) refuse(missing === "role" ? "role" : annotationOf(missing), `is required for ${type}`);
+  if (type === "kubernetes" && config.get("token_path") === undefined) {
+    const advice = "is required, because the pod mounts no token of its service account";
+    config.set("token_path", accountToken ?? refuse("agent-service-account-token-volume-name", advice));
+  }
+  return Object.fromEntries(config);
+}
+
+/** A sidecar always saves its token and leases, so that a restart of its container issues no new credentials. */
+function readSidecar(annotations: Annotations): object {
+  const persist = {
+    type: "file",
+    path: `${HOME}/cache`,
+    key_file: `${HOME}/cache-key`,
+    exit_on_err: annotations.boolean("agent-cache-exit-on-err") ?? false,
+  };
+  const isProxy = annotations.boolean("agent-cache-enable") ?? false;
+  const allowsQuit = annotations.boolean("agent-enable-quit") ?? false;
+  const port = annotations.integer("agent-cache-listener-port", { min: 1, max: 65_535 }) ?? 8200;
+  const tokenUse = annotations.choice("agent-cache-use-auto-auth-token", ["true", "false", "force"]) ?? "true";
+  const listener = {
+    type: "tcp",
+    address: `127.0.0.1:${port}`,
+    tls_disable: true,
+    agent_api: { enable_quit: allowsQuit },
+  };
+  return {
+    ready_file: READY_FILE,
+    cache: { persist },
+    ...(isProxy && { api_proxy: { use_auto_auth_token: tokenUse } }),
+    ...((isProxy || allowsQuit) && { listener }),
+  };
+}

@@ -1,0 +1,186 @@
+/** Decides whether a pod gets the agent, and returns the JSON patch that adds it. */
+import { SetupError } from "../cluster/errors.ts";
+import { memberOf } from "../cluster/objects.ts";
+import { HOME, READY_FILE, readAgentConfig, type ServerDefaults } from "./agent-config.ts";
+import { awsIdentityOf, readAttachments, readResources, readSecurityContext, sidecarProbe } from "./agent-container.ts";
+import { ANNOTATION_PREFIX, Annotations, refuse } from "./annotations.ts";
+import { type Container, containersOf, type Pod, type Volume, type VolumeMount } from "./pod.ts";
+import { defaultFolder, readSecretFiles } from "./secret-files.ts";
+
+export interface InjectionSettings {
+  readonly image: string;
+  readonly server: ServerDefaults;
+  /** True if the platform gives each container its user and group, as OpenShift does. */
+  readonly assignsUser: boolean;
+}
+
+/** An operation of RFC 6902. `add` replaces a member that exists. */
+export interface PatchOperation {
+  readonly op: "add";
+  readonly path: string;
+  readonly value: unknown;
+}
+
+/** The part of the agent's container that depends on the source of its configuration. */
+interface Setup {
+  readonly folders: readonly string[];
+  readonly args: readonly string[];
+  readonly env: readonly object[];
+  readonly mounts: readonly VolumeMount[];
+  readonly volumes: readonly Volume[];
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+const INJECT_LABEL = "strongroom.io/inject";
+const CONFIG_ANNOTATION = "strongroom.io/agent-config";
+/** The names of Vault's injector, which policies and dashboards know. */
+const NAMES = { sidecar: "vault-agent", init: "vault-agent-init" } as const;
+/** Linux starts no program with a variable above 128 KiB. */
+const VARIABLE_BYTES_MAX = 120 * 1024;
+
+/** Returns undefined if the pod asks for no agent or has one. Throws `SetupError` if its annotations cannot be followed. */
+export function patchFor(pod: Pod, settings: InjectionSettings): readonly PatchOperation[] | undefined {
+  const annotations = new Annotations(pod.metadata?.annotations);
+  if (!needsAgent(annotations, pod)) return undefined;
+  const isSidecar = annotations.boolean("agent-pre-populate-only") !== true;
+  const holdsApplication = annotations.boolean("agent-pre-populate") ?? true;
+  if (!isSidecar && !holdsApplication) refuse("agent-pre-populate", "cannot be false with agent-pre-populate-only");
+  const image = annotations.checked("agent-image", isOurImage, "an image of Strongroom: remove it to get the default");
+  const { accountToken, ...attached } = readAttachments(annotations, pod);
+  const configMap = annotations.text("agent-configmap");
+  const setup =
+    configMap === undefined
+      ? fromAnnotations(annotations, pod, { ...settings, isSidecar, accountToken, hasShell: image !== undefined })
+      : fromConfigMap(annotations, configMap, isSidecar);
+  const shared = setup.folders.map((mountPath, i) => ({
+    name: i === 0 ? "vault-secrets" : `vault-secrets-${i}`,
+    mountPath,
+  }));
+  const own = [{ name: "vault-home", mountPath: HOME }, ...shared];
+  const agent = {
+    name: isSidecar ? NAMES.sidecar : NAMES.init,
+    image: image ?? settings.image,
+    command: ["strongroom"],
+    args: ["agent", ...setup.args, ...(isSidecar ? [] : ["-exit-after-auth"])],
+    env: [{ name: "HOME", value: HOME }, ...setup.env],
+    volumeMounts: withoutRepeats([...own, ...setup.mounts, ...attached.mounts]),
+    resources: readResources(annotations),
+    securityContext: readSecurityContext(annotations, pod, settings),
+    terminationMessagePolicy: "FallbackToLogsOnError",
+    // The kubelet stops such an init container after the others have ended, so a Job completes.
+    ...(isSidecar && { restartPolicy: "Always", ...sidecarProbe({ holdsApplication }) }),
+  };
+  const share = sharing(annotations, pod, shared);
+  const inits = (pod.spec.initContainers ?? []).map(share);
+  const inMemory = own.map(({ name }) => ({ name, emptyDir: { medium: "Memory" } }));
+  const volumes = [...inMemory, ...setup.volumes, ...attached.volumes];
+  const taken = volumes.find(({ name }) => pod.spec.volumes?.some((volume) => volume.name === name));
+  if (taken !== undefined)
+    throw new SetupError(`the agent needs the volume name ${taken.name}: rename the pod's volume`);
+  const status = { [`${ANNOTATION_PREFIX}agent-inject-status`]: "injected" };
+  const changes = {
+    "/spec/initContainers": annotations.boolean("agent-init-first") ? [agent, ...inits] : [...inits, agent],
+    "/spec/containers": pod.spec.containers.map(share),
+    "/spec/volumes": [...(pod.spec.volumes ?? []), ...volumes],
+    "/metadata/annotations": { ...pod.metadata?.annotations, ...setup.annotations, ...status },
+    ...(annotations.boolean("agent-share-process-namespace") && { "/spec/shareProcessNamespace": true }),
+  };
+  const unread = annotations.unread();
+  if (unread.length > 0) {
+    throw new SetupError(`these annotations are not supported, or have no effect in this pod: ${unread.join(", ")}`);
+  }
+  return Object.entries(changes).map(([path, value]) => ({ op: "add", path, value }));
+}
+
+function needsAgent(annotations: Annotations, pod: Pod): boolean {
+  const label = memberOf(pod.metadata?.labels, INJECT_LABEL);
+  if (label !== undefined && label !== "true" && label !== "false") {
+    throw new SetupError(`the label ${INJECT_LABEL} must be true or false`);
+  }
+  const annotated = annotations.boolean("agent-inject");
+  if (label !== undefined && annotated === (label === "false")) {
+    refuse("agent-inject", `contradicts the label ${INJECT_LABEL}`);
+  }
+  if (!(annotated ?? label === "true")) return false;
+  const existing = containersOf(pod).find(({ name }) => name === NAMES.sidecar || name === NAMES.init);
+  // The status alone proves nothing: it may have been copied with the other annotations of a running pod.
+  if (annotations.text("agent-inject-status") === "injected") return existing === undefined;
+  if (existing !== undefined)
+    throw new SetupError(`the agent needs the name of the container ${existing.name}: rename it`);
+  return true;
+}
+
+function isOurImage(image: string): boolean {
+  return !/(?:^|\/)(?:vault|vault-enterprise|openbao)(?:[:@]|$)/.test(image);
+}
+
+function fromAnnotations(
+  annotations: Annotations,
+  pod: Pod,
+  parts: InjectionSettings & {
+    readonly isSidecar: boolean;
+    readonly hasShell: boolean;
+    readonly accountToken: string | undefined;
+  },
+): Setup {
+  const files = readSecretFiles(annotations, parts);
+  const { config, authType, caCert } = readAgentConfig(annotations, { ...parts, files });
+  // The kubelet would expand `$(NAME)` in plain text.
+  const value = Buffer.from(JSON.stringify(config)).toString("base64");
+  if (value.length > VARIABLE_BYTES_MAX) {
+    throw new SetupError("the templates exceed 90 KiB: mount them as files, or use agent-configmap");
+  }
+  const aws = authType === "aws" ? awsIdentityOf(pod) : { env: [], mounts: [] };
+  const trust = caCert === undefined ? [] : [{ name: "STRONGROOM_CACERT_BYTES", value: caCert }];
+  const env = [{ name: "STRONGROOM_AGENT_CONFIG", value }, ...trust, ...aws.env];
+  return { folders: files.folders, args: [], env, mounts: aws.mounts, volumes: [] };
+}
+
+/** The agent reads either files or a variable, so a sidecar gets its `ready_file` as a second file, from an annotation. */
+function fromConfigMap(annotations: Annotations, name: string, isSidecar: boolean): Setup {
+  const setup = {
+    folders: [defaultFolder(annotations)],
+    args: [`-config=/vault/configs/${isSidecar ? "config.hcl" : "config-init.hcl"}`],
+    env: [],
+    mounts: [{ name: "vault-config", mountPath: "/vault/configs", readOnly: true }],
+    volumes: [{ name: "vault-config", configMap: { name } }],
+  };
+  if (!isSidecar) return setup;
+  const items = [{ path: "ready.json", fieldRef: { fieldPath: `metadata.annotations['${CONFIG_ANNOTATION}']` } }];
+  return {
+    ...setup,
+    args: [...setup.args, "-config=/vault/injector/ready.json"],
+    mounts: [...setup.mounts, { name: "vault-injector", mountPath: "/vault/injector", readOnly: true }],
+    volumes: [...setup.volumes, { name: "vault-injector", downwardAPI: { items } }],
+    annotations: { [CONFIG_ANNOTATION]: JSON.stringify({ ready_file: READY_FILE }) },
+  };
+}
+
+/** Returns the function that mounts the shared folders in a container, if the pod has chosen that container. */
+function sharing(
+  annotations: Annotations,
+  pod: Pod,
+  shared: readonly VolumeMount[],
+): (container: Container) => Container {
+  const key = "agent-inject-containers";
+  const chosen = annotations
+    .text(key)
+    ?.split(",")
+    .map((name) => name.trim());
+  if (chosen?.some((name) => !containersOf(pod).some((container) => container.name === name))) {
+    refuse(key, "names a container that the pod does not have");
+  }
+  return (container) => {
+    if (chosen?.includes(container.name) === false) return container;
+    const { volumeMounts = [] } = container;
+    const taken = shared.find(({ mountPath }) => volumeMounts.some((mount) => mount.mountPath === mountPath));
+    if (taken !== undefined)
+      refuse("secret-volume-path", `must differ from ${taken.mountPath}, which ${container.name} mounts`);
+    return { ...container, volumeMounts: [...volumeMounts, ...shared] };
+  };
+}
+
+/** Keeps the first mount of each path. */
+function withoutRepeats(mounts: readonly VolumeMount[]): readonly VolumeMount[] {
+  return mounts.filter((mount, i) => mounts.findIndex(({ mountPath }) => mountPath === mount.mountPath) === i);
+}

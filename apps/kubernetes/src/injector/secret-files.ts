@@ -1,0 +1,92 @@
+/** The annotations that describe files, as the agent's `template` blocks. */
+import { posix } from "node:path";
+import { type Annotations, refuse } from "./annotations.ts";
+
+export interface SecretFiles {
+  /** The folders that the agent shares with the application, each a volume. The first is the default one. */
+  readonly folders: readonly [string, ...string[]];
+  readonly templates: readonly object[];
+  readonly tokenFile: string | undefined;
+}
+
+const DEFAULT_FOLDER = "/vault/secrets";
+const TEMPLATE = "agent-inject-template-";
+const TEMPLATE_FILE = `${TEMPLATE}file-`;
+
+/** Reads the folder that all files share unless they name their own. Throws `SetupError`. */
+export function defaultFolder(annotations: Annotations): string {
+  return folderIn(annotations, "secret-volume-path") ?? DEFAULT_FOLDER;
+}
+
+/** Throws `SetupError`. Commands are refused unless the image may have a shell. */
+export function readSecretFiles(annotations: Annotations, { hasShell }: { readonly hasShell: boolean }): SecretFiles {
+  const shared = defaultFolder(annotations);
+  const format = annotations.choice("agent-inject-default-template", ["map", "json"]) ?? "map";
+  const preservesCase = annotations.boolean("preserve-secret-case") ?? false;
+  const tokenFile = annotations.boolean("agent-inject-token") ? posix.join(shared, "token") : undefined;
+  const folders = new Set<string>();
+  const destinations = new Set([tokenFile]);
+  const templates = namesOf(annotations).map((name) => {
+    const folder = folderIn(annotations, `secret-volume-path-${name}`) ?? shared;
+    const keepsCase = annotations.boolean(`preserve-secret-case-${name}`) ?? preservesCase;
+    const fileKey = `agent-inject-file-${name}`;
+    const destination = posix.join(folder, annotations.text(fileKey) ?? (keepsCase ? name : name.toLowerCase()));
+    if (!destination.startsWith(`${folder}/`) || destination.endsWith("/")) {
+      refuse(fileKey, `must name a file in ${folder}`);
+    }
+    if (destinations.has(destination)) refuse(fileKey, `is needed, because two secrets would write ${destination}`);
+    destinations.add(destination);
+    if (folder !== shared) folders.add(folder);
+    const commandKey = `agent-inject-command-${name}`;
+    const command = annotations.text(commandKey);
+    if (command !== undefined && !hasShell) {
+      refuse(commandKey, "needs a shell, and the agent's image has none: name your own image in agent-image");
+    }
+    return {
+      destination,
+      ...readSource(annotations, name, format),
+      perms: annotations.checked(
+        `agent-inject-perms-${name}`,
+        (text) => /^0?[0-7]{3}$/.test(text),
+        "a mode such as 0640",
+      ),
+      error_on_missing_key: annotations.boolean(`error-on-missing-key-${name}`),
+      command,
+    };
+  });
+  return { folders: [shared, ...folders], templates, tokenFile };
+}
+
+/** A secret's path, a template or a template's file each declare a file. */
+function namesOf(annotations: Annotations): string[] {
+  const secrets = annotations.suffixes("agent-inject-secret-");
+  // A secret may be named `file-x`.
+  const templates = annotations
+    .suffixes(TEMPLATE)
+    .map((name) => (secrets.includes(name) ? name : name.replace(/^file-/, "")));
+  return [...new Set([...secrets, ...templates])].sort();
+}
+
+function readSource(annotations: Annotations, name: string, format: string): object {
+  const path = annotations.text(`agent-inject-secret-${name}`);
+  const contents = annotations.text(TEMPLATE + name);
+  const source = annotations.text(TEMPLATE_FILE + name);
+  const delimiters = {
+    left_delimiter: annotations.text(`agent-template-left-delim-${name}`),
+    right_delimiter: annotations.text(`agent-template-right-delim-${name}`),
+  };
+  if (contents !== undefined && source !== undefined)
+    refuse(TEMPLATE_FILE + name, "cannot be combined with a template");
+  if ((contents ?? source) !== undefined) return { contents, source, ...delimiters };
+  if (path === undefined) refuse(`agent-inject-secret-${name}`, "needs the path of a secret, or a template");
+  const body =
+    format === "json" ? "{{ toJSON .Data }}\n" : "{{ range $key, $value := .Data }}{{ $key }}: {{ $value }}\n{{ end }}";
+  // A JSON string is also a string of the template language, so the path cannot end it.
+  return { contents: `{{ with secret ${JSON.stringify(path)} }}${body}{{ end }}` };
+}
+
+function folderIn(annotations: Annotations, key: string): string | undefined {
+  const isFolder = (text: string): boolean => text.startsWith("/") && posix.resolve(text) !== "/";
+  const text = annotations.checked(key, isFolder, "an absolute path below /");
+  return text && posix.resolve(text);
+}
