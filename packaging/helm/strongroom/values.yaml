@@ -1,7 +1,19 @@
 # The names are those of Vault's chart where both have the same setting.
+# values.schema.json refuses all others.
 global:
   # Serve plain HTTP. Only for a mesh that encrypts all traffic.
   tlsDisable: false
+  # Leave the user and group ids to OpenShift.
+  openshift: false
+  # The DNS domain of the Kubernetes cluster, for the certificate.
+  clusterDomain: cluster.local
+  # The address of a Strongroom outside this release, for the parts below. It replaces the server.
+  externalVaultAddr: ""
+  # The secret with ca.crt of that address. Default: the authorities of the system.
+  externalCaSecretName: ""
+
+# The name of the server's objects. Default: the release's name, followed by -strongroom unless it contains that.
+fullnameOverride: ""
 
 server:
   image:
@@ -17,11 +29,27 @@ server:
       enabled: true
       # Default: as many as the cluster can lose.
       maxUnavailable: null
-    # Whether pod 0 starts a new cluster if its volume is empty. Set this to false once the cluster is initialized: then pod 0
-    # also waits for a join token if it loses its volume.
+    # Whether pod 0 may start a new cluster. It does so only with an empty volume, and while no other pod answers as
+    # initialized. Set this to false once the cluster is initialized: with key shares, pod 0 then always waits for a join
+    # token. The change replaces no pod.
     bootstrap: true
     # The secret with a join token for each new pod, under the pod's name. Not needed with a seal stanza.
     joinSecretName: strongroom-join
+    # For a second site: the pods join another cluster as permanent non-voters.
+    nonVoter: false
+    # The members of that cluster, with the keys of retry_join. Not needed with join tokens.
+    # - { leader_api_addr: "https://strongroom.example.com:8200", leader_ca_cert_file: /etc/main-site/ca.crt }
+    retryJoin: []
+    # The addresses at which other sites reach a pod, such as https://$(POD_NAME).west.example.com:8200 and
+    # $(POD_NAME).west.example.com:8201. Default: those of the headless service.
+    apiAddr: ""
+    clusterAddr: ""
+
+  # The backup from which pod 0 starts if its volume is empty and no other pod is initialized, with the keys of the
+  # restore block. Give a bucket's credentials through extraSecretEnvironmentVars or the service account.
+  restore: {}
+  # restore: { storage_type: aws-s3, aws_s3_bucket: backups, aws_s3_region: eu-west-1, path_prefix: strongroom }
+  # restore: { storage_type: local, path_prefix: /var/backups/strongroom }
 
   # How pods join and unseal themselves: a seal stanza as in Vault's configuration. Without it, new pods need join tokens, and
   # restarted pods wait for key shares.
@@ -41,7 +69,14 @@ server:
   tls:
     secretName: ""
     days: 3650
+    # Let cert-manager issue the certificate. Tools that run "helm template" need this or secretName, because each run
+    # would create another CA. Without an issuer, the chart adds one with a CA of its own.
+    certManager:
+      enabled: false
+      issuerRef: {}    # { kind: ClusterIssuer, name: company }
 
+  # Default: one a core, as far as the memory limit allows. The limit below allows two.
+  workers: null
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1536Mi }
@@ -58,14 +93,27 @@ server:
     storageClass: null
     accessMode: ReadWriteOnce
     annotations: {}
+  # An existing claim that all pods mount at /var/backups/strongroom, for scheduled backups and for restore. The leader
+  # writes the backups, so it must be ReadWriteMany.
+  backupStorage:
+    claimName: ""
 
-  # Default: no two pods on one machine.
+  # Whether two pods may share a machine: required (never), preferred or none.
+  podAntiAffinity: required
+  # Replaces that rule. An empty string or null removes it.
   affinity: {}
   topologySpreadConstraints: []
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
   terminationGracePeriodSeconds: 30
+  # How long a stopping pod goes on serving, until Kubernetes no longer routes to it.
+  preStopSleepSeconds: 5
+  # These replace the chart's security contexts.
+  statefulSet:
+    securityContext:
+      pod: {}
+      container: {}
   # With RollingUpdate, the next pod is replaced when the last one is unsealed and ready.
   updateStrategyType: RollingUpdate
 
@@ -80,6 +128,13 @@ server:
   service:
     type: ClusterIP
     annotations: {}
+  # An Ingress for HTTPS. Its controller must speak TLS to the pods, which usually takes an annotation.
+  ingress:
+    enabled: false
+    ingressClassName: ""
+    annotations: {}
+    hosts: []          # - { host: strongroom.example.com, paths: [/] }
+    tls: []
   serviceAccount:
     create: true
     name: ""           # default: the release's name
@@ -90,6 +145,90 @@ server:
   # Admit other pods only to the ports for clients.
   networkPolicy:
     enabled: false
+
+# Keeps Secrets current from ExternalSecret objects.
+controller:
+  enabled: false
+  replicas: 2
+  # Install the CustomResourceDefinitions that the cluster lacks. The chart never changes or deletes one.
+  installCRDs: true
+  # Serve only stores of this class, to run beside external-secrets.
+  controllerClass: ""
+  # Serve only this namespace, with a Role in place of a ClusterRole.
+  watchNamespace: ""
+  # Allow the annotation strongroom.io/restart, which needs the right to patch workloads.
+  restartWorkloads: true
+  # Also open SealedSecrets, with a key in transit. The controller logs in with its service account and this role.
+  sealedSecrets:
+    enabled: false
+    key: transit/sealed-secrets
+    role: sealed-secrets
+    authMount: kubernetes
+    # The groups that may run kubeseal against this controller.
+    groups: ["system:authenticated"]
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 512Mi }
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  extraArgs: []
+
+# Adds the agent to pods with vault.hashicorp.com annotations. Needs Kubernetes 1.29.
+injector:
+  enabled: false
+  replicas: 2
+  authPath: auth/kubernetes
+  # While no replica answers, Ignore admits annotated pods without their agent, and Fail refuses them. Pods with the label
+  # strongroom.io/inject: "true" are always refused then.
+  failurePolicy: Ignore
+  namespaceSelector: {}
+  resources:
+    requests: { cpu: 50m, memory: 96Mi }
+    limits: { memory: 256Mi }
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  extraArgs: []
+
+# The provider for the Secrets Store CSI driver, which must be installed. Its socket is a hostPath that belongs to root, so
+# its namespace must allow privileged Pod Security. In all else the pods are restricted.
+csi:
+  enabled: false
+  namespace: ""        # default: the release's
+  # The name that a SecretProviderClass gives as its provider.
+  provider: vault
+  providersDir: /var/run/secrets-store-csi-providers
+  authMount: kubernetes
+  # Only for a driver without tokenRequests: let the provider create tokens of all service accounts.
+  requestTokens: false
+  resources:
+    requests: { cpu: 25m, memory: 96Mi }
+    limits: { memory: 256Mi }
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  extraArgs: []
+
+# The KMS v2 plugin, on the machines of the control plane. It must not depend on this Kubernetes cluster, so it needs
+# global.externalVaultAddr, and reads its credentials from the host. Pod Security is as for csi.
+kms:
+  enabled: false
+  namespace: ""        # default: the release's
+  key: transit/kubernetes
+  # The host's folder for kms.sock, which the API server must mount too.
+  socketDir: /run/strongroom
+  # The host's folder with the CA and the credentials. The pod mounts it at /etc/strongroom-kms.
+  credentialsDir: /etc/strongroom-kms
+  resources:
+    requests: { cpu: 25m, memory: 96Mi }
+    limits: { memory: 256Mi }
+  nodeSelector: { node-role.kubernetes.io/control-plane: "" }
+  tolerations: [{ operator: Exists }]
+  priorityClassName: system-node-critical
+  # The flags for the CA and the login.
+  # [-method=cert, -ca-cert=/etc/strongroom-kms/ca.crt, -client-cert=/etc/strongroom-kms/tls.crt, -client-key=/etc/strongroom-kms/tls.key]
+  extraArgs: []
 
 serverTelemetry:
   # For the Prometheus operator. Metrics are then served without a token.

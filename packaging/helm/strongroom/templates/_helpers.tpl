@@ -1,4 +1,8 @@
 {{- define "strongroom.fullname" -}}
+{{ .Values.fullnameOverride | default (include "strongroom.defaultName" .) }}
+{{- end -}}
+
+{{- define "strongroom.defaultName" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 50 | trimSuffix "-" -}}
 {{- else -}}
@@ -13,6 +17,10 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- define "strongroom.labels" -}}
 {{ include "strongroom.selector" . }}
+{{ include "strongroom.releaseLabels" . }}
+{{- end -}}
+
+{{- define "strongroom.releaseLabels" -}}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
@@ -65,4 +73,67 @@ httpGet:
 
 {{- define "strongroom.tlsSecret" -}}
 {{ .Values.server.tls.secretName | default (printf "%s-tls" (include "strongroom.fullname" .)) }}
+{{- end -}}
+
+{{/* The names of the server's certificate, as a YAML list. */}}
+{{- define "strongroom.certificateNames" -}}
+{{- $fullname := include "strongroom.fullname" . -}}
+{{- range $host := list $fullname (printf "*.%s-internal" $fullname) }}
+- "{{ $host }}.{{ $.Release.Namespace }}.svc"
+- "{{ $host }}.{{ $.Release.Namespace }}.svc.{{ $.Values.global.clusterDomain }}"
+- "{{ $host }}.{{ $.Release.Namespace }}"
+- "{{ $host }}"
+{{- end }}
+- localhost
+{{- end -}}
+
+{{/* The api_addr of a pod. */}}
+{{- define "strongroom.apiAddress" -}}
+{{- $default := printf "%s://%s:8200" (include "strongroom.scheme" .root) (include "strongroom.host" .) -}}
+{{ .root.Values.server.ha.apiAddr | replace "$(POD_NAME)" .pod | default $default }}
+{{- end -}}
+
+{{/* The address at which clients in Kubernetes reach Strongroom. */}}
+{{- define "strongroom.address" -}}
+{{- $own := printf "%s://%s.%s.svc:8200" (include "strongroom.scheme" .) (include "strongroom.fullname" .) .Release.Namespace -}}
+{{ .Values.global.externalVaultAddr | default $own }}
+{{- end -}}
+
+{{- define "strongroom.image" -}}
+{{ .Values.server.image.repository }}:{{ .Values.server.image.tag | default .Chart.AppVersion }}
+{{- end -}}
+
+{{- define "strongroom.containerSecurity" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: { drop: [ALL] }
+{{- end -}}
+
+{{/* The pod's security context under restricted Pod Security. */}}
+{{- define "strongroom.podSecurity" -}}
+runAsNonRoot: true
+seccompProfile: { type: RuntimeDefault }
+{{- if not .Values.global.openshift }}
+runAsUser: 10001
+runAsGroup: 10001
+fsGroup: 10001
+fsGroupChangePolicy: OnRootMismatch
+{{- end }}
+{{- end -}}
+
+{{/* Delays SIGTERM. The image has no sleep command, and the kubelet's own action needs Kubernetes 1.30. */}}
+{{- define "strongroom.preStop" -}}
+preStop:
+  {{- if semverCompare ">=1.30.0-0" .root.Capabilities.KubeVersion.Version }}
+  sleep: { seconds: {{ .seconds }} }
+  {{- else }}
+  exec: { command: [node, -e, "setTimeout(() => {}, {{ mul .seconds 1000 }})"] }
+  {{- end }}
+{{- end -}}
+
+{{/* Writes a map as the keys of an HCL block. */}}
+{{- define "strongroom.hclKeys" -}}
+{{- range $key, $value := . }}
+{{ $key }} = {{ toRawJson $value }}
+{{- end }}
 {{- end -}}

@@ -1,3 +1,4 @@
+{{- if not .Values.global.externalVaultAddr }}
 {{- with .Values.serverTelemetry.serviceMonitor }}
 {{- if .enabled }}
 apiVersion: monitoring.coreos.com/v1
@@ -29,5 +30,6 @@ spec:
           secret: { name: {{ include "strongroom.tlsSecret" $ }}, key: ca.crt }
         serverName: {{ include "strongroom.fullname" $ }}.{{ $.Release.Namespace }}.svc
       {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if not .Values.global.externalVaultAddr }}
 {{- if .Values.server.authDelegator.enabled }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -37,4 +38,5 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "strongroom.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

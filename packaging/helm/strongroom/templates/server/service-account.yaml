@@ -1,3 +1,4 @@
+{{- if not .Values.global.externalVaultAddr }}
 {{- if .Values.server.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
@@ -7,4 +8,5 @@ metadata:
   {{- with .Values.server.serviceAccount.annotations }}
   annotations: {{ toYaml . | nindent 4 }}
   {{- end }}
+{{- end }}
 {{- end }}

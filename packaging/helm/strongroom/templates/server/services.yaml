@@ -1,3 +1,4 @@
+{{- if not .Values.global.externalVaultAddr }}
 # For clients: all pods that are unsealed.
 apiVersion: v1
 kind: Service
@@ -30,3 +31,4 @@ spec:
     - { name: https, port: 8200, targetPort: https }
     - { name: cluster, port: 8201, targetPort: cluster }
     - { name: grpc, port: 8202, targetPort: grpc }
+{{- end }}

@@ -1,3 +1,4 @@
+{{- if not .Values.global.externalVaultAddr }}
 {{- if .Values.server.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -17,4 +18,5 @@ spec:
             matchLabels: {{ include "strongroom.selector" . | nindent 14 }}
       ports:
         - { port: cluster, protocol: TCP }
+{{- end }}
 {{- end }}

@@ -1,4 +1,10 @@
+{{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
+{{- $former := include "strongroom.defaultName" . }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $former }}
+{{- if and (ne $former (include "strongroom.fullname" .)) (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $running) .Release.Name) }}
+{{- fail (printf "fullnameOverride would replace the StatefulSet %s by one with empty volumes: remove the value" $former) }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -21,8 +27,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        # A new configuration replaces the pods.
-        checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
+        checksum/config: {{ include "strongroom.config" . | sha256sum }}
         {{- with $server.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -35,22 +40,24 @@ spec:
       {{- with $server.imagePullSecrets }}
       imagePullSecrets: {{ toYaml . | nindent 8 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      {{- with $server.statefulSet.securityContext.pod }}
+      securityContext: {{ toYaml . | nindent 8 }}
+      {{- else }}
+      securityContext: {{ include "strongroom.podSecurity" . | nindent 8 }}
+      {{- end }}
+      {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "strongroom.selector" . | fromYaml)) }}
       {{- if $server.affinity }}
       affinity: {{ toYaml $server.affinity | nindent 8 }}
-      {{- else }}
+      {{- else if and (kindIs "map" $server.affinity) (ne $server.podAntiAffinity "none") }}
       affinity:
         podAntiAffinity:
+          {{- if eq $server.podAntiAffinity "preferred" }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - { weight: 100, podAffinityTerm: {{ toJson $apart }} }
+          {{- else }}
           requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{ include "strongroom.selector" . | nindent 18 }}
+            - {{ toJson $apart }}
+          {{- end }}
       {{- end }}
       {{- with $server.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toYaml . | nindent 8 }}
@@ -63,7 +70,7 @@ spec:
       {{- end }}
       containers:
         - name: strongroom
-          image: "{{ $server.image.repository }}:{{ $server.image.tag | default .Chart.AppVersion }}"
+          image: {{ include "strongroom.image" . | quote }}
           imagePullPolicy: {{ $server.image.pullPolicy }}
           args:
             - server
@@ -75,9 +82,9 @@ spec:
             - name: VAULT_RAFT_NODE_ID
               value: $(POD_NAME)
             - name: VAULT_API_ADDR
-              value: {{ include "strongroom.scheme" . }}://{{ include "strongroom.host" (dict "root" . "pod" "$(POD_NAME)") }}:8200
+              value: {{ include "strongroom.apiAddress" (dict "root" . "pod" "$(POD_NAME)") }}
             - name: VAULT_CLUSTER_ADDR
-              value: {{ include "strongroom.host" (dict "root" . "pod" "$(POD_NAME)") }}:8201
+              value: {{ $server.ha.clusterAddr | default (printf "%s:8201" (include "strongroom.host" (dict "root" . "pod" "$(POD_NAME)"))) }}
             # For commands in the pod.
             - name: VAULT_ADDR
               value: {{ include "strongroom.scheme" . }}://127.0.0.1:8200
@@ -100,17 +107,24 @@ spec:
             - { name: https, containerPort: 8200 }
             - { name: cluster, containerPort: 8201 }
             - { name: grpc, containerPort: 8202 }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          {{- with $server.statefulSet.securityContext.container }}
+          securityContext: {{ toYaml . | nindent 12 }}
+          {{- else }}
+          securityContext: {{ include "strongroom.containerSecurity" . | nindent 12 }}
+          {{- end }}
+          {{- with int $server.preStopSleepSeconds }}
+          {{- /* The API server refuses a sleep that is longer than the grace period. */}}
+          {{- $seconds := min . (div (int $server.terminationGracePeriodSeconds) 2) | max 1 }}
+          lifecycle: {{ include "strongroom.preStop" (dict "root" $ "seconds" $seconds) | nindent 12 }}
+          {{- end }}
           {{- with $server.resources }}
           resources: {{ toYaml . | nindent 12 }}
           {{- end }}
           startupProbe:
             {{- include "strongroom.alive" . | nindent 12 }}
             periodSeconds: 2
-            failureThreshold: 60
+            # A node does not listen while it replaces a table that it cannot open.
+            failureThreshold: 300
           # A sealed node is alive: a restart would not unseal it.
           livenessProbe:
             {{- include "strongroom.alive" . | nindent 12 }}
@@ -133,6 +147,9 @@ spec:
             {{- if $server.auditStorage.enabled }}
             - { name: audit, mountPath: /var/log/strongroom }
             {{- end }}
+            {{- if $server.backupStorage.claimName }}
+            - { name: backups, mountPath: /var/backups/strongroom }
+            {{- end }}
             {{- with $server.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -147,6 +164,10 @@ spec:
         - name: tls
           secret: { secretName: {{ include "strongroom.tlsSecret" . }}, defaultMode: 0440 }
         {{- end }}
+        {{- with $server.backupStorage.claimName }}
+        - name: backups
+          persistentVolumeClaim: { claimName: {{ . }} }
+        {{- end }}
         {{- with $server.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -155,3 +176,4 @@ spec:
     {{- if $server.auditStorage.enabled }}
     {{- include "strongroom.volumeClaim" (dict "name" "audit" "storage" $server.auditStorage) | nindent 4 }}
     {{- end }}
+{{- end }}

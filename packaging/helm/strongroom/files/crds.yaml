@@ -1,0 +1,2426 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: externalsecrets.external-secrets.io
+spec:
+  group: external-secrets.io
+  scope: Namespaced
+  names:
+    kind: ExternalSecret
+    plural: externalsecrets
+    singular: externalsecret
+    shortNames:
+      - es
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.secretStoreRef.name
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Keeps a Secret equal to secrets in Strongroom.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                secretStoreRef:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                    kind:
+                      type: string
+                      enum:
+                        - SecretStore
+                        - ClusterSecretStore
+                refreshPolicy:
+                  type: string
+                  enum:
+                    - Periodic
+                    - OnChange
+                    - CreatedOnce
+                refreshInterval:
+                  type: string
+                  default: 1h
+                  description: Changes arrive by watch; this is the pace without one. 0 fetches once.
+                target:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      description: The name of the Secret, by default that of this object.
+                    creationPolicy:
+                      type: string
+                      enum:
+                        - Owner
+                        - Orphan
+                        - Merge
+                        - None
+                      default: Owner
+                    deletionPolicy:
+                      type: string
+                      enum:
+                        - Retain
+                        - Delete
+                        - Merge
+                      default: Retain
+                      description: What follows when the source is deleted.
+                    immutable:
+                      type: boolean
+                    template:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        engineVersion:
+                          type: string
+                          enum:
+                            - v2
+                          default: v2
+                        type:
+                          type: string
+                        mergePolicy:
+                          type: string
+                          enum:
+                            - Replace
+                            - Merge
+                          default: Replace
+                          description: With Merge, the fetched keys stay beside those of the template.
+                        metadata:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            labels:
+                              type: object
+                              additionalProperties:
+                                type: string
+                            annotations:
+                              type: object
+                              additionalProperties:
+                                type: string
+                            finalizers:
+                              type: array
+                              items:
+                                type: string
+                        data:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        templateFrom:
+                          type: array
+                          items:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              configMap:
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  name:
+                                    type: string
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        key:
+                                          type: string
+                                        templateAs:
+                                          type: string
+                                          enum:
+                                            - Values
+                                            - KeysAndValues
+                                          default: Values
+                                      required:
+                                        - key
+                                required:
+                                  - name
+                                  - items
+                              secret:
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  name:
+                                    type: string
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        key:
+                                          type: string
+                                        templateAs:
+                                          type: string
+                                          enum:
+                                            - Values
+                                            - KeysAndValues
+                                          default: Values
+                                      required:
+                                        - key
+                                required:
+                                  - name
+                                  - items
+                              literal:
+                                type: string
+                              target:
+                                type: string
+                                enum:
+                                  - Data
+                                  - Annotations
+                                  - Labels
+                                default: Data
+                              valuesDecodingStrategy:
+                                type: string
+                                enum:
+                                  - None
+                                  - Auto
+                                  - Base64
+                                  - Base64URL
+                                default: None
+                  default: {}
+                data:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      secretKey:
+                        type: string
+                      remoteRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          property:
+                            type: string
+                          version:
+                            type: string
+                          metadataPolicy:
+                            type: string
+                            enum:
+                              - None
+                              - Fetch
+                            default: None
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                        required:
+                          - key
+                      sourceRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          storeRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              kind:
+                                type: string
+                                enum:
+                                  - SecretStore
+                                  - ClusterSecretStore
+                    required:
+                      - secretKey
+                      - remoteRef
+                  description: Single keys.
+                dataFrom:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      extract:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          property:
+                            type: string
+                          version:
+                            type: string
+                          metadataPolicy:
+                            type: string
+                            enum:
+                              - None
+                              - Fetch
+                            default: None
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                        required:
+                          - key
+                      find:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          path:
+                            type: string
+                          name:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              regexp:
+                                type: string
+                          tags:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                      rewrite:
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            regexp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                source:
+                                  type: string
+                                target:
+                                  type: string
+                              required:
+                                - source
+                                - target
+                            transform:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                template:
+                                  type: string
+                              required:
+                                - template
+                            merge:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                strategy:
+                                  type: string
+                                  enum:
+                                    - Extract
+                                    - JSON
+                                  default: Extract
+                                into:
+                                  type: string
+                                priority:
+                                  type: array
+                                  items:
+                                    type: string
+                                priorityPolicy:
+                                  type: string
+                                  enum:
+                                    - Strict
+                                    - IgnoreNotFound
+                                  default: Strict
+                                conflictPolicy:
+                                  type: string
+                                  enum:
+                                    - Error
+                                    - Ignore
+                                  default: Error
+                      sourceRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          storeRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              kind:
+                                type: string
+                                enum:
+                                  - SecretStore
+                                  - ClusterSecretStore
+                          generatorRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              apiVersion:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                              - kind
+                              - name
+                  description: "Sets of keys: all of one secret, secrets that are found, or the result of a generator."
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+    - name: v1beta1
+      served: true
+      storage: false
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.secretStoreRef.name
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Keeps a Secret equal to secrets in Strongroom.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                secretStoreRef:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                    kind:
+                      type: string
+                      enum:
+                        - SecretStore
+                        - ClusterSecretStore
+                refreshPolicy:
+                  type: string
+                  enum:
+                    - Periodic
+                    - OnChange
+                    - CreatedOnce
+                refreshInterval:
+                  type: string
+                  default: 1h
+                  description: Changes arrive by watch; this is the pace without one. 0 fetches once.
+                target:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    name:
+                      type: string
+                      description: The name of the Secret, by default that of this object.
+                    creationPolicy:
+                      type: string
+                      enum:
+                        - Owner
+                        - Orphan
+                        - Merge
+                        - None
+                      default: Owner
+                    deletionPolicy:
+                      type: string
+                      enum:
+                        - Retain
+                        - Delete
+                        - Merge
+                      default: Retain
+                      description: What follows when the source is deleted.
+                    immutable:
+                      type: boolean
+                    template:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        engineVersion:
+                          type: string
+                          enum:
+                            - v2
+                          default: v2
+                        type:
+                          type: string
+                        mergePolicy:
+                          type: string
+                          enum:
+                            - Replace
+                            - Merge
+                          default: Replace
+                          description: With Merge, the fetched keys stay beside those of the template.
+                        metadata:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            labels:
+                              type: object
+                              additionalProperties:
+                                type: string
+                            annotations:
+                              type: object
+                              additionalProperties:
+                                type: string
+                            finalizers:
+                              type: array
+                              items:
+                                type: string
+                        data:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        templateFrom:
+                          type: array
+                          items:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              configMap:
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  name:
+                                    type: string
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        key:
+                                          type: string
+                                        templateAs:
+                                          type: string
+                                          enum:
+                                            - Values
+                                            - KeysAndValues
+                                          default: Values
+                                      required:
+                                        - key
+                                required:
+                                  - name
+                                  - items
+                              secret:
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                                properties:
+                                  name:
+                                    type: string
+                                  items:
+                                    type: array
+                                    items:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        key:
+                                          type: string
+                                        templateAs:
+                                          type: string
+                                          enum:
+                                            - Values
+                                            - KeysAndValues
+                                          default: Values
+                                      required:
+                                        - key
+                                required:
+                                  - name
+                                  - items
+                              literal:
+                                type: string
+                              target:
+                                type: string
+                                enum:
+                                  - Data
+                                  - Annotations
+                                  - Labels
+                                default: Data
+                              valuesDecodingStrategy:
+                                type: string
+                                enum:
+                                  - None
+                                  - Auto
+                                  - Base64
+                                  - Base64URL
+                                default: None
+                  default: {}
+                data:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      secretKey:
+                        type: string
+                      remoteRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          property:
+                            type: string
+                          version:
+                            type: string
+                          metadataPolicy:
+                            type: string
+                            enum:
+                              - None
+                              - Fetch
+                            default: None
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                        required:
+                          - key
+                      sourceRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          storeRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              kind:
+                                type: string
+                                enum:
+                                  - SecretStore
+                                  - ClusterSecretStore
+                    required:
+                      - secretKey
+                      - remoteRef
+                  description: Single keys.
+                dataFrom:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      extract:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          property:
+                            type: string
+                          version:
+                            type: string
+                          metadataPolicy:
+                            type: string
+                            enum:
+                              - None
+                              - Fetch
+                            default: None
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                        required:
+                          - key
+                      find:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          path:
+                            type: string
+                          name:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              regexp:
+                                type: string
+                          tags:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          conversionStrategy:
+                            type: string
+                            enum:
+                              - Default
+                              - Unicode
+                            default: Default
+                          decodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                          nullBytePolicy:
+                            type: string
+                            enum:
+                              - Ignore
+                              - Fail
+                      rewrite:
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            regexp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                source:
+                                  type: string
+                                target:
+                                  type: string
+                              required:
+                                - source
+                                - target
+                            transform:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                template:
+                                  type: string
+                              required:
+                                - template
+                            merge:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                strategy:
+                                  type: string
+                                  enum:
+                                    - Extract
+                                    - JSON
+                                  default: Extract
+                                into:
+                                  type: string
+                                priority:
+                                  type: array
+                                  items:
+                                    type: string
+                                priorityPolicy:
+                                  type: string
+                                  enum:
+                                    - Strict
+                                    - IgnoreNotFound
+                                  default: Strict
+                                conflictPolicy:
+                                  type: string
+                                  enum:
+                                    - Error
+                                    - Ignore
+                                  default: Error
+                      sourceRef:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          storeRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              kind:
+                                type: string
+                                enum:
+                                  - SecretStore
+                                  - ClusterSecretStore
+                          generatorRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              apiVersion:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                              - kind
+                              - name
+                  description: "Sets of keys: all of one secret, secrets that are found, or the result of a generator."
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: secretstores.external-secrets.io
+spec:
+  group: external-secrets.io
+  scope: Namespaced
+  names:
+    kind: SecretStore
+    plural: secretstores
+    singular: secretstore
+    shortNames:
+      - ss
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A server and a login, for the ExternalSecrets of one namespace.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                controller:
+                  type: string
+                  description: Only a controller with this -controller-class serves the object.
+                provider:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    vault:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        tls:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            certSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            keySecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          description: A client certificate.
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        readYourWrites:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        forwardInconsistent:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                          description: Exactly one way to log in.
+                      required:
+                        - server
+                  description: Stores of other providers are left alone.
+                retrySettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxRetries:
+                      type: integer
+                    retryInterval:
+                      type: string
+                  description: "Always exceeded: a failure is retried until it ends."
+                refreshInterval:
+                  type: integer
+                  description: The seconds between checks of the login and of the objects that it uses.
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      namespaces:
+                        type: array
+                        items:
+                          type: string
+                      namespaceRegexes:
+                        type: array
+                        items:
+                          type: string
+                      namespaceSelector:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          matchLabels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                values:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - key
+                                - operator
+                  description: A ClusterSecretStore serves the namespaces that meet one of these. Without any it serves all.
+              required:
+                - provider
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+    - name: v1beta1
+      served: true
+      storage: false
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A server and a login, for the ExternalSecrets of one namespace.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                controller:
+                  type: string
+                  description: Only a controller with this -controller-class serves the object.
+                provider:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    vault:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        tls:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            certSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            keySecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          description: A client certificate.
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        readYourWrites:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        forwardInconsistent:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                          description: Exactly one way to log in.
+                      required:
+                        - server
+                  description: Stores of other providers are left alone.
+                retrySettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxRetries:
+                      type: integer
+                    retryInterval:
+                      type: string
+                  description: "Always exceeded: a failure is retried until it ends."
+                refreshInterval:
+                  type: integer
+                  description: The seconds between checks of the login and of the objects that it uses.
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      namespaces:
+                        type: array
+                        items:
+                          type: string
+                      namespaceRegexes:
+                        type: array
+                        items:
+                          type: string
+                      namespaceSelector:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          matchLabels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                values:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - key
+                                - operator
+                  description: A ClusterSecretStore serves the namespaces that meet one of these. Without any it serves all.
+              required:
+                - provider
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: clustersecretstores.external-secrets.io
+spec:
+  group: external-secrets.io
+  scope: Cluster
+  names:
+    kind: ClusterSecretStore
+    plural: clustersecretstores
+    singular: clustersecretstore
+    shortNames:
+      - css
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A server and a login, for the ExternalSecrets of several namespaces.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                controller:
+                  type: string
+                  description: Only a controller with this -controller-class serves the object.
+                provider:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    vault:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        tls:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            certSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            keySecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          description: A client certificate.
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        readYourWrites:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        forwardInconsistent:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                          description: Exactly one way to log in.
+                      required:
+                        - server
+                  description: Stores of other providers are left alone.
+                retrySettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxRetries:
+                      type: integer
+                    retryInterval:
+                      type: string
+                  description: "Always exceeded: a failure is retried until it ends."
+                refreshInterval:
+                  type: integer
+                  description: The seconds between checks of the login and of the objects that it uses.
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      namespaces:
+                        type: array
+                        items:
+                          type: string
+                      namespaceRegexes:
+                        type: array
+                        items:
+                          type: string
+                      namespaceSelector:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          matchLabels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                values:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - key
+                                - operator
+                  description: A ClusterSecretStore serves the namespaces that meet one of these. Without any it serves all.
+              required:
+                - provider
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+    - name: v1beta1
+      served: true
+      storage: false
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A server and a login, for the ExternalSecrets of several namespaces.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                controller:
+                  type: string
+                  description: Only a controller with this -controller-class serves the object.
+                provider:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    vault:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        tls:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            certSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            keySecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          description: A client certificate.
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        readYourWrites:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        forwardInconsistent:
+                          type: boolean
+                          description: Always holds, because reads are linearizable.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                          description: Exactly one way to log in.
+                      required:
+                        - server
+                  description: Stores of other providers are left alone.
+                retrySettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxRetries:
+                      type: integer
+                    retryInterval:
+                      type: string
+                  description: "Always exceeded: a failure is retried until it ends."
+                refreshInterval:
+                  type: integer
+                  description: The seconds between checks of the login and of the objects that it uses.
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      namespaces:
+                        type: array
+                        items:
+                          type: string
+                      namespaceRegexes:
+                        type: array
+                        items:
+                          type: string
+                      namespaceSelector:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          matchLabels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                values:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - key
+                                - operator
+                  description: A ClusterSecretStore serves the namespaces that meet one of these. Without any it serves all.
+              required:
+                - provider
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: vaultdynamicsecrets.generators.external-secrets.io
+spec:
+  group: generators.external-secrets.io
+  scope: Namespaced
+  names:
+    kind: VaultDynamicSecret
+    plural: vaultdynamicsecrets
+    singular: vaultdynamicsecret
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: A request that issues a leased credential or a certificate for an ExternalSecret.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                controller:
+                  type: string
+                  description: Only a controller with this -controller-class serves the object.
+                provider:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    server:
+                      type: string
+                      description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                    path:
+                      type: string
+                      description: The mount of the KV engine. Without it, each key begins with its mount.
+                    version:
+                      type: string
+                      enum:
+                        - v2
+                        - v1
+                      default: v2
+                      description: The version of the KV engine.
+                    namespace:
+                      type: string
+                      description: A namespace of Strongroom.
+                    caBundle:
+                      type: string
+                      description: "The server's authorities: PEM, in base64."
+                    caProvider:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        type:
+                          type: string
+                          enum:
+                            - Secret
+                            - ConfigMap
+                        name:
+                          type: string
+                        namespace:
+                          type: string
+                        key:
+                          type: string
+                      required:
+                        - type
+                        - name
+                    tls:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        certSecretRef:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - name
+                        keySecretRef:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - name
+                      description: A client certificate.
+                    headers:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    readYourWrites:
+                      type: boolean
+                      description: Always holds, because reads are linearizable.
+                    forwardInconsistent:
+                      type: boolean
+                      description: Always holds, because reads are linearizable.
+                    auth:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        namespace:
+                          type: string
+                          description: The namespace of the login, if it is not that of the secrets.
+                        tokenSecretRef:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - name
+                        appRole:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: approle
+                            roleId:
+                              type: string
+                            roleRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          required:
+                            - secretRef
+                        kubernetes:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            mountPath:
+                              type: string
+                              default: kubernetes
+                            role:
+                              type: string
+                            serviceAccountRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                audiences:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - name
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          required:
+                            - role
+                        jwt:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: jwt
+                            role:
+                              type: string
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            kubernetesServiceAccountToken:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                audiences:
+                                  type: array
+                                  items:
+                                    type: string
+                                expirationSeconds:
+                                  type: integer
+                              required:
+                                - serviceAccountRef
+                      description: Exactly one way to log in.
+                  required:
+                    - server
+                path:
+                  type: string
+                  description: The path that issues the credential or certificate.
+                method:
+                  type: string
+                  description: GET, which is the default, POST, PUT or LIST.
+                parameters:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: The body of a POST or PUT.
+                getParameters:
+                  type: object
+                  additionalProperties:
+                    type: array
+                    items:
+                      type: string
+                  description: The query of a GET.
+                resultType:
+                  type: string
+                  enum:
+                    - Data
+                    - Auth
+                    - Raw
+                  default: Data
+                  description: The part of the response that becomes the keys.
+                allowEmptyResponse:
+                  type: boolean
+                retrySettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    maxRetries:
+                      type: integer
+                    retryInterval:
+                      type: string
+                  description: "Always exceeded: a failure is retried until it ends."
+              required:
+                - provider
+                - path
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true

@@ -1,0 +1,84 @@
+{{/* The configuration that a running pod depends on. A change of it replaces the pods. */}}
+{{- define "strongroom.config" -}}
+cluster_name = {{ .Release.Name | quote }}
+{{- with .Values.server.workers }}
+workers      = {{ . }}
+{{- end }}
+
+listener "tcp" {
+  address         = "[::]:8200"
+  cluster_address = "[::]:8201"
+  {{- with include "strongroom.listenerTls" . }}
+  {{- . | nindent 2 }}
+  {{- end }}
+  {{- if .Values.serverTelemetry.serviceMonitor.enabled }}
+  telemetry {
+    unauthenticated_metrics_access = true
+  }
+  {{- end }}
+}
+
+grpc_listener "tcp" {
+  address = "[::]:8202"
+  {{- with include "strongroom.listenerTls" . }}
+  {{- . | nindent 2 }}
+  {{- end }}
+}
+{{- with .Values.server.seal }}
+
+{{ tpl . $ | trim }}
+{{- end }}
+{{- with .Values.server.extraConfig }}
+
+{{ tpl . $ | trim }}
+{{- end }}
+{{- end -}}
+
+{{/* How "pod" finds its cluster while its volume is empty. A member does not depend on it, so a change replaces no pod. */}}
+{{- define "strongroom.podConfig" -}}
+{{- $root := .root }}
+{{- $server := $root.Values.server }}
+{{- $fullname := include "strongroom.fullname" $root }}
+{{- $isFirst := eq .pod (print $fullname "-0") }}
+{{- $founds := include "strongroom.founds" $root }}
+{{- if not $server.seal -}}
+join_file = "/etc/strongroom-join/{{ .pod }}"
+
+{{ end -}}
+storage "raft" {
+  # Not the root of the volume, which may have a lost+found.
+  path = "/var/lib/strongroom/data"
+  {{- if $server.ha.nonVoter }}
+  retry_join_as_non_voter = true
+  {{- end }}
+  {{- range $server.ha.retryJoin }}
+
+  retry_join {
+    {{- include "strongroom.hclKeys" . | trim | nindent 4 }}
+  }
+  {{- end }}
+  {{- /* The first of the list may found the cluster. With key shares, only that pod needs the list, to ask the others. */}}
+  {{- if or $server.seal (and $isFirst $founds) }}
+  {{- range $i := untilStep (and $isFirst (not $founds) | ternary 1 0) (int $server.ha.replicas) 1 }}
+
+  retry_join {
+    leader_api_addr = "{{ include "strongroom.apiAddress" (dict "root" $root "pod" (printf "%s-%d" $fullname $i)) }}"
+    {{- if not $root.Values.global.tlsDisable }}
+    leader_ca_cert_file = "/etc/strongroom-tls/ca.crt"
+    {{- end }}
+  }
+  {{- end }}
+  {{- end }}
+  {{- if and $isFirst $server.restore }}
+
+  restore {
+    {{- include "strongroom.hclKeys" $server.restore | trim | nindent 4 }}
+  }
+  {{- end }}
+}
+{{- end -}}
+
+{{/* Not empty if pod 0 may start a new cluster. */}}
+{{- define "strongroom.founds" -}}
+{{- with .Values.server.ha }}{{ if and .bootstrap (not .nonVoter) (not .retryJoin) }}yes{{ end }}{{ end -}}
+{{- end -}}

@@ -1,0 +1,22 @@
+{{- if not .Values.global.externalVaultAddr }}
+{{- $server := .Values.server }}
+{{- if and $server.restore (not (include "strongroom.founds" .)) }}
+{{- fail "server.restore starts a new cluster: it needs server.ha.bootstrap, and excludes nonVoter and retryJoin" }}
+{{- end }}
+{{- if and $server.ha.nonVoter $server.seal (not $server.ha.retryJoin) }}
+{{- fail "server.ha.nonVoter with a seal needs the members of the main site in server.ha.retryJoin" }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "strongroom.fullname" . }}-config
+  labels: {{ include "strongroom.labels" . | nindent 4 }}
+data:
+  strongroom.hcl: |
+    {{- include "strongroom.config" . | nindent 4 }}
+  {{- range $i := until (int $server.ha.replicas) }}
+  {{- $pod := printf "%s-%d" (include "strongroom.fullname" $) $i }}
+  {{ $pod }}.hcl: |
+    {{- include "strongroom.podConfig" (dict "root" $ "pod" $pod) | nindent 4 }}
+  {{- end }}
+{{- end }}
