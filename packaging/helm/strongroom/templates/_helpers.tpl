@@ -82,7 +82,11 @@ httpGet:
 - "{{ $host }}.{{ $.Release.Namespace }}.svc"
 - "{{ $host }}.{{ $.Release.Namespace }}.svc.{{ $.Values.global.clusterDomain }}"
 - "{{ $host }}.{{ $.Release.Namespace }}"
-- "{{ $host }}"
+{{- end }}
+- "{{ $fullname }}"
+{{- /* OpenSSL accepts no wildcard before a single label. The spare names let the cluster grow. */}}
+{{- range until (int (max 9 (int .Values.server.ha.replicas))) }}
+- "{{ $fullname }}-{{ . }}.{{ $fullname }}-internal"
 {{- end }}
 - localhost
 {{- end -}}
