@@ -28,6 +28,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   backup: ["runtime", "network", "cloud"],
   hcl: ["runtime"],
   template: ["runtime"],
+  leaks: ["runtime"],
   policy: ["runtime", "logical", "hcl"],
   cluster: ["runtime", "x509", "raft", "storage", "proto"],
   audit: ["runtime", "network", "storage", "logical"],
@@ -41,6 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
   kubernetes: ["runtime", "x509", "network", "cloud", "template", "delivery"],
   cli: [
+    "leaks",
     "kubernetes",
     "runtime",
     "x509",
@@ -100,6 +102,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offline",
   ],
   "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "session", "services"],
+  "packages/leaks": ["errors.ts", "finding.ts", "search", "sources", "reports"],
   "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [
     "common",
@@ -155,6 +158,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "demo",
     "diagnose",
     "debug",
+    "leaks",
     "command.ts",
     "commands",
   ],

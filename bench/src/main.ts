@@ -9,6 +9,7 @@ import { commandBench } from "./command-bench.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { identityBench } from "./identity.ts";
 import { kubernetesBench } from "./kubernetes.ts";
+import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
 import { memoryBench } from "./memory.ts";
@@ -34,6 +35,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   audit: auditBench,
   identity: identityBench,
   kubernetes: kubernetesBench,
+  leaks: leaksBench,
   leases: leasesBench,
   "login-timing": loginTimingBench,
   memory: memoryBench,

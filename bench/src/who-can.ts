@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
+import { inParallel } from "./in-parallel.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 
-const CLIENTS = 32;
 const GROUPS = 100;
 const RULES = 5;
 
@@ -72,14 +72,4 @@ function policyText(team: number, capability: string): string {
   return [...own, "secret/data/shared/*", "secret/data/home/{{identity.entity.name}}/*"]
     .map((path) => `path "${path}" { capabilities = ["${capability}"] }`)
     .join("\n");
-}
-
-async function inParallel<T>(count: number, make: (index: number) => Promise<T>): Promise<readonly T[]> {
-  const results: T[] = [];
-  let next = 0;
-  const client = async (): Promise<void> => {
-    for (let index = next++; index < count; index = next++) results[index] = await make(index);
-  };
-  await Promise.all(Array.from({ length: CLIENTS }, client));
-  return results;
 }

@@ -19,6 +19,8 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
   readonly positional: { readonly min: number; readonly max: number };
   /** All that follows the first positional argument is for another program. */
   readonly firstEndsOptions?: true;
+  /** The exit code for every error, including one in the flags, if the usual ones mean something else. */
+  readonly errorExit?: number;
   /** Returns the exit code. */
   run(context: Context, invocation: Invocation<Flags>): Promise<number>;
 }

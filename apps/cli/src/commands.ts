@@ -174,6 +174,14 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/kubernetes/injector.ts")).kubernetesInjector,
   },
   ...KV_COMMANDS,
+  "leaks install-hook": {
+    summary: "Stop commits that add a secret",
+    load: async () => (await import("./commands/leaks/install-hook.ts")).leaksInstallHook,
+  },
+  "leaks scan": {
+    summary: "Find secrets in files, git and images",
+    load: async () => (await import("./commands/leaks/scan.ts")).leaksScan,
+  },
   "lease lookup": {
     summary: "Show a lease",
     load: async () => (await import("./commands/lease/lookup.ts")).leaseLookup,

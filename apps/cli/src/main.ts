@@ -1,6 +1,7 @@
 /** Finds the command, parses its flags, runs it, and turns errors into a message and an exit code. */
 
 import { asError } from "@strongroom/runtime";
+import type { Command } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT, LocalError } from "./errors.ts";
 import { commandHelp, overview } from "./help.ts";
@@ -44,6 +45,20 @@ async function dispatch(context: Context, args: readonly string[]): Promise<numb
   if (name === undefined) return unknown(context, args);
   const command = await COMMANDS[name]?.load();
   if (command === undefined) return unknown(context, args);
+  try {
+    return await runCommand(context, { name, command }, rest);
+  } catch (thrown) {
+    if (command.errorExit === undefined || thrown instanceof RequestPreview) throw thrown;
+    context.terminal.error(`${asError(thrown).message}\n`);
+    return command.errorExit;
+  }
+}
+
+async function runCommand(
+  context: Context,
+  { name, command }: { readonly name: string; readonly command: Command },
+  rest: readonly string[],
+): Promise<number> {
   const { flags, positional, afterDashes, help } = parseFlags(rest, command.flags, {
     firstEnds: command.firstEndsOptions,
   });

@@ -6,7 +6,8 @@ import { fileURLToPath } from "node:url";
 import { LocalError } from "../errors.ts";
 import type { NodePlan } from "./node-files.ts";
 
-const LAUNCHER = fileURLToPath(new URL("../../bin/strongroom.js", import.meta.url));
+/** The file that starts this installation's command. */
+export const LAUNCHER: string = fileURLToPath(new URL("../../bin/strongroom.js", import.meta.url));
 const LOG_LINES_SHOWN = 5;
 
 export class NodeProcess {

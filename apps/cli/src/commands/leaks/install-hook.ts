@@ -1,0 +1,46 @@
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { Repository } from "@strongroom/leaks";
+import { replaceFile } from "@strongroom/runtime/files";
+import { type Command, defineCommand } from "../../command.ts";
+import { LAUNCHER } from "../../demo/node-process.ts";
+import { EXIT, LocalError } from "../../errors.ts";
+import { shellQuoted } from "../../input/shell-quote.ts";
+
+const MARK = "# Written by strongroom leaks install-hook.";
+
+export const leaksInstallHook: Command = defineCommand({
+  usage: "[options] [PATH]",
+  description: `Installs a pre-commit hook in the git repository at PATH (default: the current folder). It runs "leaks scan -staged", and stops a commit that adds a secret. The hook contacts no server unless you give -match; it then needs VAULT_ADDR and a token at each commit. Another program's hook is never replaced.
+
+  strongroom leaks install-hook
+  strongroom leaks install-hook -match=secret/app/ -baseline=.leaks-baseline.json`,
+  flags: {
+    match: { kind: "list", value: "PATH", help: "Also find the values of this KV mount, folder or secret." },
+    baseline: { kind: "string", value: "FILE", help: "A baseline, by its path from the top of the checkout." },
+  },
+  positional: { min: 0, max: 1 },
+  async run({ terminal }, { flags, positional: [folder = "."] }) {
+    const hook = await new Repository(folder).output([
+      "rev-parse",
+      "--path-format=absolute",
+      "--git-path",
+      "hooks/pre-commit",
+    ]);
+    const options = [
+      ...flags.match.map((path) => `-match=${path}`),
+      ...(flags.baseline ? [`-baseline=${flags.baseline}`] : []),
+    ];
+    const scan = ["leaks scan -staged", ...options.map(shellQuoted)].join(" ");
+    if (existsSync(hook) && !readFileSync(hook, "utf8").includes(MARK)) {
+      throw new LocalError(`${hook} exists already. Add this line to it:\n\n  strongroom ${scan} || exit 1`);
+    }
+    // Editors run git without the PATH of a shell.
+    const fallback = [process.execPath, LAUNCHER].map(shellQuoted).join(" ");
+    const script = `#!/bin/sh\n${MARK}\ncommand -v strongroom >/dev/null && exec strongroom ${scan}\nexec ${fallback} ${scan}\n`;
+    mkdirSync(dirname(hook), { recursive: true });
+    replaceFile(hook, script, 0o755);
+    terminal.out(`Success! Installed the hook: ${hook}\n`);
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,188 @@
+/** `leaks scan` and its hook with real git repositories. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { run } from "../../testing/harness.ts";
+
+const token = (n: number) => `hvs.${"aB3dE5gH7jK9mN1pQ2rS4t"}${String(n).padStart(2, "0")}`;
+let home: string;
+let repository: string;
+
+const git = (...args: string[]) =>
+  execFileSync("git", ["-C", repository, ...args], { encoding: "utf8", stdio: "pipe" }).trim();
+
+function write(name: string, content: string | Buffer): void {
+  mkdirSync(dirname(join(repository, name)), { recursive: true });
+  writeFileSync(join(repository, name), content);
+}
+
+function commit(files: Record<string, string | Buffer>, ...args: string[]): string {
+  for (const [name, content] of Object.entries(files)) write(name, content);
+  git("add", "-A");
+  git("commit", "--allow-empty", "-m", "change", ...args);
+  return git("rev-parse", "HEAD");
+}
+
+async function scan(...args: string[]) {
+  const { code, out, err } = await run(["leaks", "scan", "-format=json", ...args]);
+  expect(out + err).not.toContain("hvs.");
+  const report = JSON.parse(out) as Record<
+    "findings" | "skipped" | "errors",
+    { file: string; line: number; commit?: string }[]
+  >;
+  const places = report.findings.map(({ file, line, commit = "" }) =>
+    `${file.replace(`${repository}/`, "")}:${line} ${commit}`.trim(),
+  );
+  return { code, places, report, err };
+}
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), "strongroom-leaks-"));
+  repository = join(home, "repository");
+  mkdirSync(repository);
+  writeFileSync(join(home, "config"), "[user]\nname = Test\nemail = test@example.com\n");
+  vi.stubEnv("GIT_CONFIG_GLOBAL", join(home, "config"));
+  vi.stubEnv("GIT_CONFIG_NOSYSTEM", "1");
+  git("init", "-b", "main");
+});
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(home, { recursive: true });
+});
+
+describe("a folder", () => {
+  it("is clean with 0, has findings with 1, and a mistake is 2", async () => {
+    write("a", "nothing");
+    expect((await scan(repository)).code).toBe(0);
+    write("b/c", `\n${token(1)}`);
+    expect(await scan(repository)).toMatchObject({ code: 1, places: ["b/c:2"] });
+    expect((await run(["leaks", "scan", repository])).out).toMatch(/b\/c:2 +token\n\n1 finding in 3 files/);
+    for (const mistake of [
+      ["-no-such-flag"],
+      ["-format=xml"],
+      [join(home, "missing")],
+      [`-baseline=${home}/config`, repository],
+    ]) {
+      expect((await run(["leaks", "scan", ...mistake])).code).toBe(2);
+    }
+  });
+
+  it("is scanned around a dangling link and an unreadable file, and both are named", async () => {
+    symlinkSync("missing", join(repository, "a-link"));
+    // No user can read this file from its start, not even root.
+    symlinkSync("/proc/self/mem", join(repository, "b-unreadable"));
+    expect((await scan(repository)).code).toBe(2);
+    write("c", token(1));
+    const { places, err } = await scan(repository);
+    expect(places).toEqual(["c:1"]);
+    expect(err).toMatch(/Error: .*b-unreadable: .*\nSkipped: .*a-link: /);
+  });
+
+  it("is reported as SARIF, with each rule once", async () => {
+    const sarif = async () => JSON.parse((await run(["leaks", "scan", "-format=sarif", repository])).out).runs[0];
+    expect(await sarif()).toMatchObject({ results: [], tool: { driver: { rules: [] } } });
+    write("a b", `${token(1)}\n${token(2)}`);
+    const { tool, results } = await sarif();
+    expect(tool.driver.rules).toHaveLength(1);
+    const physicalLocation = { artifactLocation: { uri: "a%20b" }, region: { startLine: 2 } };
+    expect(results).toMatchObject([{ ruleIndex: 0 }, { ruleId: "token", locations: [{ physicalLocation }] }]);
+  });
+});
+
+describe("-history", () => {
+  it("finds each secret once at its first commit, whatever git's configuration says", async () => {
+    const filler = "a line of filler\n".repeat(1000);
+    commit({ large: filler + filler });
+    const first = commit({
+      large: `${filler}${token(1)}\n${filler}`,
+      utf16: Buffer.from(`\ufeff\n${token(2)}`, "utf16le"),
+    });
+    commit({ large: `top\n${filler}${token(1)}\n${filler}`, utf16: "" });
+    git("checkout", "-b", "side");
+    commit({ conflict: "side" });
+    git("checkout", "main");
+    commit({ large: "", conflict: "main" });
+    spawnSync("git", ["-C", repository, "merge", "side"]);
+    const merge = commit({ conflict: token(3) });
+    const message = commit({ conflict: "" }, "-m", token(4), `--author=${token(5)} <a@example.com>`);
+    const expected = [`large:1001 ${first}`, `utf16:2 ${first}`, `conflict:1 ${merge}`].concat(
+      [3, 8].map((line) => `(commit message or author):${line} ${message}`),
+    );
+    expect((await scan("-history", repository)).places).toEqual(expected);
+    const settings = {
+      "log.date": "relative",
+      "format.pretty": "oneline",
+      "diff.noprefix": "true",
+      "color.ui": "always",
+      "log.showRoot": "false",
+    };
+    for (const [key, value] of Object.entries({ ...settings, "diff.external": "false" })) git("config", key, value);
+    expect((await scan("-history", repository)).places).toEqual(expected);
+  });
+
+  it("is never clean in a shallow clone, or where git refuses the folder", async () => {
+    commit({ a: token(1) });
+    commit({ a: "" });
+    git("clone", "--depth=1", `file://${repository}`, join(home, "shallow"));
+    expect(await scan("-history", join(home, "shallow"))).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("--unshallow"),
+    });
+    vi.stubEnv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1");
+    expect(await scan("-history", repository)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("dubious ownership"),
+    });
+  });
+});
+
+describe("-staged", () => {
+  it("reads the index and not the working copy, also before the first commit", async () => {
+    write("a", token(1));
+    write("utf16", Buffer.from(`\ufeff${token(2)}`, "utf16le"));
+    git("add", "-A");
+    write("a", "");
+    write("unstaged", token(3));
+    expect(await scan("-staged", repository)).toMatchObject({ code: 1, places: ["a:1", "utf16:1"] });
+  });
+
+  it("stops a commit that adds a secret, and lets one pass that removes or moves one", async () => {
+    const kept = `${"a line\n".repeat(50)}${token(2)}\n`;
+    commit({ a: `${token(1)}\n${kept}` });
+    expect((await run(["leaks", "install-hook", repository])).code).toBe(0);
+    expect(readFileSync(join(repository, ".git/hooks/pre-commit"), "utf8")).not.toContain("-match");
+    git("mv", "a", "b");
+    commit({ b: kept });
+    expect(() => commit({ c: token(3) })).toThrow(/c:1 +token/);
+    write(".git/hooks/pre-commit", "#!/bin/sh\n");
+    expect((await run(["leaks", "install-hook", repository])).err).toContain("exists already");
+  }, 60_000);
+});
+
+describe("a baseline", () => {
+  it.each([true, false])(
+    "accepts old findings in another folder, and no new one on their line (git: %s)",
+    async (hasGit) => {
+      commit({ a: `${token(1)}\n` });
+      if (!hasGit) rmSync(join(repository, ".git"), { recursive: true });
+      const baseline = join(home, "baseline.json");
+      expect((await scan(`-write-baseline=${baseline}`, repository)).code).toBe(0);
+      const as_in = hasGit ? git("rev-parse", "HEAD") : undefined;
+      expect(JSON.parse(readFileSync(baseline, "utf8")).findings).toEqual([
+        { rule: "token", file: "a", line: 1, as_in },
+      ]);
+      cpSync(repository, join(home, "moved"), { recursive: true });
+      repository = join(home, "moved");
+      const after = async (content: string) => {
+        write("a", content);
+        return (await scan(`-baseline=${baseline}`, repository)).places;
+      };
+      expect(await after(`${token(1)}\n`)).toEqual([]);
+      expect(await after(`${token(2)} ${token(1)}\n`)).toEqual(["a:1"]);
+      if (hasGit) expect(await after(`${token(2)}\n${token(1)}\n`)).toEqual(["a:1"]);
+    },
+  );
+});

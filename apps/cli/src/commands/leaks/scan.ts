@@ -1,0 +1,134 @@
+import { fstatSync } from "node:fs";
+import {
+  type Baseline,
+  baselineOf,
+  parseBaseline,
+  Repository,
+  reportOf,
+  Scan,
+  type StoredValues,
+  sarifOf,
+  scanHistory,
+  scanPath,
+  scanStaged,
+  withoutKnown,
+} from "@strongroom/leaks";
+import { asError } from "@strongroom/runtime";
+import { replaceFile } from "@strongroom/runtime/files";
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import type { Context } from "../../input/context.ts";
+import { readText } from "../../input/text-input.ts";
+import { clusterValues } from "../../leaks/cluster-values.ts";
+import { counted, findingsTable, omissionLines, summaryLine } from "../../leaks/findings-text.ts";
+import { ProgressBar } from "../../output/progress-bar.ts";
+
+const EXIT_OF = { clean: 0, findings: 1, error: 2 } as const;
+const FORMATS = ["table", "json", "sarif"];
+const STANDARD_INPUT = { file: "(standard input)", portable: "(standard input)" };
+
+export const leaksScan: Command = defineCommand({
+  usage: "[options] [PATH… | -]",
+  description: `Searches files, folders, archives of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets in any form, including old versions: it reads them with your token and compares them on this machine.
+
+Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
+
+  strongroom leaks scan
+  strongroom leaks scan -history -match=secret/
+  docker save app:latest | strongroom leaks scan -match=secret/app/ -`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    match: {
+      kind: "list",
+      value: "PATH",
+      help: "Find the values of this KV mount, folder or secret. May be given more than once.",
+    },
+    history: { kind: "switch", help: "Search all commits of the git repository at PATH." },
+    staged: { kind: "switch", help: "Search what the next commit adds." },
+    format: { kind: "string", values: FORMATS, help: "Output format: table, json or sarif.", default: "table" },
+    baseline: { kind: "string", value: "FILE", help: "Do not report the findings that this file accepts." },
+    "write-baseline": { kind: "string", value: "FILE", help: "Accept all findings: write them to this file." },
+  },
+  positional: { min: 0, max: Number.POSITIVE_INFINITY },
+  errorExit: EXIT_OF.error,
+  async run(context, { flags, positional }) {
+    const { terminal } = context;
+    const { format = "table", history, staged, "write-baseline": newBaseline } = flags;
+    if (!FORMATS.includes(format)) throw new LocalError(`Invalid output format "${format}": use table, json or sarif.`);
+    if (history && staged) throw new LocalError("Give either -history or -staged.");
+    const baseline = flags.baseline === undefined ? undefined : readBaseline(flags.baseline);
+    const values =
+      flags.match.length === 0 ? undefined : await valuesOf(context, connectionFrom(context, flags), flags.match);
+
+    let bar: ProgressBar | undefined;
+    const scan = new Scan({
+      values,
+      onProgress: (total) => {
+        bar ??= new ProgressBar(terminal, "Scanning", total);
+        bar.add();
+      },
+    });
+    const inGit = history ? scanHistory : staged ? scanStaged : undefined;
+    for (const path of positional.length > 0 ? positional : [inGit === undefined && hasInput() ? "-" : "."]) {
+      if (inGit !== undefined) {
+        await inGit(scan, new Repository(path)).catch((error: unknown) =>
+          scan.omit(path, asError(error).message, true),
+        );
+      } else if (path === "-") await scan.add(STANDARD_INPUT, process.stdin);
+      else await scanPath(scan, path);
+      bar?.end();
+      bar = undefined;
+    }
+
+    const isIncomplete = scan.omissions.some(({ isError }) => isError);
+    if (newBaseline !== undefined && !isIncomplete) writeBaseline(newBaseline, await baselineOf(scan));
+    const unaccepted = baseline === undefined ? scan.findings : await withoutKnown(scan, baseline);
+    const findings = newBaseline === undefined || isIncomplete ? unaccepted : [];
+    terminal.error(omissionLines(scan));
+    if (format === "table") terminal.out(findingsTable(findings) + summaryLine(scan, findings));
+    else terminal.out(`${JSON.stringify((format === "json" ? reportOf : sarifOf)(scan, findings), undefined, 2)}\n`);
+    if (newBaseline !== undefined && isIncomplete)
+      throw new LocalError("The scan is incomplete, so no baseline was written.");
+    return findings.length > 0 ? EXIT_OF.findings : isIncomplete ? EXIT_OF.error : EXIT_OF.clean;
+  },
+});
+
+/** True if a shell has connected a pipe or a file. Programs that start others leave a socket there, with nothing in it. */
+function hasInput(): boolean {
+  const input = fstatSync(0);
+  return input.isFIFO() || input.isFile();
+}
+
+async function valuesOf(
+  { terminal }: Context,
+  connection: Connection,
+  paths: readonly string[],
+): Promise<StoredValues> {
+  const { values, secrets, denied } = await clusterValues(connection, paths, terminal);
+  const ignored = values.ignored === 0 ? "" : `; ${counted(values.ignored, "short or common value")} ignored`;
+  terminal.error(`Matching ${counted(values.size, "value")} of ${counted(secrets, "secret")}${ignored}.\n`);
+  if (denied.length > 0) {
+    terminal.error(
+      `WARNING! The token may not read ${denied.length} secrets or folders, such as ${denied[0]}. They are not matched.\n`,
+    );
+  }
+  return values;
+}
+
+function readBaseline(file: string): Baseline {
+  const text = readText(file, "the baseline");
+  try {
+    return parseBaseline(text);
+  } catch (cause) {
+    throw new LocalError(`Cannot use ${file}: ${asError(cause).message}. Create one with -write-baseline.`, { cause });
+  }
+}
+
+function writeBaseline(file: string, baseline: Baseline): void {
+  try {
+    replaceFile(file, `${JSON.stringify(baseline, undefined, 2)}\n`, 0o644);
+  } catch (cause) {
+    throw new LocalError(`Cannot write ${file}: ${asError(cause).message}`, { cause });
+  }
+}

@@ -1,0 +1,6 @@
+import { StrongroomError } from "@strongroom/runtime";
+
+/** A source or a baseline cannot be read. */
+export class LeakScanError extends StrongroomError {
+  readonly code = "leak_scan";
+}

@@ -1,0 +1,78 @@
+/**
+ * Finds many texts in one pass, in a time that hardly depends on their number. A rolling hash of the last few characters
+ * is looked up in a bit set, which rejects nearly all positions.
+ */
+
+/** Needles are told apart by this many characters before they are compared whole. */
+const HEAD_MAX = 96;
+const SPREAD = 0x9e3779b1;
+const GEAR = Int32Array.from({ length: 256 }, (_, byte) => {
+  const mixed = Math.imul(byte + 1, 0x85ebca6b);
+  return Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35) ^ (mixed >>> 7);
+});
+
+interface Needle<T> {
+  readonly text: string;
+  readonly label: T;
+}
+
+export class NeedleIndex<T> {
+  readonly #window: number;
+  /** After `window` shifts a character has left the hash. */
+  readonly #shift: number;
+  readonly #filterShift: number;
+  readonly #filter: Int32Array;
+  /** The lengths of the heads that begin with a hash. Many needles may begin alike, but they have few lengths. */
+  readonly #lengths = new Map<number, number[]>();
+  readonly #byHead = new Map<string, Needle<T>[]>();
+
+  /** Each needle has at least `window` characters, of which each is one byte. */
+  constructor(needles: readonly Needle<T>[], window: 3 | 8) {
+    this.#window = window;
+    this.#shift = Math.ceil(32 / window);
+    const bits = Math.min(26, Math.max(16, Math.ceil(Math.log2(needles.length + 1)) + 6));
+    this.#filterShift = 32 - bits;
+    this.#filter = new Int32Array(2 ** (bits - 5));
+    for (const needle of needles) this.#add(needle);
+  }
+
+  /** Calls `found` for each occurrence of a needle. */
+  search(text: string, found: (label: T, offset: number, length: number) => void): void {
+    const [shift, filterShift, filter] = [this.#shift, this.#filterShift, this.#filter];
+    let hash = 0;
+    for (let i = 0; i < text.length; i++) {
+      hash = (hash << shift) ^ (GEAR[text.charCodeAt(i) & 0xff] as number);
+      const bit = Math.imul(hash, SPREAD) >>> filterShift;
+      if (((filter[bit >>> 5] as number) >>> (bit & 31)) & 1) this.#compare(text, i + 1 - this.#window, hash, found);
+    }
+  }
+
+  #compare(
+    text: string,
+    offset: number,
+    hash: number,
+    found: (label: T, offset: number, length: number) => void,
+  ): void {
+    if (offset < 0) return;
+    for (const length of this.#lengths.get(hash) ?? []) {
+      if (offset + length > text.length) continue;
+      for (const needle of this.#byHead.get(text.slice(offset, offset + length)) ?? []) {
+        if (text.startsWith(needle.text, offset)) found(needle.label, offset, needle.text.length);
+      }
+    }
+  }
+
+  #add(needle: Needle<T>): void {
+    let hash = 0;
+    for (let i = 0; i < this.#window; i++) hash = (hash << this.#shift) ^ (GEAR[needle.text.charCodeAt(i)] as number);
+    const bit = Math.imul(hash, SPREAD) >>> this.#filterShift;
+    this.#filter[bit >>> 5] = (this.#filter[bit >>> 5] as number) | (1 << (bit & 31));
+    const head = needle.text.slice(0, HEAD_MAX);
+    const lengths = this.#lengths.get(hash);
+    if (lengths === undefined) this.#lengths.set(hash, [head.length]);
+    else if (!lengths.includes(head.length)) lengths.push(head.length);
+    const same = this.#byHead.get(head);
+    if (same === undefined) this.#byHead.set(head, [needle]);
+    else same.push(needle);
+  }
+}

@@ -1,0 +1,109 @@
+/** Reads a repository with git's plumbing commands, whose output does not depend on the user's configuration. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { asError } from "@strongroom/runtime";
+import { LeakScanError } from "../errors.ts";
+import { ByteReader, type Chunks } from "./byte-reader.ts";
+
+const LINE_FEED = 0x0a;
+const SUBMODULE_MODE = "160000";
+
+/** A file that a commit or the index adds or changes. */
+export interface Change {
+  readonly path: string;
+  readonly blob: string;
+  /** Undefined for a new file. */
+  readonly before: string | undefined;
+}
+
+/** One entry of git's raw difference: a commit whose changes follow, a change, or the path of a submodule. */
+type RawEntry = { readonly commit: string } | { readonly change: Change } | { readonly submodule: string };
+
+export class Repository {
+  readonly folder: string;
+  readonly #environment: NodeJS.ProcessEnv;
+
+  /** `folder` is any folder of the repository. */
+  constructor(folder: string, environment: NodeJS.ProcessEnv = process.env) {
+    this.folder = folder;
+    this.#environment = { ...environment, GIT_NO_REPLACE_OBJECTS: "1", GIT_FLUSH: "0" };
+  }
+
+  /** Returns the output of a command. Throws `LeakScanError` with git's reason. */
+  async output(args: readonly string[], input: readonly string[] = []): Promise<string> {
+    return (await text(Readable.from(this.#run(args, input)))).trimEnd();
+  }
+
+  /** Returns the id of the commit that is checked out; undefined before the first commit. */
+  head(): Promise<string | undefined> {
+    return this.output(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"]).catch(() => undefined);
+  }
+
+  /** Yields the entries of `diff-tree` or `diff-index`, without deletions. */
+  async *differences(args: readonly string[], input: readonly string[] = []): AsyncGenerator<RawEntry> {
+    const [command = "", ...rest] = args;
+    const reader = new ByteReader(
+      this.#run([command, "--raw", "-z", "--no-abbrev", "--diff-filter=d", ...rest], input),
+    );
+    for (let field = await reader.until(0); field !== undefined; field = await reader.until(0)) {
+      if (!field.startsWith(":")) {
+        yield { commit: field };
+        continue;
+      }
+      const [, mode, before = "", blob = "", status = ""] = field.split(" ");
+      if (/^[RC]/.test(status)) await reader.until(0);
+      const path = (await reader.until(0)) ?? "";
+      const isFile = /[^0]/.test(before) && !field.startsWith(`:${SUBMODULE_MODE}`);
+      if (mode === SUBMODULE_MODE) yield { submodule: path };
+      else if (/[^0]/.test(blob)) yield { change: { path, blob, before: isFile ? before : undefined } };
+    }
+  }
+
+  /** Calls `visit` with the content of each object in turn, or with undefined if the repository lacks it. */
+  async objects(
+    names: readonly string[],
+    visit: (index: number, content: { readonly bytes: number; readonly chunks: Chunks } | undefined) => Promise<void>,
+  ): Promise<void> {
+    const output = this.#run(["cat-file", "--batch", "--buffer"], names);
+    const reader = new ByteReader(output);
+    try {
+      let index = 0;
+      for (
+        let line = await reader.until(LINE_FEED);
+        line !== undefined;
+        line = await reader.until(LINE_FEED), index++
+      ) {
+        const bytes = Number(/^[\da-f]+ [a-z]+ (\d+)$/.exec(line)?.[1]);
+        if (Number.isNaN(bytes)) {
+          await visit(index, undefined);
+          continue;
+        }
+        await reader.part(bytes, (chunks) => visit(index, { bytes, chunks }));
+        await reader.read(1);
+      }
+    } finally {
+      await output.return();
+    }
+  }
+
+  async *#run(args: readonly string[], input: readonly string[]): AsyncGenerator<Uint8Array, void> {
+    const child = spawn("git", ["-C", this.folder, ...args], { env: this.#environment });
+    try {
+      await once(child, "spawn");
+    } catch (cause) {
+      throw new LeakScanError(`git cannot be started: ${asError(cause).message}`, { cause });
+    }
+    const [closed, reason] = [once(child, "close"), text(child.stderr)];
+    // git may end before it has read its input, and then its exit code tells why.
+    child.stdin.on("error", () => {}).end(input.map((line) => `${line}\n`).join(""));
+    try {
+      yield* child.stdout as AsyncIterable<Uint8Array>;
+      const [code] = (await closed) as [number | null];
+      if (code !== 0) throw new LeakScanError(`git ${args[0]} failed: ${(await reason).trim() || `exit code ${code}`}`);
+    } finally {
+      child.kill();
+    }
+  }
+}

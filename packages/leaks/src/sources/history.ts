@@ -1,0 +1,119 @@
+/**
+ * Scans all commits of a repository: each version of each file, and the messages and authors of commits and tags. It reads
+ * whole objects and no patches, so merges and files that git calls binary need no special case.
+ */
+import { join } from "node:path";
+import type { Finding, Place } from "../finding.ts";
+import { ByteReader, type Chunks } from "./byte-reader.ts";
+import { formatOf, HEAD_BYTES } from "./formats.ts";
+import type { Repository } from "./git.ts";
+import { lineBreaks, type Scan } from "./scan.ts";
+
+/** Larger files are streamed, and scanned whole in each version. */
+const COMPARED_BYTES_MAX = 8 * 1024 * 1024;
+/** The lines around a change that may belong to a new secret. */
+const MARGIN_BYTES = 2048;
+const COMPARED_BLOCK_BYTES = 1024;
+const LINE_FEED = 0x0a;
+
+interface Version {
+  readonly object: string;
+  readonly commit: string;
+  /** The path of a file; for a commit or a tag, a description in parentheses. */
+  readonly path: string;
+  readonly isFile: boolean;
+}
+
+/** Reports each value once for each file, at the first commit that has it there. Throws `LeakScanError`. */
+export async function scanHistory(scan: Scan, repository: Repository): Promise<void> {
+  const { folder } = repository;
+  if ((await repository.output(["rev-parse", "--is-shallow-repository"])) === "true") {
+    scan.omit(folder, "this is a shallow clone, which lacks older commits: run git fetch --unshallow", true);
+  }
+  const prefix = await repository.output(["rev-parse", "--show-cdup"]);
+  const versions = await versionsOf(scan, repository);
+  const reported = new Set<string>();
+  let previous: { readonly path: string; readonly content: Buffer } | undefined;
+  const findingsOf = async (
+    place: Place,
+    { path, isFile }: Version,
+    bytes: number,
+    chunks: Chunks,
+  ): Promise<readonly Finding[]> => {
+    if (bytes > COMPARED_BYTES_MAX) return scan.findingsIn(place, chunks);
+    const content = await new ByteReader(chunks).read(bytes);
+    if (formatOf(content.subarray(0, HEAD_BYTES)) !== "plain") return scan.findingsIn(place, [content]);
+    const [start, end] = isFile && previous?.path === path ? changedRange(previous.content, content) : [0, bytes];
+    previous = { path, content };
+    return scan.findingsInText(place, content.subarray(start, end), () => 1 + lineBreaks(content, 0, start));
+  };
+  await repository.objects(
+    versions.map(({ object }) => object),
+    async (index, content) => {
+      const version = versions[index] as Version;
+      const { path, commit, isFile } = version;
+      const place = { file: isFile ? join(folder, prefix, path) : path, portable: path, commit };
+      if (content === undefined) return scan.omit(place.file, `the repository lacks its version in ${commit}`, true);
+      const found = await findingsOf(place, version, content.bytes, content.chunks);
+      const keyOf = ({ portable, valueId }: Finding): string => `${isFile ? portable : commit}\0${valueId}`;
+      for (const finding of found) if (!reported.has(keyOf(finding))) scan.findings.push(finding);
+      for (const finding of found) reported.add(keyOf(finding));
+      scan.onProgress(versions.length);
+    },
+  );
+}
+
+/** Returns the versions of one file after another, each from its oldest to its newest. */
+async function versionsOf(scan: Scan, repository: Repository): Promise<readonly Version[]> {
+  const lines = async (...args: string[]): Promise<string[]> =>
+    (await repository.output(args)).split("\n").filter(Boolean);
+  // Only the newest stash is a ref, and the others are in its log.
+  const stashes = await lines("rev-list", "--walk-reflogs", "refs/stash", "--").catch(() => []);
+  const commits = await lines("rev-list", "--all", "--topo-order", "--reverse", ...stashes);
+  scan.scanned.commits += commits.length;
+  const byPath = new Map<string, Map<string, Version>>();
+  const submodules = new Set<string>();
+  let commit = "";
+  for await (const entry of repository.differences(
+    ["diff-tree", "--stdin", "-r", "-m", "--root", "--no-renames"],
+    commits,
+  )) {
+    if ("commit" in entry) commit = entry.commit;
+    else if ("submodule" in entry) submodules.add(entry.submodule);
+    else {
+      const { path, blob } = entry.change;
+      const versions = byPath.get(path) ?? new Map<string, Version>();
+      if (!versions.has(blob)) versions.set(blob, { object: blob, commit, path, isFile: true });
+      byPath.set(path, versions);
+    }
+  }
+  for (const path of submodules) scan.omit(path, "a submodule has a history of its own", false);
+  const tags = (await lines("for-each-ref", "--format=%(objecttype) %(objectname)")).filter((line) =>
+    line.startsWith("tag "),
+  );
+  return [
+    ...[...byPath.values()].flatMap((versions) => [...versions.values()]),
+    ...commits.map((object) => ({ object, commit: object, path: "(commit message or author)", isFile: false })),
+    ...tags.map((line) => ({
+      object: line.slice(4),
+      commit: line.slice(4),
+      path: "(tag message or tagger)",
+      isFile: false,
+    })),
+  ];
+}
+
+/** Returns the whole lines of `after` outside of which it equals `before`, with a margin. The rest was scanned before. */
+function changedRange(before: Buffer, after: Buffer): readonly [start: number, end: number] {
+  const block = COMPARED_BLOCK_BYTES;
+  const length = Math.min(before.length, after.length);
+  const isEqual = (inBefore: number, inAfter: number): boolean =>
+    before.compare(after, inAfter, inAfter + block, inBefore, inBefore + block) === 0;
+  let [head, tail] = [0, 0];
+  while (head + block <= length && isEqual(head, head)) head += block;
+  while (head + tail + block <= length && isEqual(before.length - tail - block, after.length - tail - block))
+    tail += block;
+  const start = head <= MARGIN_BYTES ? 0 : after.lastIndexOf(LINE_FEED, head - MARGIN_BYTES) + 1;
+  const end = after.indexOf(LINE_FEED, after.length - tail + MARGIN_BYTES);
+  return [start, end < 0 ? after.length : end];
+}
