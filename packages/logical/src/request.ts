@@ -50,6 +50,8 @@ export interface OtherPaths {
   permission(path: string, capability: Operation | "sudo"): Permission;
   /** The mount that serves `path`, with its rows in the same transaction. Its engine checks nothing of what is written. */
   mountAt(path: string): { readonly mount: MountInfo; readonly storage: LogicalStorage } | undefined;
+  /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */
+  recordRead(path: string): void;
 }
 
 export interface RequestContext {
@@ -74,6 +76,8 @@ export interface RequestContext {
   readonly renderIdentity?: (text: string) => string | undefined;
   /** Returns the version that all members of the cluster support, for rows that older ones do not know. */
   readonly clusterVersion?: () => number;
+  /** The client that the request's token belongs to, or the job that writes. */
+  readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */
   readonly others?: OtherPaths;
 }

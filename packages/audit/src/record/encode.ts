@@ -113,6 +113,7 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   if ((request.wrapTtlSeconds ?? 0) !== 0) parts.push(',"wrap_ttl":', String(request.wrapTtlSeconds));
   const headers = headersJson(request.headers);
   if (headers !== "") parts.push(',"headers":', headers);
+  if (request.via !== undefined) parts.push(',"via":', quote(request.via));
   parts.push("}");
   return parts.join("");
 }

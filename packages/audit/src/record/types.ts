@@ -38,6 +38,8 @@ export interface AuditRequest {
   readonly operation: string;
   /** The path after `/v1/`. */
   readonly path: string;
+  /** For a read that is part of another request, such as a copy: the path of that request. */
+  readonly via?: string;
   /** Empty: the root namespace. */
   readonly namespace: string;
   /** Missing if the request was refused before its namespace was found. */

@@ -54,6 +54,9 @@ export class AuditTrail {
   readonly #incoming: IncomingRequest;
   #recorded: RecordedRequest | undefined;
   #written: Promise<void> | undefined;
+  /** The other paths whose values the request takes, each with its namespace. */
+  #reads: Map<string, RecordedRequest> | undefined;
+  #readsWritten: Promise<void> | undefined;
   /** Set as soon as they are known, for the next record. */
   operation: AuditRequest["operation"];
   place: NamespacedPath | undefined;
@@ -83,6 +86,33 @@ export class AuditTrail {
   }
 
   /**
+   * Records that the request takes the value of another path, as a read with records of its own. A copy or an unwrap
+   * would otherwise be missing among the readers of a secret. Throws `AuditUnavailableError`.
+   */
+  read(path: string, namespace: NamespacedPath["namespace"] | undefined = this.place?.namespace): void {
+    this.#reads ??= new Map();
+    const key = `${namespace?.id} ${path}`;
+    if (this.#reads.has(key)) return;
+    const { body: _, query: __, mount, ...own } = this.#request(this.#table.latest);
+    const read = {
+      ...own,
+      id: `${own.id}.${this.#reads.size + 1}`,
+      operation: "read",
+      mount: mount !== undefined && path.startsWith(mount.point) ? mount : undefined,
+      ...(namespace && { namespace: namespace.path.slice(0, -1), namespaceId: namespace.id }),
+      path,
+      via: own.path,
+    };
+    this.#reads.set(key, this.#log.request(read, this.#who(true)));
+    const written = this.#log.recorded();
+    if (written === this.#readsWritten) return;
+    this.#readsWritten = written;
+    this.#written = Promise.all([this.#written, written]).then(() => undefined);
+    // The request can fail for another reason before it waits for its records.
+    this.#written.catch(() => undefined);
+  }
+
+  /**
    * Resolves when the record of a request that changes something is written. Rejects with `AuditUnavailableError` if that
    * failed.
    */
@@ -97,6 +127,7 @@ export class AuditTrail {
   async response(result: CoreResult, wrap: WrapInfo | undefined, tookEffect: boolean): Promise<void> {
     try {
       this.#recorded ??= this.#log.request(this.#request(this.#table.latest), this.#who(true));
+      for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined);
       this.#log.response(this.#recorded, auditResponse(result, wrap));
       await this.#log.recorded();
     } catch (error) {
@@ -112,6 +143,7 @@ export class AuditTrail {
     const code = thrown instanceof StrongroomError ? thrown.code : "internal";
     try {
       if (this.#recorded !== undefined) {
+        for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message);
         this.#log.response(this.#recorded, undefined, message);
         await this.#log.recorded();
       } else if (this.#log.refusal(this.#request(this.#table.latest), { code, message }, this.#who(false))) {

@@ -31,6 +31,7 @@ import { accessOf } from "../system/system-path.ts";
 import { declaredOf, type EngineTarget, type SystemTarget, type Target, takesPolicy } from "../system/target.ts";
 import { type Bearer, callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
+import { WRAPPING_POLICY } from "../token/policy-names.ts";
 import type { Mode } from "../token/token-store.ts";
 import { Authorization } from "./authorize.ts";
 import { claimUntilMs } from "./engine-effect.ts";
@@ -99,6 +100,7 @@ export class Attempt {
     }
     if (request.engine !== undefined) checkEngine(target, request.engine);
     if (this.#snapshotUse !== undefined) requireSnapshotSupport(target, this.#snapshotUse);
+    if (operation === "read" && target.kind === "engine") this.#recordAlias(target);
     const asked: LogicalRequest = { ...early, operation, body };
     if (context instanceof SystemContext) {
       if (sudo) context.grantSudo();
@@ -111,6 +113,14 @@ export class Attempt {
     }
     await NEXT_STAGE;
     return await this.#handle(target, asked, context);
+  }
+
+  /** Audits a read that reaches a value by another name than the one that an auditor searches for. */
+  #recordAlias(target: EngineTarget): void {
+    const { request, trail } = this.#state;
+    const entry = this.#bearer?.entry;
+    if (target.path !== request.path) trail.read(target.path);
+    else if (entry?.policies[0] === WRAPPING_POLICY) trail.read(entry.path);
   }
 
   /** Checks policies on path and parameters. Throws `PermissionDeniedError`. */
@@ -261,9 +271,14 @@ export class Attempt {
       ? cubbyholeOf(tx, this.#services.namespaceKeys, this.#bearer)
       : mounts.storage(tx, target.engine);
     const generatePassword = (policy: string): string => passwordPolicies.generate(tx, policy, entropy);
-    const others = otherPaths(mounts, tx, this.#mode, () =>
-      policies.aclOf(tx, present(this.#bearer, "a login involves no other paths").entry, this.#mode),
+    const others = otherPaths(
+      mounts,
+      tx,
+      this.#mode,
+      () => policies.aclOf(tx, present(this.#bearer, "a login involves no other paths").entry, this.#mode),
+      (path) => this.#state.trail.read(path),
     );
+    const entry = this.#bearer?.entry;
     const renderIdentity = (text: string): string | undefined =>
       renderFor(identities.of(tx, this.#bearer?.entry.entityId ?? ""), text);
     const context = {
@@ -275,6 +290,7 @@ export class Attempt {
       generatePassword,
       renderIdentity,
       others,
+      client: entry && { displayName: entry.displayName, entityId: entry.entityId },
       clusterVersion: () => clusterVersionOf(tx),
     };
     return prepared === undefined ? context : { ...context, prepared: prepared.value };
@@ -295,6 +311,7 @@ export class Attempt {
       bearer,
       prepared: this.#state.prepared?.value,
       approvals: this.#state.approvals,
+      recordRead: (path, namespace) => this.#state.trail.read(path, namespace),
     });
   }
 

@@ -7,13 +7,20 @@ import { findMount, type Mounts } from "../mounts/mounts.ts";
 import type { Mode } from "../token/token-store.ts";
 
 /** `loadAcl` returns the token's policies. */
-export function otherPaths(mounts: Mounts, tx: Transaction, mode: Mode, loadAcl: () => Acl): OtherPaths {
+export function otherPaths(
+  mounts: Mounts,
+  tx: Transaction,
+  mode: Mode,
+  loadAcl: () => Acl,
+  recordRead: OtherPaths["recordRead"],
+): OtherPaths {
   let loaded: Acl | undefined;
   const acl = (): Acl => {
     loaded ??= loadAcl();
     return loaded;
   };
   return {
+    recordRead,
     permission(path, capability) {
       const granted = acl().capabilities(path);
       if (granted.includes("root")) return "always";

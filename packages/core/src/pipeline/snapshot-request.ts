@@ -121,6 +121,7 @@ function sourceCall(services: CoreServices, tx: Transaction, asked: SnapshotRequ
   if (source?.mount.uuid !== target.mount.uuid || source.match?.route !== target.match?.route) {
     throw invalid("the source of a recovery must be a secret of the same mount");
   }
+  state.trail.read(path);
   const logical: LogicalRequest = { ...call.request, path: source.below };
   return callOf(source.match, logical);
 }

@@ -24,6 +24,8 @@ export class SystemContext implements RequestContext {
   readonly approvals: Approvals | undefined;
   readonly #transaction: Transaction | undefined;
   readonly #bearer: Bearer | undefined;
+  /** Audits that the request takes the value of another path, as a read of that path. */
+  readonly recordRead: (path: string, namespace: Namespace) => void;
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;
@@ -40,6 +42,7 @@ export class SystemContext implements RequestContext {
     readonly bearer?: Bearer | undefined;
     readonly prepared?: unknown;
     readonly approvals?: Approvals | undefined;
+    readonly recordRead?: SystemContext["recordRead"];
   }) {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
@@ -48,6 +51,7 @@ export class SystemContext implements RequestContext {
     this.namespace = parts.namespace;
     this.prepared = parts.prepared;
     this.approvals = parts.approvals;
+    this.recordRead = parts.recordRead ?? noTrail;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }
@@ -134,6 +138,9 @@ export class SystemContext implements RequestContext {
 /** Runs commands of its own until the request's deadline. `revision`: the commit's; undefined without any writes. */
 export type AfterCommit = (commands: Commands, revision: Revision | undefined) => Promise<void>;
 
+const noTrail = (): never => {
+  assert(false, "a path that needs no unsealed node reads no secret");
+};
 const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");
 };

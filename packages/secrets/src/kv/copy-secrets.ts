@@ -77,6 +77,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
         folders === undefined ? target.mount.path + key : `a secret in ${target.mount.path}${folders.target}`;
       throw refused(`${taken} exists already`);
     }
+    others.recordRead(`${context.mount.path}data/${name}`);
     const numbers = numbersWithData(metadata);
     const deleted = numbers.filter((number) => isDeleted(recordOf(metadata, number), nowMs));
     const withheld = new Set(deleted.length === 0 || takesDeleted(others, route) ? [] : deleted);
@@ -88,7 +89,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
       size.add(target.mount.path + key, json.length);
       return { record, json };
     });
-    const history = { kind: "history", key, metadata, versions, shownAs } as const;
+    const history = { kind: "history", key, metadata, versions, shownAs, how: kind } as const;
     const stored = present(storeVersions(context, target, history), "the name of a copy is free");
     written.push(changeOf({ name: key, operation: "data-write", before: undefined, after: stored.metadata }, nowMs));
     if (kind === "move") {

@@ -28,6 +28,7 @@ const METADATA: KeyMetadata = {
   casRequired: true,
   deleteVersionAfterSeconds: 12_345,
   customMetadata: utf8('{"a":"b"}'),
+  authors: new Uint8Array(0),
   versions: new VersionTable(6, new Uint8Array(0))
     .append({ createdMs: 0x1000000, deletedMs: 0, destroyed: true })
     .append({ createdMs: 0x1000001, deletedMs: 0x1000002, destroyed: false }),
@@ -58,7 +59,7 @@ describe("the row of a secret's metadata", () => {
   });
 
   it("in an unknown format fails an assertion", () => {
-    expect(() => decodeKeyMetadata(fromHex(`02${VECTOR.slice(2)}`))).toThrow(AssertionError);
+    expect(() => decodeKeyMetadata(fromHex(`03${VECTOR.slice(2)}`))).toThrow(AssertionError);
   });
 });
 

@@ -1,9 +1,10 @@
 /**
- * A secret's metadata without its data, and its row: format (1), cas_required, created and updated (u48), current and
+ * A secret's metadata without its data, and its row: format (1 or 2), cas_required, created and updated (u48), current and
  * oldest version (u48), max_versions (u32), delete_version_after in seconds (u48), custom metadata (u32 length, JSON,
- * or nothing), and the table of versions to the row's end.
+ * or nothing), in format 2 the authors (u32 length), and the table of versions to the row's end.
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
+import { NO_AUTHORS } from "./version-authors.ts";
 import { VersionTable } from "./version-table.ts";
 
 export interface KeyMetadata {
@@ -21,10 +22,13 @@ export interface KeyMetadata {
   readonly deleteVersionAfterSeconds: number;
   /** A JSON object of strings in the client's own bytes, or empty. */
   readonly customMetadata: Uint8Array;
+  /** The encoded authors of the versions, or empty. */
+  readonly authors: Uint8Array;
   readonly versions: VersionTable;
 }
 
 const FORMAT = 1;
+const FORMAT_WITH_AUTHORS = 2;
 /** The size of a row without custom metadata and versions. */
 const HEAD_BYTES = 40;
 
@@ -38,14 +42,16 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
     casRequired: false,
     deleteVersionAfterSeconds: 0,
     customMetadata: new Uint8Array(0),
+    authors: NO_AUTHORS,
     versions: VersionTable.EMPTY,
   };
 }
 
 /** Returns a new buffer. */
 export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
-  return new ByteWriter(HEAD_BYTES + metadata.customMetadata.length + metadata.versions.records.length)
-    .u8(FORMAT)
+  const { customMetadata, authors, versions } = metadata;
+  const writer = new ByteWriter(HEAD_BYTES + customMetadata.length + 4 + authors.length + versions.records.length)
+    .u8(authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS)
     .u8(metadata.casRequired ? 1 : 0)
     .u48(metadata.createdMs)
     .u48(metadata.updatedMs)
@@ -53,15 +59,16 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
     .u48(metadata.oldestVersion)
     .u32(metadata.maxVersions)
     .u48(metadata.deleteVersionAfterSeconds)
-    .bytes(metadata.customMetadata)
-    .raw(metadata.versions.records)
-    .view();
+    .bytes(customMetadata);
+  if (authors.length > 0) writer.bytes(authors);
+  return writer.raw(versions.records).view();
 }
 
 /** The result refers to `row`. */
 export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const reader = new ByteReader(row);
-  assert(reader.u8() === FORMAT, "the metadata of a secret has an unknown format");
+  const format = reader.u8();
+  assert(format === FORMAT || format === FORMAT_WITH_AUTHORS, "the metadata of a secret has an unknown format");
   const casRequired = reader.u8() === 1;
   const createdMs = reader.u48();
   const updatedMs = reader.u48();
@@ -70,6 +77,7 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const maxVersions = reader.u32();
   const deleteVersionAfterSeconds = reader.u48();
   const customMetadata = reader.bytes();
+  const authors = format === FORMAT ? NO_AUTHORS : reader.bytes();
   const versions = VersionTable.ending(currentVersion, reader.raw(reader.remaining));
   return {
     createdMs,
@@ -80,6 +88,7 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
     casRequired,
     deleteVersionAfterSeconds,
     customMetadata,
+    authors,
     versions,
   };
 }

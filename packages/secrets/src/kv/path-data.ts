@@ -92,7 +92,7 @@ function recover(past: RequestContext, source: DataFields) {
     // A copy gets none of them, since the token may not be allowed to read the original's metadata.
     const settings = key === savedKey && { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata };
     const metadata = KvRows.of(context).metadata(key) ?? { ...newKeyMetadata(context.nowMs), ...settings };
-    return writeVersion(context, { key, json, metadata, operation: "data-write" });
+    return writeVersion(context, { key, json, metadata, operation: "data-write", how: "recover" });
   };
 }
 

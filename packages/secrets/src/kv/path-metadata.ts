@@ -20,6 +20,7 @@ import { KvRows } from "./kv-rows.ts";
 import { customMetadataReply, versionTimes } from "./replies.ts";
 import { checkMaxVersions } from "./retention.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { createdBy, decodeAuthors } from "./version-authors.ts";
 
 const fields = {
   path: PATH_FIELD,
@@ -68,9 +69,11 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
   const metadata = key === undefined ? undefined : KvRows.of(context).metadata(key);
   if (metadata === undefined) return { kind: "not-found" };
   const versions = new Map<string, JsonValue>();
+  const authors = decodeAuthors(metadata.authors);
   for (const number of metadata.versions.versions()) {
     const version = metadata.versions.get(number);
-    if (version !== undefined) versions.set(String(number), versionTimes(version));
+    if (version !== undefined)
+      versions.set(String(number), { ...createdBy(authors, number), ...versionTimes(version) });
   }
   return {
     kind: "data",

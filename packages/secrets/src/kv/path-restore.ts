@@ -49,7 +49,7 @@ export const pathRestore: PathDefinition = definePath({
           deleteVersionAfterSeconds: given.get("delete_version_after"),
           customMetadata: custom === undefined ? new Uint8Array(0) : replaceCustomMetadata(custom),
         };
-        const stored = storeVersions(context, context, { kind: "history", key, metadata, versions });
+        const stored = storeVersions(context, context, { kind: "history", key, metadata, versions, how: "restore" });
         if (stored === undefined) {
           throw refused(`${context.mount.path}${key} exists already`);
         }

@@ -19,7 +19,7 @@ export const pathRotate: PathDefinition = definePath({
           kind: "effect",
           async run(work) {
             // A rotation that another request completes meanwhile counts.
-            await rotateSecret(work, name, ({ version }) => version === before.version);
+            await rotateSecret(work, name, ({ version }) => version === before.version, context.client);
             const after = await work.read((storage) => requireRotation(storage, name));
             const due = formatTimestamp(dueMsOf(after, undefined));
             return { kind: "data", data: { due_time: due, version: after.version } };

@@ -26,7 +26,9 @@ import { callWebhook, WebhookError } from "./rotation-webhook.ts";
 import { checkSize } from "./size.ts";
 import { type NewVersion, writeVersion } from "./write-version.ts";
 
-type Writer = Pick<RequestContext, "storage" | "mount" | "nowMs">;
+type Writer = Pick<RequestContext, "storage" | "mount" | "nowMs" | "client">;
+
+const SCHEDULER = { displayName: "rotation", entityId: "" };
 
 /** The rotation of a deleted secret looks this often whether the secret is back. */
 const DELETED_CHECK_MS = 3_600_000;
@@ -73,10 +75,11 @@ export async function rotateSecret(
   work: EngineTransactions,
   name: string,
   isWanted: (row: RotationRow, storage: LogicalStorage) => boolean,
+  client: Writer["client"] = SCHEDULER,
 ): Promise<void> {
   const seen = await work.read((storage) => ROTATIONS.read(storage, name));
   if (seen === undefined) return;
-  const writer = (storage: LogicalStorage): Writer => ({ storage, mount: work.mount, nowMs: work.nowMs() });
+  const writer = (storage: LogicalStorage): Writer => ({ storage, mount: work.mount, nowMs: work.nowMs(), client });
   const begins = (row: RotationRow | undefined, storage: LogicalStorage): row is RotationRow => {
     if (row === undefined || !isWanted(row, storage)) return false;
     if (row.key !== "" && row.passwordPolicy === seen.passwordPolicy && !row.webhook === !seen.webhook) return true;
@@ -90,7 +93,7 @@ export async function rotateSecret(
         if (begins(row, storage)) storeValue(writer(storage), name, row, value);
       });
     }
-    await rotatePassword(work, throughWebhook(work, name), {
+    await rotatePassword(work, throughWebhook(work, name, client), {
       password: value,
       isWanted: (row, storage) => {
         if (!begins(row, storage)) return false;
@@ -118,7 +121,7 @@ async function newValue(work: EngineTransactions, { passwordPolicy }: RotationRo
   return passwordPolicy === "" ? randomPassword(work.entropy) : work.generatePassword(passwordPolicy);
 }
 
-function throughWebhook(work: EngineTransactions, name: string): Rotatable<RotationRow> {
+function throughWebhook(work: EngineTransactions, name: string, client: Writer["client"]): Rotatable<RotationRow> {
   const { mount } = work;
   const newId = `msg_${toHex(work.entropy.bytes(16))}`;
   let mayBeApplied = false;
@@ -133,7 +136,7 @@ function throughWebhook(work: EngineTransactions, name: string): Rotatable<Rotat
       ROTATIONS.write(storage, name, { ...row, busyUntilMs, pending: value === undefined ? undefined : { value, id } });
     },
     confirm: (storage, row, { password, busyUntilMs, nowMs }) =>
-      storeValue({ storage, mount, nowMs }, name, { ...row, busyUntilMs }, password),
+      storeValue({ storage, mount, nowMs, client }, name, { ...row, busyUntilMs }, password),
     async set({ webhook, key, pending }, value, wait) {
       const call = { id: pending?.id ?? newId, nowMs: work.nowMs(), body: { path: mount.path + name, key, value } };
       await callWebhook(present(webhook, "the claim has checked the webhook"), call, wait).catch((error: unknown) => {
@@ -161,7 +164,7 @@ function versionWith(context: Writer, name: string, { key }: RotationRow, value:
     throw refused("the current version of the secret is deleted or destroyed: undelete it, or write a new one");
   }
   const json = mergePatch(rows.document(name, current), parseJson(encodeJson(new Map([[key, value]]))).root);
-  return { key: name, json, metadata, operation: "data-patch" };
+  return { key: name, json, metadata, operation: "data-patch", how: "rotate" };
 }
 
 function recordError(work: EngineTransactions, name: string, error: string): Promise<void> {

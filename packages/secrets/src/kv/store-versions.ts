@@ -7,9 +7,10 @@ import { requireCapability } from "./capabilities.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { deletionTimeMs, historyKept, versionsKept } from "./retention.ts";
+import { authorOf, NO_AUTHORS, type WriteOperation, withAuthor } from "./version-authors.ts";
 import { type VersionMetadata, VersionTable } from "./version-table.ts";
 
-type Writer = Pick<RequestContext, "others" | "nowMs">;
+type Writer = Pick<RequestContext, "others" | "nowMs" | "client" | "clusterVersion">;
 type Mounted = Pick<RequestContext, "mount" | "storage">;
 
 export interface StoredVersion {
@@ -25,6 +26,7 @@ interface NextVersion {
   /** The metadata before the write. */
   readonly metadata: KeyMetadata;
   readonly json: Uint8Array;
+  readonly how: WriteOperation;
 }
 
 /** A new secret with its settings and earlier versions, written through another endpoint. */
@@ -34,6 +36,8 @@ interface History {
   /** The secret's settings and times. Its `currentVersion` is the number of the last of `versions`. */
   readonly metadata: KeyMetadata;
   readonly versions: readonly StoredVersion[];
+  /** Moved versions keep the authors that `metadata` names. */
+  readonly how: WriteOperation | "move";
   /** Stands for `key` in errors, if the client did not send that name. */
   readonly shownAs?: string | undefined;
 }
@@ -52,18 +56,17 @@ export interface Stored {
  */
 export function storeVersions(context: Writer, target: Mounted, write: NextVersion): Stored;
 export function storeVersions(context: Writer, target: Mounted, write: History): Stored | undefined;
-export function storeVersions(
-  { others, nowMs }: Writer,
-  target: Mounted,
-  write: History | NextVersion,
-): Stored | undefined {
+export function storeVersions(context: Writer, target: Mounted, write: History | NextVersion): Stored | undefined {
+  const { others, nowMs } = context;
   const { key, metadata } = write;
   const rows = KvRows.of(target);
   const config = rows.config();
   const deletedMs = deletionTimeMs(config, metadata, nowMs);
   if (write.kind === "next") {
     const version = { record: { createdMs: nowMs, deletedMs, destroyed: false }, json: write.json };
-    return append(rows, key, { ...metadata, updatedMs: nowMs }, [version], versionsKept(config, metadata));
+    const range = { firstVersion: metadata.currentVersion + 1, oldestVersion: metadata.versions.first };
+    const authors = withAuthor(metadata.authors, authorOf(context, write.how), range);
+    return append(rows, key, { ...metadata, updatedMs: nowMs, authors }, [version], versionsKept(config, metadata));
   }
   if (others !== undefined) requireCreate(others, target, write);
   if (rows.metadata(key) !== undefined) return undefined;
@@ -76,7 +79,16 @@ export function storeVersions(
     outlives(one) ? { ...one, record: { ...one.record, deletedMs } } : one,
   );
   const before = metadata.currentVersion - versions.length;
-  const empty = { ...metadata, currentVersion: before, versions: new VersionTable(before + 1, new Uint8Array(0)) };
+  const authors =
+    write.how === "move"
+      ? metadata.authors
+      : withAuthor(NO_AUTHORS, authorOf(context, write.how), { firstVersion: before + 1, oldestVersion: 0 });
+  const empty = {
+    ...metadata,
+    authors,
+    currentVersion: before,
+    versions: new VersionTable(before + 1, new Uint8Array(0)),
+  };
   const kept = historyKept(config, metadata);
   return {
     ...append(rows, key, empty, versions, kept),

@@ -12,6 +12,7 @@ import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { versionReply } from "./replies.ts";
 import { storeVersions } from "./store-versions.ts";
+import type { WriteOperation } from "./version-authors.ts";
 
 /**
  * Check-and-set: `options.cas` must be the number of the current version, deleted or not, or 0 for a secret without
@@ -40,14 +41,17 @@ export interface NewVersion {
   /** Before the write. */
   readonly metadata: KeyMetadata;
   readonly operation: "data-write" | "data-patch";
+  /** The operation that `created_by` shows, if it is no plain write or patch. */
+  readonly how?: WriteOperation;
 }
 
 /** Writes the version, announces it, and returns the response. */
 export function writeVersion(
-  context: Pick<RequestContext, "storage" | "mount" | "nowMs">,
-  { key, json, metadata, operation }: NewVersion,
+  context: Pick<RequestContext, "storage" | "mount" | "nowMs" | "client" | "clusterVersion">,
+  { key, json, metadata, operation, how }: NewVersion,
 ): LogicalResponse {
-  const after = storeVersions(context, context, { kind: "next", key, metadata, json }).metadata;
+  const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
+  const after = storeVersions(context, context, { kind: "next", key, metadata, json, how: how ?? plain }).metadata;
   announce(context, { name: key, operation, before: metadata, after });
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");
   return { kind: "data", data: versionReply(after, after.currentVersion, record) };

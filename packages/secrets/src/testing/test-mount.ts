@@ -50,6 +50,7 @@ export class TestMount {
   renderIdentity: (text: string) => string | undefined = () => undefined;
   /** The owner of the requests' token; none by default. */
   caller: Caller | undefined;
+  client: RequestContext["client"];
   protected options: ReadonlyMap<string, string>;
   protected backend: Backend;
 
@@ -94,6 +95,7 @@ export class TestMount {
       clusterVersion: () => this.clusterVersion,
       generatePassword: this.generatePassword,
       renderIdentity: this.renderIdentity,
+      client: this.client,
     };
     const request = testRequest({
       operation: OPERATIONS[verb] ?? "read",

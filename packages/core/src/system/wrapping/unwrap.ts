@@ -16,6 +16,7 @@ export function unwrapPath({ wrapper }: CoreServices): SystemPath {
         summary: "Unwrap a response.",
         handler: (context, fields) => {
           const found = wrapper.find(context.transaction, presentedToken(context, fields.get("token")), context.nowMs);
+          context.recordRead(found.creationPath, found.namespace);
           return { kind: "data", data: new RawJson(wrapper.unwrap(context.transaction, found)) };
         },
       },

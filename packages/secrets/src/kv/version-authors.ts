@@ -1,0 +1,78 @@
+/**
+ * The clients that wrote the versions of a secret. Consecutive versions of one author share an entry, the newest first:
+ * its first version (u48), then actor, entity id and operation (u32 length and UTF-8 each). They stay bytes, so that
+ * reading a secret does not decode them.
+ */
+import type { RequestContext } from "@strongroom/logical";
+import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
+import { hasVersion8 } from "../common/version.ts";
+
+export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore";
+
+export interface Author {
+  /** The display name of the token, or the name of a job. */
+  readonly actor: string;
+  readonly entityId: string;
+  readonly operation: string;
+}
+
+export interface AuthorRun extends Author {
+  readonly firstVersion: number;
+}
+
+export const NO_AUTHORS: Uint8Array = new Uint8Array(0);
+
+/** Keeps the row of a secret with the most versions below the limit of a row. */
+const ACTOR_BYTES_MAX = 128;
+
+/** Returns undefined while a member could not read the row. */
+export function authorOf(
+  context: Pick<RequestContext, "client" | "clusterVersion">,
+  operation: WriteOperation,
+): Author | undefined {
+  const { client } = context;
+  if (client === undefined || !hasVersion8(context)) return undefined;
+  return { actor: shortened(client.displayName), entityId: client.entityId, operation };
+}
+
+/** Adds the author of the versions from `firstVersion` on, and forgets the authors of those below `oldestVersion`. */
+export function withAuthor(
+  authors: Uint8Array,
+  author: Author | undefined,
+  { firstVersion, oldestVersion }: { readonly firstVersion: number; readonly oldestVersion: number },
+): Uint8Array {
+  if (author === undefined && authors.length === 0) return authors;
+  const { actor, entityId, operation } = author ?? { actor: "", entityId: "", operation: "" };
+  const runs = decodeAuthors(authors);
+  const [newest] = runs;
+  if (newest?.actor !== actor || newest.entityId !== entityId || newest.operation !== operation)
+    runs.unshift({ firstVersion, actor, entityId, operation });
+  const writer = new ByteWriter();
+  for (const run of runs) {
+    writer.u48(run.firstVersion).bytes(utf8(run.actor)).bytes(utf8(run.entityId)).bytes(utf8(run.operation));
+    if (run.firstVersion <= oldestVersion) break;
+  }
+  return writer.view();
+}
+
+export function decodeAuthors(authors: Uint8Array): AuthorRun[] {
+  const runs: AuthorRun[] = [];
+  const reader = new ByteReader(authors);
+  const text = (): string => fromUtf8(reader.bytes());
+  while (reader.remaining > 0)
+    runs.push({ firstVersion: reader.u48(), actor: text(), entityId: text(), operation: text() });
+  return runs;
+}
+
+/** Returns the member `created_by` of a version, or no member if its author is unknown. */
+export function createdBy(runs: readonly AuthorRun[], version: number): Record<string, Record<string, string>> {
+  const run = runs.find(({ firstVersion }) => firstVersion <= version);
+  if (run === undefined || run.operation === "") return {};
+  const { actor, entityId, operation } = run;
+  return { created_by: { actor, ...(entityId !== "" && { entity_id: entityId }), operation } };
+}
+
+function shortened(name: string): string {
+  if (name.length * 3 <= ACTOR_BYTES_MAX) return name;
+  return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(ACTOR_BYTES_MAX)).read);
+}
