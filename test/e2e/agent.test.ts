@@ -103,6 +103,16 @@ describe("templates", OPTIONS, () => {
     expect(existsSync(scene.path("denied"))).toBe(false);
   });
 
+  it("end the agent with exit_on_retry_failure, unless they have error_fatal = false", async (context) => {
+    const scene = await world.scene(context);
+    const head = `${scene.login()}template_config { exit_on_retry_failure = true }\n`;
+    const mistake = '{{ index "a" 5 }}';
+    expect(await scene.start(head + template("out", mistake)).exited).toBe(1);
+    const agent = scene.start(head + template("out", mistake, "error_fatal = false"));
+    await agent.until(() => agent.log.includes("attempt=3"));
+    expect(await agent.stop()).toBe(0);
+  });
+
   it("run one command after a certificate and its key are both written, and keep them at a restart", async (context) => {
     const scene = await world.scene(context);
     await world.server.ask("POST", "sys/mounts/pki", { type: "pki" });
@@ -285,7 +295,7 @@ describe("auto_auth", OPTIONS, () => {
     expect(await agent.stop()).toBe(0);
   });
 
-  it("logs in with jwt in a namespace, and exits on a refusal with exit_on_err", async (context) => {
+  it("logs in with each new jwt in a namespace, and exits on a refusal with exit_on_err", async (context) => {
     const scene = await world.scene(context);
     const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
     const { name } = scene;
@@ -305,21 +315,23 @@ describe("auto_auth", OPTIONS, () => {
       bound_subject: "job",
       token_policies: "app",
     });
-    const signed = [
-      { alg: "RS256" },
-      { sub: "job", iat: Math.floor(Date.now() / 1000), exp: Math.floor(Date.now() / 1000) + 600 },
-    ]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
-      .join(".");
-    writeFileSync(
-      scene.path("jwt"),
-      `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}`,
-    );
+    const writeJwt = (jti: string): void => {
+      const iat = Math.floor(Date.now() / 1000);
+      const signed = [{ alg: "RS256" }, { sub: "job", jti, iat, exp: iat + 600 }]
+        .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+        .join(".");
+      const signature = sign("sha256", Buffer.from(signed), privateKey).toString("base64url");
+      writeFileSync(scene.path("jwt"), `${signed}.${signature}`);
+    };
+    writeJwt("first");
     const method = `method "jwt" {\n mount_path = "auth/ci"\n namespace = "${name}"\n exit_on_err = true\n config = { path = "jwt", role = "app" }\n}`;
     const config =
-      scene.login("", { method }) + template("out", '{{ with secret "kv/app" }}{{ .Data.value }}{{ end }}');
+      scene.login("enable_reauth_on_new_credentials = true", { method }) +
+      template("out", '{{ with secret "kv/app" }}{{ .Data.value }}{{ end }}');
     const agent = await scene.start(config).ready();
     expect(agent.read("out")).toBe("of the tenant");
+    writeJwt("second");
+    await agent.until(() => agent.log.split("authentication successful").length === 3);
     await agent.stop();
     const again = scene.start(config);
     expect(await again.exited).toBe(1);

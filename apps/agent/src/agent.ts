@@ -11,7 +11,7 @@ import type { Parts } from "./parts.ts";
 import type { Listeners } from "./proxy/listeners.ts";
 import type { Targets } from "./targets/targets.ts";
 
-const KEY_CHECK_MS = 5000;
+const FILE_CHECK_MS = 5000;
 const NOT_STARTED = { hasLoggedIn: false, authenticated: false, error: undefined, sinks: [] };
 
 export class Agent {
@@ -74,7 +74,10 @@ export class Agent {
     this.#listeners?.start(this.#autoAuth.delivery);
     this.#targets?.start(this.#autoAuth.delivery);
     // The timer also keeps the process alive after a wrapped login, which leaves nothing else to do.
-    this.#stopTicking = parts.timers.every(KEY_CHECK_MS, () => this.#followKey(cache));
+    this.#stopTicking = parts.timers.every(FILE_CHECK_MS, () => {
+      this.#followKey(cache);
+      this.#autoAuth?.followCredential();
+    });
     parts.logger.info(`the ${this.#program} has started`, { addresses: config.cluster.addresses.join(",") });
     this.#review();
   }

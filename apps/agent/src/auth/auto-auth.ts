@@ -8,7 +8,7 @@ import { AgentError } from "../errors.ts";
 import type { LoginStatus } from "../health.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
-import { loginMethodOf } from "./login-method.ts";
+import { credentialChanges, loginMethodOf } from "./login-method.ts";
 import { Sink } from "./sink.ts";
 import { followTls } from "./tls-material.ts";
 import { wrappedLogin } from "./wrapping.ts";
@@ -26,6 +26,7 @@ export class AutoAuth {
   readonly #parts: AutoAuthParts;
   readonly #sinks: readonly Sink[];
   readonly #stop = new AbortController();
+  readonly #hasNewCredential: (() => boolean) | undefined;
   #hasLoggedIn = false;
   #wrappedLoginError: Error | undefined;
 
@@ -39,6 +40,9 @@ export class AutoAuth {
     this.#config = config;
     this.#parts = parts;
     this.#sinks = (autoAuth?.sinks ?? []).map((sink) => new Sink(sink, parts));
+    this.#hasNewCredential = autoAuth?.followsCredentials
+      ? credentialChanges(autoAuth.method, config.cluster)
+      : undefined;
     this.delivery = new Delivery(
       {
         connection: connectionOf(config, parts),
@@ -71,6 +75,11 @@ export class AutoAuth {
       error: loginError ?? this.#wrappedLoginError,
       sinks: this.#sinks.map((sink) => sink.status),
     };
+  }
+
+  /** Applies `enable_reauth_on_new_credentials`: logs in again if the credential has changed since the last call. */
+  followCredential(): void {
+    if (this.#hasNewCredential?.() === true) this.delivery.logInAgain();
   }
 
   close({ revoke }: { readonly revoke: boolean }): Promise<void> {

@@ -1,6 +1,7 @@
 /** Turns the `method` block into a login of `delivery`. */
 import { readFileSync } from "node:fs";
 import { auth, awsLogin, type LoginMethod } from "@strongroom/delivery";
+import type { ClusterConfig } from "../config/agent-config.ts";
 import type { AutoAuthConfig, Environment, MethodConfig } from "../config/auto-auth-config.ts";
 
 /**
@@ -13,7 +14,7 @@ export function loginMethodOf({ method, sinks }: AutoAuthConfig, environment: En
   const sink = sinks.find(({ wrapTtlSeconds, encryption }) => wrapTtlSeconds === undefined && encryption === undefined);
   const usesUp = "removesFile" in credentials && credentials.removesFile;
   if (!usesUp || sink === undefined || method.wrapTtlSeconds !== undefined) return login;
-  let left = tokenIn(sink.path);
+  let left = textIn(sink.path);
   return async (tools) => {
     const token = left;
     left = undefined;
@@ -23,6 +24,22 @@ export function loginMethodOf({ method, sinks }: AutoAuthConfig, environment: En
       if (token === undefined) throw error;
       return { token };
     }
+  };
+}
+
+/**
+ * Returns a function that tells whether the method's JWT or certificate has been replaced since its last call. A missing
+ * file is no replacement, since a login may have removed it.
+ */
+export function credentialChanges({ credentials }: MethodConfig, cluster: ClusterConfig): () => boolean {
+  const certificate = credentials.type === "cert" ? (credentials.clientCert ?? cluster.clientCert) : undefined;
+  const file = credentials.type === "jwt" ? credentials.file : certificate;
+  if (file === undefined) return () => false;
+  let known = textIn(file);
+  return () => {
+    const previous = known;
+    known = textIn(file) ?? known;
+    return known !== previous;
   };
 }
 
@@ -49,7 +66,7 @@ function methodOf({ credentials, mount }: MethodConfig, environment: Environment
   }
 }
 
-function tokenIn(path: string): string | undefined {
+function textIn(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8").trim() || undefined;
   } catch {

@@ -68,9 +68,32 @@ describe("parseAgentConfig", () => {
     ['template { contents = "x", destination = "b", perms = 644 }', /perms must be a file mode/],
     ['listener "tcp" { address = "127.0.0.1:1" }', /needs tls_cert_file/],
     ['env_template "A" { contents = "x" }', /env_template needs exec/],
+    ['telemetry {\n statsd_address = "127.0.0.1:8125" }', /line 2, .*statsd_address is not supported/],
+    ["template_config {\n lease_renewal_threshold = 0.5 }", /line 2, .*lease_renewal_threshold must be from/],
+    ['listener "tcp" {\n tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA" }', /line 2, .*"TLS_RSA_WITH_RC4_128_SHA"/],
     [TEMPLATE, /written by two blocks/],
   ])("refuses %j", (source, message) => {
     expect(() => parse([LOGIN, TEMPLATE, source])).toThrow(message);
+  });
+
+  it("only warns of settings whose purpose is met", () => {
+    const settings = 'template_config { lease_renewal_threshold = 0.9 }\ntelemetry { statsd_address = "" }';
+    expect(parse([LOGIN, TEMPLATE, settings]).warnings).toHaveLength(2);
+  });
+
+  it("refuses to follow the credentials of aws", () => {
+    const source = 'auto_auth { method "aws" { config = { role = "a" } }\n enable_reauth_on_new_credentials = true }';
+    expect(() => parse([source, TEMPLATE])).toThrow(/line 2, .*enable_reauth_on_new_credentials is not supported/);
+  });
+
+  it.each([
+    ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "ECDHE-RSA-AES128-GCM-SHA256"],
+    ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "ECDHE-ECDSA-CHACHA20-POLY1305"],
+    ["TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256", "ECDHE-RSA-CHACHA20-POLY1305"],
+    ["TLS_AES_128_GCM_SHA256, TLS_RSA_WITH_AES_256_CBC_SHA", "AES256-SHA"],
+  ])("translates the cipher suites %s", (names, first) => {
+    const source = `listener "tcp" { tls_cert_file = "c", tls_key_file = "k", tls_cipher_suites = "${names}" }`;
+    expect(parse(source).listeners[0]?.tls?.ciphers?.split(":")[0]).toBe(first);
   });
 
   it("names the line of a method that it lacks, and refuses templates for the proxy", () => {

@@ -104,6 +104,9 @@ export interface ConfigContext {
 
 const DEFAULT_RETRIES = 12;
 const TELEMETRY_WITHOUT_SINK = new Set(["prometheus_retention_time", "disable_hostname", "enable_hostname_label"]);
+/** Each of these keys makes Vault's agent send its metrics to another system. */
+const TELEMETRY_SINK =
+  /^(?:statsd_address|statsite_address|dogstatsd_addr|circonus_(?:api_token|submission_url)|stackdriver_project_id)$/;
 
 /** Parses HCL or JSON. Throws `ConfigError` with the file and the line. */
 export function parseAgentConfig(
@@ -142,9 +145,13 @@ function readRoot(root: Section, { program, overrides, environment }: ConfigCont
     readyFile: root.text("ready_file"),
     log: readLog(root, overrides, program),
   };
-  for (const { key, at } of root.sections("telemetry").flatMap((telemetry) => telemetry.entries)) {
+  for (const { key, value, at } of root.sections("telemetry").flatMap((telemetry) => telemetry.entries)) {
     if (TELEMETRY_WITHOUT_SINK.has(key)) continue;
-    root.warn(at, `${key} in telemetry has no effect: scrape /${program}/v1/metrics?format=prometheus`);
+    const advice = `scrape /${program}/v1/metrics?format=prometheus`;
+    if (TELEMETRY_SINK.test(key) && !(value.kind === "string" && value.value === "")) {
+      throw new ConfigError(`${key} is not supported: ${advice}`, at);
+    }
+    root.warn(at, `${key} in telemetry has no effect: ${advice}`);
   }
   const connections = "idle connections close after 4 s";
   root.ignore({ disable_idle_connections: connections, disable_keep_alives: connections });

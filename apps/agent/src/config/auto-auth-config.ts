@@ -68,6 +68,8 @@ export interface AutoAuthConfig {
   readonly method: MethodConfig;
   readonly sinks: readonly SinkConfig[];
   readonly revokesOnShutdown: boolean;
+  /** True if a replaced JWT or client certificate causes a login at once. */
+  readonly followsCredentials: boolean;
 }
 
 export const SERVICE_ACCOUNT_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token";
@@ -81,8 +83,12 @@ export function readAutoAuth(section: Section, environment: Environment): AutoAu
   if (method.wrapTtlSeconds !== undefined && (sinks.length !== 1 || sinks[0]?.wrapTtlSeconds !== undefined)) {
     section.fail("needs exactly one sink, without wrap_ttl, because its method has wrap_ttl");
   }
-  section.ignore({ enable_reauth_on_new_credentials: "each login reads the credentials again" });
-  return { method, sinks, revokesOnShutdown: section.boolean("revoke_on_shutdown") ?? false };
+  const at = section.at("enable_reauth_on_new_credentials");
+  const followsCredentials = section.boolean("enable_reauth_on_new_credentials") ?? false;
+  if (followsCredentials && (method.credentials.type === "aws" || method.wrapTtlSeconds !== undefined)) {
+    throw new ConfigError("enable_reauth_on_new_credentials is not supported with aws or a method's wrap_ttl", at);
+  }
+  return { method, sinks, followsCredentials, revokesOnShutdown: section.boolean("revoke_on_shutdown") ?? false };
 }
 
 function readMethod(section: Section, type: string): MethodConfig {

@@ -1,4 +1,5 @@
 /** The blocks `listener`, `api_proxy` and `cache`. */
+import { getCiphers } from "node:tls";
 import { ConfigError } from "@strongroom/hcl/config";
 import { SERVICE_ACCOUNT_TOKEN } from "./auto-auth-config.ts";
 import type { Section } from "./section.ts";
@@ -8,6 +9,8 @@ export interface ListenerTls {
   readonly keyFile: string;
   readonly minVersion: "TLSv1.2" | "TLSv1.3";
   readonly maxVersion: "TLSv1.2" | "TLSv1.3";
+  /** The suites of TLS 1.2 as a list for OpenSSL. */
+  readonly ciphers: string | undefined;
   readonly clientCaFile: string | undefined;
   readonly requiresClientCert: boolean;
 }
@@ -56,6 +59,7 @@ export interface CacheConfig {
 
 const REQUEST_BYTES = { default: 32 * 2 ** 20, max: 2 ** 30 } as const;
 const TLS_VERSIONS = ["tls10", "tls11", "tls12", "tls13"] as const;
+const TLS13_SUITES = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256"];
 
 export function readListener(section: Section, type: string): ListenerConfig {
   if (type !== "tcp" && type !== "unix") section.fail('is not supported: use "tcp" or "unix"');
@@ -146,14 +150,33 @@ function readTls(section: Section, type: "tcp" | "unix"): ListenerTls | undefine
   const settings = {
     minVersion: section.choice("tls_min_version", TLS_VERSIONS) === "tls13" ? "TLSv1.3" : "TLSv1.2",
     maxVersion: (section.choice("tls_max_version", TLS_VERSIONS) ?? "tls13") === "tls13" ? "TLSv1.3" : "TLSv1.2",
+    ciphers: readCipherSuites(section),
     clientCaFile: section.text("tls_client_ca_file"),
   } as const;
   section.skip("tls_disable_client_certs", "tls_prefer_server_cipher_suites");
-  section.ignore({ tls_cipher_suites: "the listener offers the suites of Node" });
   if (disabled && requiresClientCert) section.fail("disables TLS and requires client certificates: remove one");
   if (disabled) return undefined;
   if (certFile === undefined || keyFile === undefined) {
     section.fail("needs tls_cert_file and tls_key_file, or tls_disable = true");
   }
   return { certFile, keyFile, requiresClientCert, ...settings };
+}
+
+/** Translates IANA's names to OpenSSL's. As in Vault, the list does not limit TLS 1.3. */
+function readCipherSuites(section: Section): string | undefined {
+  const at = section.at("tls_cipher_suites");
+  const names = section.text("tls_cipher_suites")?.split(",");
+  const suites = names?.map((given) => {
+    const name = given.trim().toUpperCase();
+    const suite = name.includes("_WITH_")
+      ? name
+          .replace(/^TLS_(?:RSA_WITH_)?|WITH_|CBC_/g, "")
+          .replace("AES_", "AES")
+          .replace("POLY1305_SHA256", "POLY1305")
+          .replaceAll("_", "-")
+      : name;
+    if (getCiphers().includes(suite.toLowerCase())) return suite;
+    throw new ConfigError(`tls_cipher_suites has a suite that is not supported: ${JSON.stringify(given.trim())}`, at);
+  });
+  return suites && [...suites.filter((suite) => !suite.startsWith("TLS_")), ...TLS13_SUITES].join(":");
 }

@@ -1,10 +1,8 @@
 /** The spellings that Vault's agent accepts for blocks, file modes, commands and signals. */
 import { constants } from "node:os";
+import { TIMER_MS_MAX } from "@strongroom/client/http";
 import type { HclNode, HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
-
-/** The longest delay of Node's timers. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Reads one block of an agent's configuration. Every method throws `ConfigError`. */
 export class Section extends ObjectReader {

@@ -33,6 +33,8 @@ export interface TemplateConfig extends TemplateSource {
   readonly user: string | undefined;
   readonly group: string | undefined;
   readonly backup: boolean;
+  /** False exempts the template from `exit_on_retry_failure`. */
+  readonly errorIsFatal: boolean;
   readonly wait: Wait | undefined;
   readonly reaction: Reaction | undefined;
 }
@@ -65,6 +67,7 @@ export function readTemplate(section: Section): TemplateConfig {
     user: section.text("user") ?? section.text("uid"),
     group: section.text("group") ?? section.text("gid"),
     backup: section.boolean("backup") ?? false,
+    errorIsFatal: section.boolean("error_fatal") ?? true,
     wait: readWait(section),
     reaction: readReaction(section),
   };
@@ -72,14 +75,13 @@ export function readTemplate(section: Section): TemplateConfig {
 
 export function readEnvTemplate(section: Section, variable: string): TemplateSource {
   if (!/^[^=\0]+$/.test(variable)) section.fail("needs the name of a variable");
+  section.ignore({ error_fatal: "the program cannot start without its variables" });
   return readSource(section, variable);
 }
 
 export function readTemplateSettings(section: Section): TemplateSettings {
-  section.ignore({
-    max_connections_per_host: "the agent keeps at most 64 connections to a node",
-    lease_renewal_threshold: "a lease is replaced early enough for lease_overlap",
-  });
+  section.ignore({ max_connections_per_host: "the agent keeps at most 64 connections to a node" });
+  checkRenewalThreshold(section);
   return {
     exitsOnRetryFailure: section.boolean("exit_on_retry_failure") ?? false,
     pollMs: section.delayMs("static_secret_render_interval"),
@@ -98,10 +100,21 @@ export function readExec(section: Section): ExecConfig {
   };
 }
 
+/** A threshold is the share of a lifetime by which a credential must be replaced. Delivery meets any from two thirds. */
+function checkRenewalThreshold(section: Section): void {
+  const at = section.at("lease_renewal_threshold");
+  const given = section.text("lease_renewal_threshold");
+  if (at === undefined || given === undefined) return;
+  const rule = "a credential is renewed or replaced after two thirds of its lifetime";
+  if (!(Number(given) >= 0.66 && Number(given) <= 1)) {
+    throw new ConfigError(`lease_renewal_threshold must be from 0.66 to 1: ${rule}`, at);
+  }
+  section.warn(at, `lease_renewal_threshold has no effect: ${rule}`);
+}
+
 function readSource(section: Section, name: string): TemplateSource {
   const [contents, file] = [section.text("contents"), section.text("source")];
   if (contents !== undefined && file !== undefined) section.fail("has both contents and source: remove one");
-  section.ignore({ error_fatal: "template_config has exit_on_retry_failure for this" });
   return {
     name,
     text: file === undefined ? { contents: contents ?? section.fail("needs contents or source") } : { file },

@@ -2,7 +2,7 @@
  * Keeps the responses that contain a renewable lease or a new token, renews them, and answers equal requests with them.
  * A lease is cached only if its token is the agent's or is cached too: it would end with a token that is not renewed.
  */
-import { parseObject } from "@strongroom/client/http";
+import { parseObject, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, type Cancel, fromUtf8, trimAround, utf8 } from "@strongroom/runtime";
 import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
@@ -44,7 +44,6 @@ const BODY_BYTES_MAX = 64 * 1024;
 const LAST_SHARE = 0.1;
 const RETRY_MS = 2000;
 const RENEWAL_TIMEOUT_MS = 30_000;
-const TIMER_MS_MAX = 2 ** 31 - 1;
 /** A namespace may precede each of these routes. */
 const ROUTE = /\/(auth\/token|sys\/leases|sys)\/(renew|revoke|lookup|wrapping)(-[a-z]+)?(?:\/(.*))?$/;
 

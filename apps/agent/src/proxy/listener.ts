@@ -150,7 +150,14 @@ function createNodeServer({ tls, readHeaderTimeoutMs, readTimeoutMs, idleTimeout
   }
 }
 
-function contextOf({ certFile, keyFile, clientCaFile, minVersion, maxVersion }: ListenerTls): SecureContextOptions {
+function contextOf({
+  certFile,
+  keyFile,
+  clientCaFile,
+  minVersion,
+  maxVersion,
+  ciphers,
+}: ListenerTls): SecureContextOptions {
   const ca = clientCaFile === undefined ? undefined : readFileSync(clientCaFile);
-  return { cert: readFileSync(certFile), key: readFileSync(keyFile), ca, minVersion, maxVersion };
+  return { cert: readFileSync(certFile), key: readFileSync(keyFile), ca, minVersion, maxVersion, ciphers };
 }

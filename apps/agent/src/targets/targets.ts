@@ -90,10 +90,11 @@ export class Targets {
   }
 
   /** A refusal by the cluster may pass. A mistake in a template or a command does not. */
-  #isHopeless({ error, failures }: TargetStatus): boolean {
-    const { exitAfterAuth, cluster, templateSettings } = this.#config;
+  #isHopeless({ name, error, failures }: TargetStatus): boolean {
+    const { exitAfterAuth, cluster, templates, templateSettings } = this.#config;
     if (error === undefined) return false;
     if (exitAfterAuth && error instanceof AgentError) return true;
+    if (!exitAfterAuth && templates.some((one) => one.name === name && !one.errorIsFatal)) return false;
     return templateSettings.exitsOnRetryFailure && (error instanceof TemplateMistake || failures > cluster.retries);
   }
 }
