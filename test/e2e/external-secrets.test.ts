@@ -234,7 +234,10 @@ describe("an ExternalSecret", () => {
       metadata: { annotations: { "strongroom.io/owner": "ExternalSecret/theirs" } },
     });
     await soon(() => shop.data("theirs")).toEqual(APP);
-    for (const name of ["orphan", "shared"]) expect((await metadataOf(name))?.ownerReferences).toBeUndefined();
+    expect(await synced("either", withPolicy("CreateOrMerge"))).toEqual(APP);
+    await shop.patch("Secret", "either", { stringData: { own: "1", user: "0" } });
+    await soon(() => shop.data("either")).toEqual({ own: "1", ...APP });
+    for (const name of ["orphan", "shared", "either"]) expect((await metadataOf(name))?.ownerReferences).toBeUndefined();
   });
 
   it("obeys the refresh policies", async () => {
@@ -266,10 +269,21 @@ describe("an ExternalSecret", () => {
       const labels = { "reconcile.external-secrets.io/managed": "true" };
       await shop.add("Secret", name, { metadata: { labels, ownerReferences }, stringData: { old: "1" } });
     }
-    await addStore(shop, "former", {});
+    const marked = { annotations: { "reconcile.external-secrets.io/data-hash": "a" } };
+    for (const name of ["left", "unrelated"]) {
+      const secret = { apiVersion: "v1", kind: "Secret", metadata: { name, ...marked }, stringData: { old: "1" } };
+      const manager = "--field-manager=externalsecrets.external-secrets.io/left";
+      await plane.kubectl(["create", "-nshop", manager, "-f-"], JSON.stringify(secret));
+      await shop.addExternalSecret(name, { ...extract("app"), target: { creationPolicy: "Orphan" } });
+    }
+    await addStore(shop, "former", { path: "secret/data", checkAndSet: { required: true } });
+    await soon(() => shop.data("left")).toEqual(APP);
+    await soon(() => shop.ready("unrelated")).toMatch("exists and is not ours");
     await soon(() => shop.data("moved")).toEqual(APP);
     await soon(() => shop.ready("settled")).toMatch(/^True/);
     expect(await shop.data("settled")).toEqual({ old: "1" });
+    await shop.delete("Secret", "settled");
+    await soon(() => shop.data("settled")).toEqual(APP);
   });
 
   it("restarts its workloads when the bytes change, and only then", async () => {
@@ -294,7 +308,7 @@ describe("an ExternalSecret", () => {
   it.each([
     ["spec.target.manifest is not supported", { ...extract("app"), target: { manifest: { kind: "ConfigMap" } } }],
     ['the SecretStore "none" does not exist', { ...extract("app"), secretStoreRef: { name: "none" } }],
-    ["permission denied", extract("private/a")],
+    ["permission denied: the login needs read on secret/data/private/a", extract("private/a")],
     ['must not have the segment "." or ".."', extract("../../sys/mounts")],
     ['has no property "x"', { data: [key("a", { key: "app", property: "x" })] }],
     ["not in the encoding Base64", { dataFrom: [{ extract: { key: "app", decodingStrategy: "Base64" } }] }],
@@ -353,6 +367,31 @@ describe("a store", () => {
     await soon(() => shop.data("token")).toEqual({ n: "2" });
   });
 
+  it("reports a lost permission and a revoked token, and catches up after each", async () => {
+    const allow = (path: string) =>
+      vault.write("sys/policies/acl/narrow", { policy: `path "secret/data/${path}" { capabilities = ["read"] }` });
+    const newToken = async () => (await vault.write("auth/token/create", { policies: ["narrow"] })).auth["client_token"];
+    await Promise.all([allow("narrow"), put("narrow", { n: "1" })]);
+    const token = await newToken();
+    await shop.add("Secret", "narrow-token", { stringData: { token } });
+    const auth = { tokenSecretRef: { name: "narrow-token", key: "token" } };
+    await addStore(shop, "narrow", { auth }, { refreshInterval: "1s" });
+    await synced("narrow", { ...extract("narrow"), secretStoreRef: { name: "narrow" } });
+
+    await allow("other");
+    await put("narrow", { n: "2" });
+    await soon(() => shop.ready("narrow")).toMatch("needs read on secret/data/narrow");
+    await allow("narrow");
+    await soon(() => shop.data("narrow")).toEqual({ n: "2" });
+
+    await vault.write("auth/token/revoke", { token });
+    await soon(() => shop.ready("narrow")).toMatch('the SecretStore "narrow": cannot log in');
+    await put("narrow", { n: "3" });
+    await shop.patch("Secret", "narrow-token", { stringData: { token: await newToken() } });
+    await soon(() => shop.data("narrow")).toEqual({ n: "3" });
+    await soon(() => shop.ready("narrow")).toMatch(/^True/);
+  });
+
   const account = (serviceAccountRef?: object, role = "app") => ({ auth: { kubernetes: { role, serviceAccountRef } } });
   it.each([
     ["may refer only to its own", account({ name: "app", namespace: "bank" })],
@@ -360,6 +399,7 @@ describe("a store", () => {
     ["sends no token of its own", account()],
     ["cannot log in", account({ name: "app" }, "unknown")],
     ["auth.ldap is not supported", { auth: { ldap: { username: "ann" } } }],
+    ["a character that HTTP does not allow", { headers: { "X-Team": "a\r\nb: c" } }],
     ["server must be an http or https URL", { server: "file:///" }],
   ])("is refused: %s", async (message, provider) => {
     const name = `bad-${crypto.randomUUID()}`;
@@ -493,6 +533,7 @@ describe("the controller", () => {
   it("empties no Secret while Strongroom is away or sealed, and converges when it and the API server are back", async () => {
     const before = await versions();
     await cluster.kill(2);
+    await soon(() => shop.ready("narrow")).toMatch("cannot be reached");
     expect(await controller.stop()).toBe(0);
     await cluster.restart(2);
     controller = await ControllerProcess.start(kubeconfig, FLAGS);

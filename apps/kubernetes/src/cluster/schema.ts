@@ -8,7 +8,7 @@ import { memberOf, type Resource } from "./objects.ts";
 
 /** The part of OpenAPI that is used here. */
 export interface Schema {
-  readonly type: "object" | "array" | "string" | "integer" | "boolean";
+  readonly type?: "object" | "array" | "string" | "integer" | "boolean";
   readonly description?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
@@ -17,10 +17,12 @@ export interface Schema {
   readonly enum?: readonly string[];
   readonly default?: unknown;
   readonly "x-kubernetes-preserve-unknown-fields"?: true;
+  readonly "x-kubernetes-int-or-string"?: true;
 }
 
 export const TEXT: Schema = { type: "string" };
 export const INTEGER: Schema = { type: "integer" };
+export const INTEGER_OR_TEXT: Schema = { "x-kubernetes-int-or-string": true };
 export const BOOLEAN: Schema = { type: "boolean" };
 export const TEXT_MAP: Schema = { type: "object", additionalProperties: TEXT };
 /** An object with any members. */
@@ -49,7 +51,8 @@ export function conform<Checked>(schema: Schema, value: unknown, path: string): 
 
 function visit(schema: Schema, value: unknown, path: string, problems: string[]): unknown {
   const { type, items, properties, additionalProperties, required = [] } = schema;
-  if (type !== typeOf(value)) problems.push(`${path} must be of type ${type}`);
+  const types = type === undefined ? ["integer", "string"] : [type];
+  if (!types.includes(typeOf(value))) problems.push(`${path} must be of type ${types.join(" or ")}`);
   else if (schema.enum?.includes(value as string) === false) {
     problems.push(`${path} must be one of ${schema.enum.join(", ")}`);
   } else if (Array.isArray(value) && items !== undefined) {

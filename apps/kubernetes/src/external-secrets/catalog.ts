@@ -1,5 +1,6 @@
 /** The stores and generators of the cluster: which of them this controller serves, and which namespace may use them. */
 import { isRecord, matchesLabels } from "@strongroom/cloud/kubernetes";
+import { parseDurationMs } from "@strongroom/runtime";
 import { Pattern } from "@strongroom/template/regexp";
 import { SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
@@ -14,6 +15,8 @@ import type { Custom, GeneratorSpec, Provider, SourceReference, StoreSpec } from
 export interface Source {
   readonly object: Custom;
   readonly provider: Provider;
+  /** The time between checks of the login. */
+  readonly checkIntervalMs: number;
   readonly store?: StoreSpec;
   readonly generator?: GeneratorSpec;
 }
@@ -21,6 +24,7 @@ export interface Source {
 /** The source is gone, or the namespace may not use it. Credentials that came from it are no longer renewed. */
 export class NoAccessError extends SetupError {}
 
+const CHECK_MS = 60_000;
 const NAMESPACES = { apiVersion: "v1", kind: "Namespace", plural: "namespaces" };
 
 export class Catalog {
@@ -103,7 +107,7 @@ export class Catalog {
 function sourceOf(object: Custom): Source {
   if (object.kind === GENERATORS.resource.kind) {
     const generator = conform<GeneratorSpec>(GENERATORS.spec, object.spec, "spec");
-    return { object, provider: generator.provider, generator };
+    return { object, provider: generator.provider, checkIntervalMs: CHECK_MS, generator };
   }
   const store = conform<StoreSpec>(SECRET_STORES.spec, object.spec, "spec");
   const { conditions = [] } = store;
@@ -114,5 +118,8 @@ function sourceOf(object: Custom): Source {
   for (const [i, { namespaceRegexes = [] }] of conditions.entries()) {
     for (const source of namespaceRegexes) at(`spec.conditions[${i}]`, () => new Pattern(source, budget));
   }
-  return { object, provider: store.provider.vault, store };
+  const { refreshInterval: interval = 0 } = store;
+  const intervalMs = typeof interval === "number" ? 1000 * interval : parseDurationMs(interval || "0");
+  if (intervalMs === undefined) throw new SetupError("spec.refreshInterval must be seconds, or a duration such as 5m");
+  return { object, provider: store.provider.vault, checkIntervalMs: intervalMs > 0 ? intervalMs : CHECK_MS, store };
 }

@@ -1,4 +1,5 @@
 /** One login of a store or a generator, with the delivery that serves all its ExternalSecrets. */
+import { validateHeaderName, validateHeaderValue } from "node:http";
 import { Delivery, type LoginMethod } from "@strongroom/delivery";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
@@ -9,6 +10,7 @@ import type { Source } from "./catalog.ts";
 import type { SyncMetrics } from "./external-secrets-metrics.ts";
 import { loginOf } from "./login.ts";
 import { MAX_INTERVAL_MS } from "./plan.ts";
+import { Probe } from "./probe.ts";
 import { References } from "./references.ts";
 import type { SavedState } from "./saved-state.ts";
 import type { Provider } from "./specs.ts";
@@ -20,6 +22,8 @@ export interface ConnectionParts {
   readonly overlapMs: number;
   /** Receives the store or generator whose login has succeeded or failed. */
   readonly onLogin: (source: Source) => void;
+  /** Receives the store or generator whose `fault` has changed. */
+  readonly onFault: (source: Source) => void;
 }
 
 const MAX_CHECKS_BETWEEN_LOGINS = 64;
@@ -27,6 +31,8 @@ const MAX_CHECKS_BETWEEN_LOGINS = 64;
 export class Connection {
   readonly id: string;
   checkIntervalMs = 0;
+  /** Each of these is called when the token's permissions have changed. */
+  readonly rereaders: Set<() => void> = new Set();
   readonly #parts: ConnectionParts;
   readonly #source: Source;
   readonly #provider: Provider;
@@ -36,6 +42,8 @@ export class Connection {
   #tls = { ca: "", cert: "", key: "" };
   #opening: Promise<Delivery> | undefined;
   #delivery: Delivery | undefined;
+  #probe: Probe | undefined;
+  #announcedFault: string | undefined;
   #reported = "";
   #checkedAtMs = 0;
   #wasDenied = false;
@@ -44,6 +52,7 @@ export class Connection {
   /** `home` is the namespace of the references that name none. Throws `SetupError`. */
   constructor(parts: ConnectionParts, { id, source, home }: { id: string; source: Source; home: string }) {
     const { kind, metadata } = source.object;
+    checkHeaders(source.provider);
     this.id = id;
     this.#parts = parts;
     this.#source = source;
@@ -51,6 +60,11 @@ export class Connection {
     this.#references = new References(parts.term.api, home);
     this.#login = loginOf(source.provider, this.#references);
     this.#logger = parts.term.logger.child({ kind, namespace: home || undefined, name: metadata.name });
+  }
+
+  /** Says why no change arrives, or is undefined if nothing is known to be wrong. */
+  get fault(): string | undefined {
+    return this.#probe?.fault;
   }
 
   /** Returns the delivery, which may not have logged in yet. Throws if the certificates cannot be read. */
@@ -70,7 +84,11 @@ export class Connection {
   /** Follows changes to the Secrets and ConfigMaps that the provider names, and to the policies of its role. */
   checkIfDue(): void {
     const nowMs = this.#parts.term.clock.monotonicMs();
-    if (this.#delivery === undefined || nowMs - this.#checkedAtMs < this.checkIntervalMs) return;
+    const isDue = nowMs - this.#checkedAtMs >= this.checkIntervalMs;
+    void this.#probe?.run(isDue);
+    if (this.fault !== this.#announcedFault) this.#parts.onFault(this.#source);
+    this.#announcedFault = this.fault;
+    if (this.#delivery === undefined || !isDue) return;
     this.#checkedAtMs = nowMs;
     this.#check(this.#delivery).catch((error: unknown) => this.#report(asError(error)));
   }
@@ -123,12 +141,18 @@ export class Connection {
         onError: (error) => this.#report(error),
         onActivity: ({ kind }) => {
           metrics.requests(kind).add();
-          if (kind === "login") onLogin(this.#source);
+          if (kind !== "login") return;
+          void this.#probe?.run(false);
+          onLogin(this.#source);
         },
       },
       // The author of a store must not reach the cloud's metadata service through the controller.
       { ...term, http: () => new HttpClient({ forbids: isLinkLocal }) },
     );
+    const onPermissions = (): void => {
+      for (const reread of this.rereaders) reread();
+    };
+    this.#probe = new Probe({ delivery: this.#delivery, loginNamespace: auth?.namespace, onPermissions });
     return this.#delivery;
   }
 
@@ -142,6 +166,17 @@ export class Connection {
       cert: cert === undefined ? "" : await references.text("Secret", { ...cert, key: cert.key || "tls.crt" }),
       key: key === undefined ? "" : await references.text("Secret", { ...key, key: key.key || "tls.key" }),
     };
+  }
+}
+
+function checkHeaders({ headers = {} }: Provider): void {
+  for (const [name, value] of Object.entries(headers)) {
+    try {
+      validateHeaderName(name);
+      validateHeaderValue(name, value);
+    } catch {
+      throw new SetupError(`headers: "${name}" or its value has a character that HTTP does not allow`);
+    }
   }
 }
 

@@ -8,8 +8,6 @@ import { Connection, type ConnectionParts } from "./connection.ts";
 import { homeOf } from "./login.ts";
 import { FORCE_ANNOTATION } from "./plan.ts";
 
-const CHECK_SECONDS = 60;
-
 export class Connections {
   readonly #parts: ConnectionParts;
   readonly #allowedOrigins: readonly string[];
@@ -39,7 +37,7 @@ export class Connections {
     const identity = [object.metadata.uid, object.metadata.annotations?.[FORCE_ANNOTATION], home, provider];
     const id = createHash("sha256").update(JSON.stringify(identity)).digest("hex").slice(0, 32);
     const connection = this.#byId.get(id) ?? new Connection(this.#parts, { id, source, home });
-    connection.checkIntervalMs = 1000 * (source.store?.refreshInterval || CHECK_SECONDS);
+    connection.checkIntervalMs = source.checkIntervalMs;
     this.#byId.set(id, connection);
     this.#unusedSinceMs.delete(id);
     return connection;

@@ -6,6 +6,7 @@ import {
   choice,
   type Definition,
   INTEGER,
+  INTEGER_OR_TEXT,
   list,
   object,
   type Schema,
@@ -54,6 +55,7 @@ const VAULT = object(
     headers: TEXT_MAP,
     readYourWrites: described("Always holds, because reads are linearizable.", BOOLEAN),
     forwardInconsistent: described("Always holds, because reads are linearizable.", BOOLEAN),
+    checkAndSet: described("Always holds, because the controller writes no secret.", object({ required: BOOLEAN })),
     auth: described("Exactly one way to log in.", AUTH),
   },
   "server",
@@ -70,7 +72,10 @@ const STORE = object(
     controller: CLASS,
     provider: described("Stores of other providers are left alone.", object({ vault: VAULT })),
     retrySettings: RETRIES,
-    refreshInterval: described("The seconds between checks of the login and of the objects that it uses.", INTEGER),
+    refreshInterval: described(
+      "The time between checks of the login and of the objects that it uses: seconds, or a duration.",
+      INTEGER_OR_TEXT,
+    ),
     conditions: described(
       "A ClusterSecretStore serves the namespaces that meet one of these. Without any it serves all.",
       list(
@@ -168,7 +173,7 @@ const EXTERNAL_SECRET = object({
   target: {
     ...object({
       name: described("The name of the Secret, by default that of this object.", TEXT),
-      creationPolicy: choice("Owner", "Orphan", "Merge", "None"),
+      creationPolicy: choice("Owner", "Orphan", "Merge", "CreateOrMerge", "None"),
       deletionPolicy: described("What follows when the source is deleted.", choice("Retain", "Delete", "Merge")),
       immutable: BOOLEAN,
       template: TEMPLATE,

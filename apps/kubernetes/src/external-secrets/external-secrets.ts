@@ -31,12 +31,23 @@ async function reconcile(term: Term, options: SyncOptions, origins: readonly str
   const metrics = syncMetrics(term.metrics);
   const state = new SavedState(term, name);
   const catalog = new Catalog(term, controllerClass);
+  const revisit = (source: KubeObject): void => {
+    stores.add(source);
+    sync.addDependents(source);
+  };
   const connections = new Connections(
-    { term, state, metrics, overlapMs, onLogin: ({ object }) => stores.add(object) },
+    {
+      term,
+      state,
+      metrics,
+      overlapMs,
+      onLogin: ({ object }) => stores.add(object),
+      onFault: ({ object }) => revisit(object),
+    },
     origins,
   );
   const stores: StoreStatus = new StoreStatus({ term, catalog, connections });
-  const sync = new Sync({ term, state, metrics, catalog, connections, controllerClass });
+  const sync: Sync = new Sync({ term, state, metrics, catalog, connections, controllerClass });
   // No decision is made on half of the cluster's objects.
   await Promise.all([state.start(), catalog.start(signal), sync.informer.start(signal)]);
   if (signal.aborted) return;
@@ -46,10 +57,7 @@ async function reconcile(term: Term, options: SyncOptions, origins: readonly str
   if (catalog.namespaces !== undefined) onEdit(catalog.namespaces, (namespace) => sync.addDependents(namespace));
   for (const informer of catalog.informers.values()) {
     for (const source of informer.values()) stores.add(source);
-    onEdit(informer, (source) => {
-      stores.add(source);
-      sync.addDependents(source);
-    });
+    onEdit(informer, revisit);
   }
   stores.queue.start();
   sync.queue.start();

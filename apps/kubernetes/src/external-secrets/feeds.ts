@@ -1,9 +1,9 @@
 /** The subscriptions of one ExternalSecret: one for each login that its entries use. */
-import { type Delivery, PermissionDeniedError, type Reader, type Subscription } from "@strongroom/delivery";
+import type { Delivery, Reader, Subscription } from "@strongroom/delivery";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Source } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
-import { type Fetched, fetchEntry } from "./fetch.ts";
+import { type Fetched, fetchEntry, RefusedError } from "./fetch.ts";
 import { failureAt } from "./limits.ts";
 import type { Entry } from "./plan.ts";
 
@@ -40,9 +40,15 @@ class Feed {
   /** The delivery of `results` waits for this. */
   waiting: PromiseWithResolvers<void> | undefined;
 
+  /** Reads the secrets of a store again. A generator issues nothing. */
+  readonly reread = (): void => {
+    if (this.wish.source.store) this.subscription.refresh({ reread: true });
+  };
+
   constructor(wish: Wish, onChange: () => void) {
-    const { delivery, scope, pollMs } = wish;
+    const { connection, delivery, scope, pollMs } = wish;
     this.wish = wish;
+    connection.rereaders.add(this.reread);
     this.subscription = delivery.subscribe({
       scope,
       pollMs,
@@ -67,6 +73,7 @@ class Feed {
   }
 
   close(options?: CloseOptions): void {
+    this.wish.connection.rereaders.delete(this.reread);
     void this.subscription.close(options);
     this.refuse();
   }
@@ -75,7 +82,7 @@ class Feed {
     try {
       return [entry.field, await fetchEntry(reader, entry, this.wish.source)];
     } catch (error) {
-      if (error instanceof PermissionDeniedError) this.wish.connection.denied();
+      if (error instanceof RefusedError) this.wish.connection.denied();
       throw failureAt("remote" in entry ? `${entry.field} (key ${entry.remote.key})` : entry.field, error);
     }
   }
@@ -108,7 +115,7 @@ export class Feeds {
       this.#outgoing.delete(signature);
       this.#current.set(signature, feed);
       const isForced = earlier.some((old) => old.wish.scope !== scope);
-      if (isForced) for (const old of earlier) if (old.wish.source.store) old.subscription.refresh({ reread: true });
+      if (isForced) for (const old of earlier) old.reread();
     }
     for (const [signature, feed] of this.#outgoing) {
       // One that has never delivered has nothing in the Secret.

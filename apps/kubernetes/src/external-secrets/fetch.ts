@@ -1,5 +1,5 @@
 /** Reads what one entry of an ExternalSecret asks for. The delivery runs this again when something that it read changes. */
-import type { JsonObject, Reader } from "@strongroom/delivery";
+import { type JsonObject, PermissionDeniedError, type Reader } from "@strongroom/delivery";
 import { parseJson, toValue, type Value } from "@strongroom/template";
 import { Pattern } from "@strongroom/template/regexp";
 import { SetupError } from "../cluster/errors.ts";
@@ -20,7 +20,11 @@ export interface Fetched {
   readonly isFixed?: boolean;
 }
 
+/** The token's policies do not allow a request. */
+export class RefusedError extends SetupError {}
+
 const MAX_FOUND_NAMES = 10_000;
+const EXACT_GET = { method: "GET", exact: true, isName: true } as const;
 const STATIC_ROLE = /\/static-creds?\//;
 
 export async function fetchEntry(reader: Reader, entry: Entry, { provider, generator }: Source): Promise<Fetched> {
@@ -47,7 +51,7 @@ async function readData(
   store: Provider,
   { path, query }: { readonly path: string; readonly query?: JsonObject | undefined },
 ): Promise<Members> {
-  const secret = await reader.secret(path, query, { method: "GET", exact: true, isName: true });
+  const secret = await needing("read", path, reader.secret(path, query, EXACT_GET));
   if (secret === undefined) return undefined;
   const outer = memberAt(parseJson(secret.json), "data");
   if (store.version === "v1") return withoutCountdown(outer);
@@ -56,7 +60,7 @@ async function readData(
 }
 
 async function readTags(reader: Reader, path: string): Promise<Members> {
-  const metadata = await reader.secret(path, undefined, { method: "GET", exact: true, isName: true });
+  const metadata = await needing("read", path, reader.secret(path, undefined, EXACT_GET));
   return metadata && (memberAt(toValue(metadata.data), "custom_metadata") ?? new Map());
 }
 
@@ -71,7 +75,8 @@ async function findAll(reader: Reader, store: Provider, { path = "", name, tags 
   // The loop also visits the folders that it appends.
   for (const folder of names) {
     if (!isFolder(folder)) continue;
-    for (const child of await reader.list(pathIn(store, folder, "metadata"))) names.push(folder + child);
+    const listed = pathIn(store, folder, "metadata");
+    for (const child of await needing("list", `${listed}/`, reader.list(listed))) names.push(folder + child);
     if (names.length > MAX_FOUND_NAMES) throw new SetupError(`find meets over ${MAX_FOUND_NAMES} names: set its path`);
   }
   const read = async (found: string): Promise<(readonly [string, Value])[]> => {
@@ -85,8 +90,10 @@ async function findAll(reader: Reader, store: Provider, { path = "", name, tags 
 }
 
 async function generate(reader: Reader, generator: GeneratorSpec): Promise<Fetched> {
-  const response = await request(reader, generator);
   const { resultType, path, allowEmptyResponse } = generator;
+  const method = generator.method?.toUpperCase() || "GET";
+  const capability = method === "GET" ? "read" : method === "LIST" ? "list" : "update";
+  const response = await needing(capability, path, request(reader, generator, method));
   if (response === undefined && allowEmptyResponse !== true) throw new SetupError(`${path} gave an empty response`);
   if (!(response instanceof Map)) return { members: new Map() };
   const members = resultType === "Raw" ? response : memberAt(response, resultType.toLowerCase());
@@ -95,9 +102,8 @@ async function generate(reader: Reader, generator: GeneratorSpec): Promise<Fetch
   return { members: withoutCountdown(members) ?? new Map(), expires, isFixed: !expires && !STATIC_ROLE.test(path) };
 }
 
-async function request(reader: Reader, generator: GeneratorSpec): Promise<Value | undefined> {
+async function request(reader: Reader, generator: GeneratorSpec, method: string): Promise<Value | undefined> {
   const { parameters = {}, getParameters = {} } = generator;
-  const method = generator.method?.toUpperCase() || "GET";
   const path = checkedPath(generator.path);
   if (method === "LIST") {
     const keys = await reader.list(path);
@@ -117,6 +123,16 @@ async function request(reader: Reader, generator: GeneratorSpec): Promise<Value 
       ? (await reader.certificate(path, parameters)).secret
       : await reader.secret(path, sent, { method, exact: true, isName: true, once: !STATIC_ROLE.test(path) });
   return secret && parseJson(secret.json);
+}
+
+/** Names the missing rule in a refusal, since the path is not the key that the author wrote. */
+async function needing<Result>(capability: string, path: string, pending: Promise<Result>): Promise<Result> {
+  try {
+    return await pending;
+  } catch (cause) {
+    if (!(cause instanceof PermissionDeniedError)) throw cause;
+    throw new RefusedError(`permission denied: the login needs ${capability} on ${path}`, { cause });
+  }
 }
 
 /** The ssh and transit engines have paths of the same form as those of pki, but other parameters. */

@@ -8,9 +8,14 @@ export function newBudget(): Budget {
   return new Budget(LIMITS, (reason) => new SetupError(reason));
 }
 
+/** Returns the message without the list in which the server puts a single error. */
+export function messageOf(error: unknown): string {
+  return asError(error).message.replace("1 error occurred:\n\t* ", "").trim();
+}
+
 /** Returns the error with the field that caused it, such as `spec.data[0]`, before its message. */
 export function failureAt(field: string, cause: unknown): SetupError {
-  return new SetupError(`${field}: ${asError(cause).message}`, { cause });
+  return new SetupError(`${field}: ${messageOf(cause)}`, { cause });
 }
 
 /** Runs `work`, and names the field in its error. */

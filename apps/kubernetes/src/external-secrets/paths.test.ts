@@ -11,10 +11,17 @@ describe("kvPath", () => {
     ["v2", "", "kv/a/b", "kv/data/a/b"],
     ["v2", "", "team/kv/data/app", "team/kv/data/app"],
     ["v1", "kv", "kv/data/app", "kv/data/app"],
+    ["v2", "kv/data", "app", "kv/data/app"],
+    ["v2", "kv/data/", "kv/data/app", "kv/data/app"],
+    ["v1", "kv/data", "app", "kv/data/app"],
     ["v1", "kv", "app", "kv/app"],
     ["v1", "", "kv/app", "kv/app"],
   ] as const)("in %s at %j reads %s from %s", (version, path, key, expected) => {
     expect(kvPath({ version, path }, key, "data")).toBe(expected);
+  });
+
+  it.each(["auth/token/lookup-self", "/team/auth//token/lookup/"])("refuses the store's own token at %s", (key) => {
+    expect(() => kvPath({ version: "v1" }, key, "data")).toThrow("must not name the store's token");
   });
 
   it("finds the metadata beside the data", () => {

@@ -2,6 +2,8 @@
 import { SetupError } from "../cluster/errors.ts";
 import type { Provider } from "./specs.ts";
 
+const OWN_TOKEN = /(?:^|\/)auth\/token\/lookup(?:-self)?$/;
+
 /** Returns the path without empty segments. Throws `SetupError` if it could leave the mount. */
 export function checkedPath(path: string): string {
   const segments = path.split("/").filter((segment) => segment !== "");
@@ -14,16 +16,26 @@ export function checkedPath(path: string): string {
 /** A key may repeat the store's mount, with or without `data/`. Without a mount in the store, it must begin with one. */
 export function kvPath(store: Pick<Provider, "path" | "version">, key: string, part: "data" | "metadata"): string {
   const [mount, rest] = split(store, checkedPath(key));
-  return pathIn({ ...store, path: mount }, rest, part);
+  const path = pathIn({ ...store, path: mount }, rest, part);
+  // A store without a mount reads any path, and the namespaces of a ClusterSecretStore may share its token.
+  if (store.version === "v1" && OWN_TOKEN.test(path)) throw new SetupError("a key must not name the store's token");
+  return path;
 }
 
 /** Returns the path of a name that is relative to the store's mount. */
 export function pathIn(store: Pick<Provider, "path" | "version">, name: string, part: "data" | "metadata"): string {
-  return checkedPath([store.path ?? "", store.version === "v2" ? part : "", name].join("/"));
+  return checkedPath([mountOf(store), store.version === "v2" ? part : "", name].join("/"));
 }
 
-function split({ path, version }: Pick<Provider, "path" | "version">, key: string): readonly [string, string] {
-  const mount = checkedPath(path ?? "");
+/** The path of a store for version 2 may end with `/data`. */
+function mountOf({ path = "", version }: Pick<Provider, "path" | "version">): string {
+  const mount = checkedPath(path);
+  return version === "v2" && mount.endsWith("/data") ? mount.slice(0, -"/data".length) : mount;
+}
+
+function split(store: Pick<Provider, "path" | "version">, key: string): readonly [string, string] {
+  const { version } = store;
+  const mount = mountOf(store);
   if (mount !== "" && !key.startsWith(`${mount}/`)) return [mount, key];
   const afterData = version === "v2" ? key.indexOf("/data/", mount.length) : -1;
   if (afterData >= 0 && (mount === "" || afterData === mount.length)) {

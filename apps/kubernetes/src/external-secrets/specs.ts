@@ -61,7 +61,7 @@ export interface Provider {
 
 export interface StoreSpec {
   readonly provider: { readonly vault: Provider };
-  readonly refreshInterval?: number;
+  readonly refreshInterval?: number | string;
   readonly conditions?: readonly {
     readonly namespaces?: readonly string[];
     readonly namespaceRegexes?: readonly string[];
@@ -150,7 +150,7 @@ export interface ExternalSecretSpec {
   readonly refreshInterval: string;
   readonly target: {
     readonly name?: string;
-    readonly creationPolicy: "Owner" | "Orphan" | "Merge" | "None";
+    readonly creationPolicy: "Owner" | "Orphan" | "Merge" | "CreateOrMerge" | "None";
     readonly deletionPolicy: "Retain" | "Delete" | "Merge";
     readonly immutable?: boolean;
     readonly template?: TemplateSpec;

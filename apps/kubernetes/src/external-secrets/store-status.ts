@@ -77,8 +77,8 @@ export class StoreStatus {
       return { ...VALID, message: "each namespace logs in with its own credentials" };
     }
     this.#logins.set(id, connection);
-    const { authenticated, loginError } = (await connection.open()).status;
-    if (authenticated) return { ...VALID, message: "the login works" };
-    return loginError && { ...INVALID, message: `cannot log in: ${loginError.message}` };
+    const { authenticated } = (await connection.open()).status;
+    if (connection.fault !== undefined) return { ...INVALID, message: connection.fault };
+    return authenticated ? { ...VALID, message: "the login works" } : undefined;
   }
 }

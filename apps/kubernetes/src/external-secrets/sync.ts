@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { asError, present } from "@strongroom/runtime";
 import { type Condition, writeStatus } from "../cluster/conditions.ts";
+import { SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeObject, keyOf, timestamp } from "../cluster/objects.ts";
 import { WorkQueue } from "../cluster/work-queue.ts";
@@ -12,6 +13,7 @@ import { EXTERNAL_SECRETS } from "./definitions.ts";
 import { Feeds, type Wish } from "./feeds.ts";
 import { at, failureAt } from "./limits.ts";
 import { type Entry, FORCE_ANNOTATION, MAX_INTERVAL_MS, type Plan, planOf, referencesOf } from "./plan.ts";
+import type { Receipt } from "./receipt.ts";
 import type { Custom } from "./specs.ts";
 import { type Outcome, Target, type TargetParts } from "./target.ts";
 
@@ -27,6 +29,15 @@ interface Served {
   readonly feeds: Feeds;
   /** The logins of its entries, which stay open while it has no feed. */
   connections: readonly Connection[];
+}
+
+interface Work {
+  readonly object: Custom;
+  readonly plan: Plan;
+  readonly feeds: Feeds;
+  readonly target: Target;
+  /** The receipt of a Secret that its refresh policy leaves as it is. */
+  readonly settled: Receipt | undefined;
 }
 
 const { kind: KIND } = EXTERNAL_SECRETS.resource;
@@ -122,11 +133,21 @@ export class Sync {
     const isSynced = object.status?.["syncedResourceVersion"] === versionOf(object);
     const isSettled = plan.refresh === "never" || (plan.refresh === "onChange" && isSynced);
     const settled = isSettled ? await target.intactReceipt() : undefined;
-    if (settled?.credentials === "" || (plan.refresh === "never" && (await target.isInherited()))) {
+    if (settled?.credentials === "" || (plan.refresh === "never" && (await target.inherit()))) {
       feeds.close();
       return target.keep();
     }
     feeds.want(wishes);
+    // The Secret is still repaired from the last values, but it is not reported as current.
+    const outcome = await this.#write({ object, plan, feeds, target, settled }).catch((error: unknown) => {
+      checkLogins(wishes);
+      throw error;
+    });
+    checkLogins(wishes);
+    return outcome;
+  }
+
+  async #write({ object, plan, feeds, target, settled }: Work): Promise<Outcome | undefined> {
     const snapshot = feeds.snapshot();
     if (snapshot === undefined) return undefined;
     // A credential that ends is replaced whatever the refresh policy, or the Secret would hold a dead one.
@@ -160,7 +181,7 @@ export class Sync {
     const { namespace = "", uid, annotations } = metadata;
     const bySource = Map.groupBy<Source, Entry>(plan.entries, (entry) => catalog.resolve(entry.source, namespace));
     const groups = [...bySource].map(([source, entries]) => {
-      const title = `the ${source.object.kind} "${source.object.metadata.name}"`;
+      const title = titleOf(source);
       const connection = at(title, () => connections.of(source, namespace));
       return { source, entries, title, connection: present(connection, "a namespace has a login") };
     });
@@ -207,6 +228,17 @@ export class Sync {
   #setReady(object: Custom, condition: Omit<Condition, "type">, fields = {}): Promise<boolean> {
     const parts = { ...this.#parts.term, informer: this.informer };
     return writeStatus(parts, object, { condition: { type: "Ready", ...condition }, fields });
+  }
+}
+
+function titleOf({ object }: Source): string {
+  return `the ${object.kind} "${object.metadata.name}"`;
+}
+
+/** Throws `SetupError` if one of the logins brings no changes. */
+function checkLogins(wishes: readonly Wish[]): void {
+  for (const { connection, source } of wishes) {
+    if (connection.fault !== undefined) throw new SetupError(`${titleOf(source)}: ${connection.fault}`);
   }
 }
 

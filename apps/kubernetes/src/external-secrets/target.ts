@@ -1,12 +1,13 @@
 /** Brings the Secret of one ExternalSecret in line with the fetched values, by its policies. */
 import { isDeepStrictEqual } from "node:util";
-import { bytesOf, toJson } from "@strongroom/template";
+import { bytesOf, textOf, toJson } from "@strongroom/template";
 import { type KubeSecret, SECRETS, type TextMap } from "../cluster/objects.ts";
-import type { WriteResult } from "../cluster/owned-secrets.ts";
+import type { WantedSecret, WriteResult } from "../cluster/owned-secrets.ts";
 import type { Term } from "../cluster/reconciler.ts";
 import { collect } from "./collect.ts";
 import type { SyncMetrics } from "./external-secrets-metrics.ts";
 import type { Snapshot } from "./feeds.ts";
+import { isLeftBehind, wasWrittenFor } from "./left-behind.ts";
 import { newBudget } from "./limits.ts";
 import { OWN_PREFIX, type Plan } from "./plan.ts";
 import { formatReceipt, type Receipt, readWritten, receiptAnnotation, sorted } from "./receipt.ts";
@@ -37,7 +38,7 @@ interface Written {
   readonly receipt: Receipt;
 }
 
-const MODES = { Owner: "owned", Orphan: "orphan", Merge: "merged" } as const;
+const MODES = { Owner: "owned", Orphan: "orphan", Merge: "merged", CreateOrMerge: "merged", None: "merged" } as const;
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 const SYNCED = { reason: "SecretSynced", message: "the Secret is current" } as const;
 
@@ -63,12 +64,20 @@ export class Target {
     return isIntact ? written.receipt : undefined;
   }
 
-  /** True if external-secrets has written the Secret for this object, and this controller has not yet. */
-  async isInherited(): Promise<boolean> {
-    const { status } = this.#owner;
-    if (this.#written !== undefined || !status?.["syncedResourceVersion"]) return false;
-    const labels = (await this.#read())?.metadata.labels;
-    return labels?.["reconcile.external-secrets.io/managed"] === "true";
+  /** Takes on a Secret with the values that external-secrets has written for this object. Returns false if there is none. */
+  async inherit(): Promise<boolean> {
+    if (this.#written !== undefined || !this.#owner.status?.["syncedResourceVersion"]) return false;
+    const found = await this.#read();
+    if (found === undefined || !isLeftBehind(found)) return false;
+    // In a Secret that others share, the keys of this object are unknown.
+    if (MODES[this.#plan.target.creationPolicy] === "merged") return true;
+    const data = new Map(
+      Object.entries(found.data ?? {}).map(([key, text]) => [key, textOf(Buffer.from(text, "base64"))]),
+    );
+    const content: Content = { data, labels: new Map(), annotations: new Map() };
+    const receipt = { inputs: "", output: await this.#outputDigest(content), credentials: "", restart: "" };
+    await this.#write({ content, receipt });
+    return true;
   }
 
   async credentialsDigest({ fetched }: Snapshot): Promise<string> {
@@ -157,9 +166,9 @@ export class Target {
     const { term, metrics, exists } = this.#parts;
     const { name, creationPolicy, immutable, template } = this.#plan.target;
     const owner = this.#owner;
-    const { outcome } = await term.secrets.write(owner, {
+    const wanted: WantedSecret = {
       name,
-      mode: creationPolicy === "None" ? "merged" : MODES[creationPolicy],
+      mode: MODES[creationPolicy],
       type: template?.type || undefined,
       immutable,
       finalizers: template?.metadata?.finalizers,
@@ -167,7 +176,12 @@ export class Target {
       labels: Object.fromEntries(content.labels),
       annotations: { ...Object.fromEntries(content.annotations), [receiptAnnotation(owner)]: formatReceipt(receipt) },
       exists: (writer) => exists(owner.metadata.namespace, writer),
-    });
+      adopts: (secret) => isLeftBehind(secret) && wasWrittenFor(owner, secret),
+    };
+    let { outcome } = await term.secrets.write(owner, wanted);
+    if (outcome === "missing" && creationPolicy === "CreateOrMerge") {
+      ({ outcome } = await term.secrets.write(owner, { ...wanted, mode: "orphan" }));
+    }
     if (outcome === "created" || outcome === "updated") metrics.writes.add();
     return outcome;
   }

@@ -74,6 +74,7 @@ spec:
                         - Owner
                         - Orphan
                         - Merge
+                        - CreateOrMerge
                         - None
                       default: Owner
                     deletionPolicy:
@@ -486,6 +487,7 @@ spec:
                         - Owner
                         - Orphan
                         - Merge
+                        - CreateOrMerge
                         - None
                       default: Owner
                     deletionPolicy:
@@ -963,6 +965,13 @@ spec:
                         forwardInconsistent:
                           type: boolean
                           description: Always holds, because reads are linearizable.
+                        checkAndSet:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            required:
+                              type: boolean
+                          description: Always holds, because the controller writes no secret.
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1115,8 +1124,8 @@ spec:
                       type: string
                   description: "Always exceeded: a failure is retried until it ends."
                 refreshInterval:
-                  type: integer
-                  description: The seconds between checks of the login and of the objects that it uses.
+                  x-kubernetes-int-or-string: true
+                  description: "The time between checks of the login and of the objects that it uses: seconds, or a duration."
                 conditions:
                   type: array
                   items:
@@ -1278,6 +1287,13 @@ spec:
                         forwardInconsistent:
                           type: boolean
                           description: Always holds, because reads are linearizable.
+                        checkAndSet:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            required:
+                              type: boolean
+                          description: Always holds, because the controller writes no secret.
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1430,8 +1446,8 @@ spec:
                       type: string
                   description: "Always exceeded: a failure is retried until it ends."
                 refreshInterval:
-                  type: integer
-                  description: The seconds between checks of the login and of the objects that it uses.
+                  x-kubernetes-int-or-string: true
+                  description: "The time between checks of the login and of the objects that it uses: seconds, or a duration."
                 conditions:
                   type: array
                   items:
@@ -1608,6 +1624,13 @@ spec:
                         forwardInconsistent:
                           type: boolean
                           description: Always holds, because reads are linearizable.
+                        checkAndSet:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            required:
+                              type: boolean
+                          description: Always holds, because the controller writes no secret.
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1760,8 +1783,8 @@ spec:
                       type: string
                   description: "Always exceeded: a failure is retried until it ends."
                 refreshInterval:
-                  type: integer
-                  description: The seconds between checks of the login and of the objects that it uses.
+                  x-kubernetes-int-or-string: true
+                  description: "The time between checks of the login and of the objects that it uses: seconds, or a duration."
                 conditions:
                   type: array
                   items:
@@ -1923,6 +1946,13 @@ spec:
                         forwardInconsistent:
                           type: boolean
                           description: Always holds, because reads are linearizable.
+                        checkAndSet:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            required:
+                              type: boolean
+                          description: Always holds, because the controller writes no secret.
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -2075,8 +2105,8 @@ spec:
                       type: string
                   description: "Always exceeded: a failure is retried until it ends."
                 refreshInterval:
-                  type: integer
-                  description: The seconds between checks of the login and of the objects that it uses.
+                  x-kubernetes-int-or-string: true
+                  description: "The time between checks of the login and of the objects that it uses: seconds, or a duration."
                 conditions:
                   type: array
                   items:
@@ -2241,6 +2271,13 @@ spec:
                     forwardInconsistent:
                       type: boolean
                       description: Always holds, because reads are linearizable.
+                    checkAndSet:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        required:
+                          type: boolean
+                      description: Always holds, because the controller writes no secret.
                     auth:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
