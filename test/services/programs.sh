@@ -6,7 +6,6 @@ need openssl openssl
 need gpg gnupg
 need gcc gcc libc6-dev
 need curl curl
-need git-filter-repo git-filter-repo
 need ssh-keygen openssh-client
 need ip iproute2
 need logger bsdutils
