@@ -237,7 +237,8 @@ describe("an ExternalSecret", () => {
     expect(await synced("either", withPolicy("CreateOrMerge"))).toEqual(APP);
     await shop.patch("Secret", "either", { stringData: { own: "1", user: "0" } });
     await soon(() => shop.data("either")).toEqual({ own: "1", ...APP });
-    for (const name of ["orphan", "shared", "either"]) expect((await metadataOf(name))?.ownerReferences).toBeUndefined();
+    for (const name of ["orphan", "shared", "either"])
+      expect((await metadataOf(name))?.ownerReferences).toBeUndefined();
   });
 
   it("obeys the refresh policies", async () => {
@@ -370,7 +371,8 @@ describe("a store", () => {
   it("reports a lost permission and a revoked token, and catches up after each", async () => {
     const allow = (path: string) =>
       vault.write("sys/policies/acl/narrow", { policy: `path "secret/data/${path}" { capabilities = ["read"] }` });
-    const newToken = async () => (await vault.write("auth/token/create", { policies: ["narrow"] })).auth["client_token"];
+    const newToken = async () =>
+      (await vault.write("auth/token/create", { policies: ["narrow"] })).auth["client_token"];
     await Promise.all([allow("narrow"), put("narrow", { n: "1" })]);
     const token = await newToken();
     await shop.add("Secret", "narrow-token", { stringData: { token } });
