@@ -53,7 +53,8 @@ export function plainLogLine(level: LogLevel, message: string, fields: LogFields
 
 /** A line with the members of Vault's format `json`. */
 export function jsonLogLine(level: LogLevel, message: string, fields: LogFields): string {
-  const line = { "@level": level, "@message": message, "@timestamp": new Date(), ...fields };
+  const head = { "@level": level, "@message": message, "@module": fields["@module"], "@timestamp": new Date() };
+  const line = { ...head, ...fields };
   return JSON.stringify(line, (_key, value: unknown) => (value instanceof Error ? value.message : value));
 }
 
