@@ -29,7 +29,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/demo.ts")).demo,
   },
   expiring: {
-    summary: "List what is due, failing or about to expire",
+    summary: "List what is due, failing or expiring",
     load: async () => (await import("./commands/expiring.ts")).expiring,
   },
   export: {
@@ -62,7 +62,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/path-help.ts")).pathHelp,
   },
   proxy: {
-    summary: "Serve the API locally, with a login and a cache",
+    summary: "Serve the API with a login and a cache",
     load: async () => (await import("./commands/agent/agent.ts")).agentCommand("proxy"),
   },
   read: { summary: "Read a path", load: async () => (await import("./commands/read.ts")).read },
@@ -240,7 +240,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/operator/raft/demote.ts")).operatorRaftDemote,
   },
   "operator raft hold release": {
-    summary: "Let a restored cluster revoke and rotate again",
+    summary: "Let a restored cluster revoke and rotate",
     load: async () => (await import("./commands/operator/raft/hold-release.ts")).operatorRaftHoldRelease,
   },
   "operator raft hold status": {
@@ -268,7 +268,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/operator/raft/remove-peer.ts")).operatorRaftRemovePeer,
   },
   "operator raft snapshot drill": {
-    summary: "Prove that a backup decrypts, and show what it holds",
+    summary: "Prove that a backup decrypts",
     load: async () => (await import("./commands/operator/raft/snapshot-drill.ts")).operatorRaftSnapshotDrill,
   },
   "operator raft snapshot inspect": {

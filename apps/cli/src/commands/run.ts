@@ -34,8 +34,10 @@ With -on-change the command is restarted or signalled when a value changes. With
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -prefix=DB_ -upper secret/db -- ./migrate
   strongroom run PGPASSWORD=secret/db#password -- psql -h db
-  strongroom run PGUSER=database/creds/app#username PGPASSWORD=database/creds/app#password -- psql
-  strongroom run -method=approle -login=role_id=web -login=secret_id=@secret-id secret/app -- ./server
+  strongroom run PGUSER=database/creds/app#username \\
+    PGPASSWORD=database/creds/app#password -- psql
+  strongroom run -method=approle -login=role_id=web \\
+    -login=secret_id=@secret-id secret/app -- ./server
   strongroom run -files secret/tls -- sh -c 'nginx-start "$cert_FILE"'`,
   flags: { ...CONNECTION_FLAGS, ...RUN_FLAGS },
   positional: { min: 1, max: 65_536 },

@@ -5,7 +5,7 @@ import { configOverrides } from "./common/config-overrides.ts";
 
 /** Runs the server in this process; all other commands are clients. */
 export const server: Command = defineCommand({
-  usage: "-config=FILE [-join=TOKEN [-non-voter]] | -dev [options]",
+  usage: "-config=FILE [-join=TOKEN] | -dev [options]",
   description: `Runs a server in the foreground until it gets SIGINT or SIGTERM.
 
 Start a node with a configuration file:

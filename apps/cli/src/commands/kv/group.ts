@@ -72,7 +72,7 @@ export const KV_COMMANDS: Commands = {
     load: async () => (await import("./rotation.ts")).kvRotationGet,
   },
   "kv rotation set": {
-    summary: "Rotate a secret on a schedule, or set a due date",
+    summary: "Schedule a rotation, or set a due date",
     load: async () => (await import("./rotation.ts")).kvRotationSet,
   },
   "kv scan": {

@@ -16,7 +16,8 @@ export const kvRotationSet: Command = defineCommand({
   description: `Gives one key of a secret a new random value after each period. Without -key, the secret gets a due date, which each new version moves on and \`strongroom expiring\` reports. Settings that are not given stay as they are.
 
   strongroom kv rotation set -period=720h -key=password secret/app
-  strongroom kv rotation set -period=720h -key=password -webhook-url=https://app.example.com/rotate secret/app
+  strongroom kv rotation set -period=720h -key=password \\
+    -webhook-url=https://app.example.com/rotate secret/app
   strongroom kv rotation set -period=2160h secret/vendor-key`,
   flags: {
     ...FLAGS,

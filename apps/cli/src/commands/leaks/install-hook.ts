@@ -14,7 +14,7 @@ export const leaksInstallHook: Command = defineCommand({
   description: `Installs a pre-commit hook in the git repository at PATH (default: the current folder). It runs "leaks scan -staged", and stops a commit that adds a secret. The hook contacts no server unless you give -match; it then needs VAULT_ADDR and a token at each commit. Another program's hook is never replaced.
 
   strongroom leaks install-hook
-  strongroom leaks install-hook -match=secret/app/ -baseline=.leaks-baseline.json`,
+  strongroom leaks install-hook -match=secret/app/ -baseline=accepted.json`,
   flags: {
     match: { kind: "list", value: "PATH", help: "Also find the values of this KV mount, folder or secret." },
     baseline: { kind: "string", value: "FILE", help: "A baseline, by its path from the top of the checkout." },

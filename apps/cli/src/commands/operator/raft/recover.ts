@@ -16,7 +16,7 @@ A SURVIVOR is the data directory of a stopped node, voter or not. For a node on 
 Then start the server with the new directory, unseal it, and let other nodes join with empty directories. The new cluster refuses all nodes of the old one.
 
   strongroom operator raft recover /srv/node-3 node-4.snap
-  strongroom operator raft recover -data-dir=/srv/node-3-new /srv/node-3 node-4.snap`,
+  strongroom operator raft recover -data-dir=/srv/new /srv/node-3 node-4.snap`,
   flags: {
     "data-dir": {
       kind: "string",

@@ -8,7 +8,7 @@ import { printSecret } from "../../../output/secret-output.ts";
 import { readSnapshot } from "./snapshot-file.ts";
 
 export const operatorRaftSnapshotLoad: Command = defineCommand({
-  usage: "[options] (FILE | -auto-snapshot-name=NAME [-url=URL])",
+  usage: "[options] [FILE]",
   description: `Loads a backup beside the cluster's data, which it does not change. With the id that it prints, read, list and recover reach the secrets of the backup. The cluster verifies that it has signed the backup itself. One snapshot can be loaded at a time, for 72 hours.
 
   strongroom operator raft snapshot load backup.snap
