@@ -20,7 +20,7 @@ import { requireWrk, wrkLoad } from "./wrk.ts";
 interface Figures {
   readonly secrets: number;
   readonly fileMib: number;
-  /** With the verification, on an idle node. */
+  /** The time includes the verification, and is measured on an idle node. */
   readonly backupSeconds: number;
   readonly restoreSeconds: number;
   /** The highest resident memory during that backup, above the memory before it. */

@@ -136,7 +136,7 @@ describe("a table with damaged files", () => {
     await expect.poll(() => files.every(isOpen)).toBe(true);
     await new Promise((resolve) => setTimeout(resolve, 200));
     flip(files[0] as string, (bytes) => bytes.indexOf("old 599"));
-    // LevelDB compacts a file that many reads have searched in vain.
+    // LevelDB compacts a file that many reads have searched without a match.
     for (let i = 0; i < 300; i++) table.getSync(keyOf(2));
     await expect.poll(() => reasons).toEqual([expect.stringContaining(files[0] as string)]);
     await table.close();

@@ -54,7 +54,7 @@ interface Wanted {
 
 export class Copier {
   readonly ids: Ids;
-  /** By the path at the source. */
+  /** The key is the path at the source. */
   readonly results: Map<string, Result> = new Map();
   readonly #ends: Ends;
   readonly #plans: boolean;

@@ -14,7 +14,7 @@ import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, 
 export const UNAVAILABLE = 502;
 
 export interface Inventory {
-  /** By path, in the order of the tables. */
+  /** The key is the path, and the order is that of the tables. */
   readonly items: Map<string, Item>;
   /** The paths that could not be read or listed, with the reasons. */
   readonly unread: ReadonlyMap<string, string>;
