@@ -62,6 +62,7 @@ import { policiesExplainPath } from "./policies/policies-explain.ts";
 import { policiesPasswordPath } from "./policies/policies-password.ts";
 import { policiesPasswordGeneratePath } from "./policies/policies-password-generate.ts";
 import { policiesPasswordNamePath } from "./policies/policies-password-name.ts";
+import { policiesValidatePath } from "./policies/policies-validate.ts";
 import { policiesWhoCanPath } from "./policies/policies-who-can.ts";
 import { leaseQuotaPath, leaseQuotasPath } from "./quotas/lease-count.ts";
 import { quotasConfigPath, rateLimitPath, rateLimitsPath } from "./quotas/quotas.ts";
@@ -216,6 +217,7 @@ const NAMESPACE_PATHS = [
   policiesPasswordGeneratePath,
   policiesPasswordNamePath,
   policiesPasswordPath,
+  policiesValidatePath,
   policyNamePath,
   policyPath,
   randomByLengthPath,
