@@ -40,6 +40,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
+  console: [],
   kubernetes: ["runtime", "x509", "network", "cloud", "template", "delivery"],
   cli: [
     "leaks",
@@ -188,7 +189,7 @@ const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclud
 })
   .split("\n")
   .filter((path) => path !== "" && existsSync(join(root, path)));
-const sources = files.filter((path) => /^(packages|apps)\/[^/]+\/src\/.*\.ts$/.test(path) && !path.includes("/gen/"));
+const sources = files.filter((path) => /^(packages|apps)\/[^/]+\/src\/.*\.tsx?$/.test(path) && !path.includes("/gen/"));
 const text = (path: string): string => readFileSync(join(root, path), "utf8");
 const isTest = (path: string): boolean => path.endsWith(".test.ts") || path.includes("/testing/");
 
@@ -339,7 +340,9 @@ describe("the files", () => {
   });
 
   it("names are in kebab case", () => {
-    const named = sources.filter((file) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.test)?\.ts$/.test(file.split("/").at(-1) ?? ""));
+    const named = sources.filter(
+      (file) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.test)?\.tsx?$/.test(file.split("/").at(-1) ?? ""),
+    );
     expect(named).toEqual([]);
   });
 });

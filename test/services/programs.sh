@@ -6,6 +6,7 @@ need openssl openssl
 need gpg gnupg
 need gcc gcc libc6-dev
 need curl curl
+need chromium chromium
 need ssh-keygen openssh-client
 need ip iproute2
 need logger bsdutils

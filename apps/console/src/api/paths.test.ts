@@ -1,0 +1,24 @@
+import { execFileSync } from "node:child_process";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { commandLine } from "./command-line.ts";
+import { decodePath, encodePath } from "./paths.ts";
+
+const names = fc.string({
+  unit: fc.oneof(fc.constantFrom(..." #+(%?\\'\"$`;".split(""), "%2F"), fc.string({ unit: "grapheme", maxLength: 1 })),
+});
+
+it("any name comes back from a URL as it went in", () => {
+  fc.assert(
+    fc.property(names, (name) => {
+      const path = `secret/x${name.replaceAll("/", "")}`;
+      expect(decodePath(new URL(`https://node/${encodePath(path)}`).pathname)).toBe(`/${path}`);
+    }),
+  );
+});
+
+it("any name stays one argument of a command that is pasted into a shell", () => {
+  const words = fc.sample(names, 200);
+  const script = `strongroom() { printf '%s\\0' "$VAULT_NAMESPACE" "$@"; }; ${commandLine(words, "a b")}`;
+  expect(execFileSync("bash", ["-c", script], { encoding: "utf8" }).split("\0")).toEqual(["a b", ...words, ""]);
+});

@@ -1,0 +1,26 @@
+/** Paths as they appear in URLs. A name may contain any printable character, so each segment is escaped. */
+
+export function encodePath(path: string): string {
+  return path.split("/").map(encodeURIComponent).join("/");
+}
+
+/** Reverses `encodePath`. A segment with a malformed escape, as typed into the address bar, stays as it is. */
+export function decodePath(encoded: string): string {
+  return encoded.split("/").map(decodeSegment).join("/");
+}
+
+export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** Returns `?…` without the undefined and empty parameters, or an empty string if none is left. */
+export function queryString(query: Query = {}): string {
+  const given = Object.entries(query).flatMap(([name, value = ""]) => (value === "" ? [] : [[name, String(value)]]));
+  return given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
+}
+
+function decodeSegment(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}

@@ -1,0 +1,73 @@
+/** Live streams over a WebSocket. The token stays out of the URL: each connection uses a ticket that works once. */
+import { useEffect, useEffectEvent, useState } from "react";
+import { useNamespace } from "./location.ts";
+import { encodePath, type Query, queryString } from "./paths.ts";
+import { hasStatus, write } from "./request.ts";
+
+export type StreamState = "connecting" | "live" | "closed";
+
+export interface StreamOptions<Message> {
+  /** The path after `/v1/`, not escaped. Undefined closes the stream. */
+  readonly path: string | undefined;
+  /** A change of the query opens a new stream. */
+  readonly query?: Query;
+  /** Returns more parameters for each connection, such as the position to resume from. */
+  readonly resume?: () => Query;
+  /** The stream needs no login, and so no ticket. */
+  readonly anonymous?: boolean;
+  readonly onMessage: (message: Message) => void;
+}
+
+const FIRST_RETRY_MS = 500;
+const LAST_RETRY_MS = 30_000;
+/** The stream has ended, or the token may no longer follow it (RFC 6455 §7.4.1). */
+const FINAL_CODES = [1000, 1008];
+
+/** Follows a stream while the component is shown, and reconnects with growing pauses. */
+export function useStream<Message>(options: StreamOptions<Message>): StreamState {
+  const { path, anonymous = false } = options;
+  const namespace = useNamespace();
+  const query = JSON.stringify(options.query ?? {});
+  const [state, setState] = useState<StreamState>("connecting");
+  const onMessage = useEffectEvent(options.onMessage);
+  const resume = useEffectEvent(() => options.resume?.());
+
+  useEffect(() => {
+    if (path === undefined) return undefined;
+    const ending = new AbortController();
+    const { signal } = ending;
+    const prefix = namespace === "" || anonymous ? "" : `${namespace}/`;
+    let [socket, timer, pauseMs] = [undefined as WebSocket | undefined, 0, FIRST_RETRY_MS];
+    const lost = (isFinal: boolean): void => {
+      if (signal.aborted) return;
+      setState(isFinal ? "closed" : "connecting");
+      if (!isFinal) timer = window.setTimeout(connect, pauseMs);
+      pauseMs = Math.min(2 * pauseMs, LAST_RETRY_MS);
+    };
+    const open = ({ ticket }: { ticket?: string }): void => {
+      if (signal.aborted) return;
+      const target = `/v1/${encodePath(prefix + path)}${queryString({ ...JSON.parse(query), ...resume(), ticket })}`;
+      socket = new WebSocket(location.origin.replace("http", "ws") + target);
+      socket.onclose = ({ code }) => lost(FINAL_CODES.includes(code));
+      socket.onopen = () => setState("live");
+      socket.onmessage = ({ data }: MessageEvent<string>) => {
+        const message = JSON.parse(data) as Message & { type?: string };
+        if (message.type !== "error") pauseMs = FIRST_RETRY_MS;
+        if (!signal.aborted) onMessage(message);
+      };
+    };
+    const connect = (): void => {
+      const ticket = anonymous ? Promise.resolve({}) : write<object>("sys/websocket-ticket", { path }, { signal });
+      ticket.then(open, (error: unknown) => lost(hasStatus(error, 400, 403, 404)));
+    };
+    setState("connecting");
+    connect();
+    return () => {
+      ending.abort();
+      clearTimeout(timer);
+      socket?.close();
+    };
+  }, [path, query, namespace, anonymous]);
+
+  return path === undefined ? "closed" : state;
+}

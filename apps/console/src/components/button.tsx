@@ -1,0 +1,28 @@
+import { LoaderCircle, type LucideIcon } from "lucide-react";
+import type { ComponentProps, ReactNode } from "react";
+
+interface ButtonProps extends ComponentProps<"button"> {
+  readonly look?: "primary" | "danger" | "quiet";
+  readonly icon?: LucideIcon;
+  /** Shows a spinner and ignores clicks. The button keeps the focus, which a disabled one would lose. */
+  readonly busy?: boolean;
+  /** The name of a button that shows only its icon. */
+  readonly label?: string;
+}
+
+export function Button({ look, icon: Icon, busy = false, label, children, ...rest }: ButtonProps): ReactNode {
+  return (
+    <button
+      type="button"
+      aria-label={label}
+      title={label}
+      aria-disabled={busy}
+      {...rest}
+      className={["button", look, rest.className].filter(Boolean).join(" ")}
+      onClick={busy ? (event) => event.preventDefault() : rest.onClick}
+    >
+      {busy ? <LoaderCircle className="spinner" /> : Icon && <Icon />}
+      {children}
+    </button>
+  );
+}

@@ -1,0 +1,86 @@
+/** Text that the user takes away: values and commands. */
+import { Check, Copy, Eye, EyeOff, Terminal } from "lucide-react";
+import { type ReactNode, useEffect, useState } from "react";
+import { commandLine } from "../api/command-line.ts";
+import { useNamespace } from "../api/location.ts";
+import { Button } from "./button.tsx";
+
+const CONFIRMATION_MS = 2000;
+
+export function CopyButton({ text, name }: { readonly text: string; readonly name: string }): ReactNode {
+  const [outcome, setOutcome] = useState<"copied" | "refused">();
+  useEffect(() => {
+    if (outcome !== "copied") return undefined;
+    const timer = setTimeout(() => setOutcome(undefined), CONFIRMATION_MS);
+    return () => clearTimeout(timer);
+  }, [outcome]);
+  return (
+    <>
+      <span role="status" className={outcome === "refused" ? "small" : "unseen"}>
+        {outcome === "copied" && "Copied"}
+        {outcome === "refused" && "The browser does not let this page copy. Select the text instead."}
+      </span>
+      <Button
+        look="quiet"
+        icon={outcome === "copied" ? Check : Copy}
+        label={`Copy ${name}`}
+        onClick={() => void copy(text).then((done) => setOutcome(done ? "copied" : "refused"))}
+      />
+    </>
+  );
+}
+
+interface ValueProps {
+  readonly name: string;
+  readonly text: string;
+  /** Keeps the text out of the document until the user asks for it. */
+  readonly masked?: boolean;
+}
+
+/** Shows a value with a button that copies it. */
+export function Value({ name, text, masked = false }: ValueProps): ReactNode {
+  const [isRevealed, setRevealed] = useState(false);
+  return (
+    <div className="value">
+      <code className="grow">{masked && !isRevealed ? "••••••••••••" : text}</code>
+      {masked && (
+        <Button
+          look="quiet"
+          icon={isRevealed ? EyeOff : Eye}
+          label={`${isRevealed ? "Hide" : "Show"} ${name}`}
+          onClick={() => setRevealed(!isRevealed)}
+        />
+      )}
+      <CopyButton text={text} name={name} />
+    </div>
+  );
+}
+
+/** Shows the command that does the same. `words` follow `strongroom`, and must hold no secret. */
+export function Command({ words }: { readonly words: readonly string[] }): ReactNode {
+  const line = commandLine(words, useNamespace());
+  return (
+    <div className="command">
+      <Terminal />
+      <code className="grow">{line}</code>
+      <CopyButton text={line} name="the command" />
+    </div>
+  );
+}
+
+async function copy(text: string): Promise<boolean> {
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    // A page served by plain HTTP has no `navigator.clipboard`, but may answer a copy event.
+    const fill = (event: ClipboardEvent): void => {
+      event.clipboardData?.setData("text/plain", text);
+      event.preventDefault();
+    };
+    document.addEventListener("copy", fill);
+    const done = document.execCommand("copy");
+    document.removeEventListener("copy", fill);
+    return done;
+  }
+}

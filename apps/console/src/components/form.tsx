@@ -1,0 +1,120 @@
+/** Forms and their labelled inputs. */
+import { type ComponentProps, type ReactNode, useId } from "react";
+
+interface FormProps {
+  readonly onSubmit: () => void;
+  readonly className?: string;
+  readonly children: ReactNode;
+}
+
+/** A form that the browser never submits itself, so no value reaches a URL. */
+export function Form({ onSubmit, className = "stack", children }: FormProps): ReactNode {
+  return (
+    <form
+      method="post"
+      className={className}
+      onSubmit={(event) => {
+        event.preventDefault();
+        // React passes an event through a dialog to the form around it.
+        event.stopPropagation();
+        onSubmit();
+      }}
+    >
+      {children}
+    </form>
+  );
+}
+
+interface Labelled {
+  readonly label: string;
+  readonly hint?: ReactNode;
+  readonly grow?: boolean;
+}
+
+interface FieldProps extends Labelled {
+  /** Renders the control with the attributes that tie it to the label and the hint. */
+  readonly children: (attributes: { id: string; "aria-describedby": string | undefined }) => ReactNode;
+}
+
+export function Field({ label, hint, grow = false, children }: FieldProps): ReactNode {
+  const id = useId();
+  return (
+    <div className={grow ? "field grow" : "field"}>
+      <label htmlFor={id}>{label}</label>
+      {children({ id, "aria-describedby": hint ? `${id}-hint` : undefined })}
+      {hint && (
+        <p id={`${id}-hint`} className="muted small">
+          {hint}
+        </p>
+      )}
+    </div>
+  );
+}
+
+/** Keeps typed secrets away from spell checkers and from the browser's history of inputs. */
+export const VERBATIM = { autoComplete: "off", autoCapitalize: "off", autoCorrect: "off", spellCheck: false } as const;
+
+interface TextFieldProps extends Labelled, Omit<ComponentProps<"input">, "onChange"> {
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+}
+
+export function TextField({ label, hint, grow = false, onChange, ...rest }: TextFieldProps): ReactNode {
+  return (
+    <Field label={label} hint={hint} grow={grow}>
+      {(tied) => <input {...VERBATIM} {...tied} {...rest} onChange={({ target }) => onChange(target.value)} />}
+    </Field>
+  );
+}
+
+interface ChoiceProps<T extends string> {
+  readonly label: string;
+  readonly value: T;
+  /** The text of each value. */
+  readonly options: Readonly<Record<T, string>>;
+  readonly onChange: (value: T) => void;
+}
+
+export function SelectField<T extends string>({ label, value, options, onChange }: ChoiceProps<T>): ReactNode {
+  return (
+    <Field label={label}>
+      {(tied) => (
+        <select {...tied} value={value} onChange={({ target }) => onChange(target.value as T)}>
+          {Object.entries<string>(options).map(([option, text]) => (
+            <option key={option} value={option}>
+              {text}
+            </option>
+          ))}
+        </select>
+      )}
+    </Field>
+  );
+}
+
+/** A choice among a few options that are all visible. */
+export function Segments<T extends string>({ label, value, options, onChange }: ChoiceProps<T>): ReactNode {
+  return (
+    <fieldset className="segments" aria-label={label}>
+      {Object.entries<string>(options).map(([option, text]) => (
+        <button key={option} type="button" aria-pressed={option === value} onClick={() => onChange(option as T)}>
+          {text}
+        </button>
+      ))}
+    </fieldset>
+  );
+}
+
+interface CheckboxProps {
+  readonly label: string;
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+}
+
+export function Checkbox({ label, checked, onChange }: CheckboxProps): ReactNode {
+  return (
+    <label className="check">
+      <input type="checkbox" checked={checked} onChange={({ target }) => onChange(target.checked)} />
+      {label}
+    </label>
+  );
+}

@@ -1,0 +1,49 @@
+import { useVirtualizer } from "@tanstack/react-virtual";
+import type { LucideIcon } from "lucide-react";
+import { type ReactNode, useRef } from "react";
+import { Link } from "wouter";
+import "./name-list.css";
+
+interface NameListProps {
+  readonly label: string;
+  readonly names: readonly string[];
+  readonly hrefOf: (name: string) => string;
+  readonly iconOf: (name: string) => LucideIcon;
+}
+
+const ROW_PX = 38;
+
+/** A list of links of any length. Only the rows near the visible ones are in the document. */
+export function NameList({ label, names, hrefOf, iconOf }: NameListProps): ReactNode {
+  const viewport = useRef<HTMLDivElement>(null);
+  const rows = useVirtualizer({
+    count: names.length,
+    getScrollElement: () => viewport.current,
+    estimateSize: () => ROW_PX,
+    overscan: 12,
+  });
+  return (
+    <div className="name-list" ref={viewport}>
+      <ul aria-label={label} style={{ height: rows.getTotalSize() }}>
+        {rows.getVirtualItems().map(({ index, start }) => {
+          const name = names[index] ?? "";
+          const Icon = iconOf(name);
+          return (
+            <li key={name} style={{ top: start, height: ROW_PX }} aria-posinset={index + 1} aria-setsize={names.length}>
+              <Link href={hrefOf(name)}>
+                <Icon />
+                <span className="clipped">{name}</span>
+              </Link>
+            </li>
+          );
+        })}
+      </ul>
+    </div>
+  );
+}
+
+/** Returns the names that contain each word of the filter, in any case. */
+export function matching(names: readonly string[], filter: string): readonly string[] {
+  const words = filter.toLowerCase().split(" ").filter(Boolean);
+  return words.length === 0 ? names : names.filter((name) => words.every((word) => name.toLowerCase().includes(word)));
+}

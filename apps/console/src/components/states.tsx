@@ -1,0 +1,110 @@
+/** What a page shows in place of its content, or above it: loading, empty, refused and failed. */
+import type { UseQueryResult } from "@tanstack/react-query";
+import { CircleAlert, CircleCheck, Inbox, Info, LoaderCircle, type LucideIcon, TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import { useLoad } from "../api/queries.ts";
+import { type ApiError, hasStatus, write } from "../api/request.ts";
+import { useSession } from "../session/store.ts";
+import { Button } from "./button.tsx";
+import type { Tone } from "./layout.tsx";
+
+export function Loading(): ReactNode {
+  return (
+    <div className="state" role="status">
+      <LoaderCircle className="spinner" />
+      <span className="muted">Loading…</span>
+    </div>
+  );
+}
+
+interface EmptyProps {
+  readonly title: string;
+  readonly icon?: LucideIcon;
+  readonly tone?: Tone;
+  readonly action?: ReactNode;
+  readonly children?: ReactNode;
+}
+
+export function Empty({ title, icon: Icon = Inbox, tone = "neutral", action, children }: EmptyProps): ReactNode {
+  return (
+    <div className="state">
+      <span className={`emblem ${tone}`}>
+        <Icon />
+      </span>
+      <h2>{title}</h2>
+      {children && <p className="muted">{children}</p>}
+      {action}
+    </div>
+  );
+}
+
+const ICONS = { good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, info: Info, neutral: Info };
+
+export function Notice({ tone = "info", children }: { readonly tone?: Tone; readonly children: ReactNode }): ReactNode {
+  const Icon = ICONS[tone];
+  return (
+    <div className={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
+      <Icon />
+      <div className="stack tight grow">{children}</div>
+    </div>
+  );
+}
+
+/** Shows an error, if there is one. A refusal by policy comes with its reason. */
+export function Failure({ error }: { readonly error: Error | null | undefined }): ReactNode {
+  const session = useSession();
+  if (!error) return null;
+  return (
+    <Notice tone="bad">
+      <p>{error.message.charAt(0).toUpperCase() + error.message.slice(1)}</p>
+      {session !== undefined && hasStatus(error, 403) && <Reason call={error.call} />}
+    </Notice>
+  );
+}
+
+/** The response of `sys/policies/explain`. */
+export interface Explanation {
+  readonly allowed: boolean;
+  readonly explanation: string;
+  readonly capabilities: readonly string[];
+  readonly policies: readonly string[];
+  readonly rules: readonly { readonly policy: string; readonly path: string; readonly line: number }[];
+  readonly suggestion: string;
+}
+
+function Reason({ call }: { readonly call: ApiError["call"] }): ReactNode {
+  const { data, isPending } = useLoad(["explain", call], () => write<Explanation>("sys/policies/explain", call));
+  if (isPending) return null;
+  if (data?.allowed === false) return <pre>{data.explanation}</pre>;
+  return (
+    <p>
+      Your token was refused <code>{call.operation}</code> on <code>{call.path}</code>.
+    </p>
+  );
+}
+
+interface LoadedProps<T> {
+  readonly query: UseQueryResult<T>;
+  readonly children: (data: T) => ReactNode;
+}
+
+/** Renders a query's result, or its loading or failed state. While the node is away, the last result stays. */
+export function Loaded<T>({ query, children }: LoadedProps<T>): ReactNode {
+  if (query.isPending) return <Loading />;
+  const isPassing = hasStatus(query.error, 0, 502, 503, 504);
+  return (
+    <>
+      {query.isError && (
+        <div className="stack failed">
+          <Failure error={query.error} />
+          {!hasStatus(query.error, 400, 403, 404) && (
+            <div>
+              <Button onClick={() => void query.refetch()}>Try again</Button>
+            </div>
+          )}
+        </div>
+      )}
+      {query.data !== undefined && (!query.isError || isPassing) && children(query.data)}
+    </>
+  );
+}

@@ -1,0 +1,46 @@
+import { type ReactNode, useState } from "react";
+import { Button } from "./button.tsx";
+
+interface TableProps<Row> {
+  readonly label: string;
+  readonly rows: readonly Row[];
+  readonly keyOf: (row: Row, index: number) => string;
+  /** Renders the cell under each heading. The heading `Actions` is for screen readers only. */
+  readonly columns: Readonly<Record<string, (row: Row) => ReactNode>>;
+  readonly rowsAtOnce?: number;
+}
+
+/** A table that shows a long list in steps. */
+export function Table<Row>({ label, rows, keyOf, columns, rowsAtOnce = 200 }: TableProps<Row>): ReactNode {
+  const [shown, setShown] = useState(rowsAtOnce);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll a wide table.
+    <section className="table" aria-label={label} tabIndex={0}>
+      <table aria-label={label}>
+        <thead>
+          <tr>
+            {Object.keys(columns).map((heading) => (
+              <th key={heading} scope="col">
+                <span className={heading === "Actions" ? "unseen" : undefined}>{heading}</span>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, shown).map((row, index) => (
+            <tr key={keyOf(row, index)}>
+              {Object.entries(columns).map(([heading, cell]) => (
+                <td key={heading}>{heading === "Actions" ? <div className="row end">{cell(row)}</div> : cell(row)}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {rows.length > shown && (
+        <div className="padded">
+          <Button onClick={() => setShown(shown + rowsAtOnce)}>Show more ({rows.length - shown} left)</Button>
+        </div>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,87 @@
+/** What a policy's new text changes: its lines, and the access of its holders. */
+import { diffLines } from "diff";
+import type { ReactNode } from "react";
+import { useLoad } from "../../api/queries.ts";
+import { type Envelope, hasStatus, request } from "../../api/request.ts";
+import { Badge } from "../../components/layout.tsx";
+import { Loaded, Notice } from "../../components/states.tsx";
+import { Table } from "../../components/table.tsx";
+import "./policy-effects.css";
+
+interface Holder {
+  readonly kind: string;
+  readonly id: string;
+  readonly name: string;
+  readonly changes: readonly {
+    readonly path: string;
+    readonly gained: readonly string[];
+    readonly lost: readonly string[];
+    readonly conditions_changed: boolean;
+  }[];
+}
+
+export function TextChanges({ before, after }: { readonly before: string; readonly after: string }): ReactNode {
+  return (
+    <pre className="text-changes">
+      {diffLines(before, after).map(({ added, removed, value }, index) => {
+        const Part = added ? "ins" : removed ? "del" : "span";
+        const sign = added ? "+" : removed ? "−" : " ";
+        // biome-ignore lint/suspicious/noArrayIndexKey: the parts have no identity but their place.
+        return <Part key={index}>{value.replace(/\n$/, "").replaceAll(/^/gm, `${sign} `)}</Part>;
+      })}
+    </pre>
+  );
+}
+
+/** Lists the entities, groups, tokens and login roles that would gain or lose access. */
+export function Effects({ name, text }: { readonly name: string; readonly text: string }): ReactNode {
+  const call = { operation: "update", path: "sys/policies/diff", body: { name, policy: text } } as const;
+  const query = useLoad(["diff", name, text], (signal) =>
+    request<Envelope<{ holders: Holder[] }>>({ ...call, signal }),
+  );
+  if (hasStatus(query.error, 403)) {
+    return (
+      <Notice tone="warn">
+        This applies at once to every token with the policy. To see who gains and loses, your token needs update and
+        sudo on sys/policies/diff.
+      </Notice>
+    );
+  }
+  return (
+    <Loaded query={query}>
+      {({ data: { holders }, warnings }) => (
+        <>
+          <h3>Who gains and who loses</h3>
+          {holders.length === 0 ? (
+            <p className="muted">No entity, group, token or login role gains or loses access.</p>
+          ) : (
+            <div className="card">
+              <Table
+                label="Changes of access"
+                rowsAtOnce={20}
+                rows={holders.flatMap((holder) => holder.changes.map((change) => ({ ...holder, ...change })))}
+                keyOf={({ kind, id, path }) => `${kind} ${id} ${path}`}
+                columns={{
+                  Holder: (row) => (
+                    <>
+                      {row.name || row.id} <span className="muted">{row.kind}</span>
+                    </>
+                  ),
+                  Path: ({ path }) => <code>{path}</code>,
+                  Change: ({ gained, lost, conditions_changed: hasConditions }) => (
+                    <div className="row">
+                      {gained.length > 0 && <Badge tone="good">gains {gained.join(", ")}</Badge>}
+                      {lost.length > 0 && <Badge tone="bad">loses {lost.join(", ")}</Badge>}
+                      {hasConditions && <Badge tone="warn">other conditions</Badge>}
+                    </div>
+                  ),
+                }}
+              />
+            </div>
+          )}
+          {warnings && <Notice tone="warn">{warnings.join(" ")}</Notice>}
+        </>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,41 @@
+import { type ReactNode, useState } from "react";
+import { Button } from "../../components/button.tsx";
+import { Form, SelectField, TextField } from "../../components/form.tsx";
+
+export interface Question {
+  readonly operation: string;
+  readonly path: string;
+}
+
+const OPERATIONS = Object.fromEntries(
+  ["read", "list", "scan", "create", "update", "patch", "delete"].map((operation) => [operation, operation]),
+);
+
+interface QuestionFormProps {
+  readonly verb: string;
+  readonly onSubmit: (question: Question) => void;
+  readonly children?: ReactNode;
+}
+
+/** Asks for an operation and a path of the API. */
+export function QuestionForm({ verb, onSubmit, children }: QuestionFormProps): ReactNode {
+  const [operation, setOperation] = useState("read");
+  const [path, setPath] = useState("");
+  return (
+    <Form className="card padded row bottom" onSubmit={() => onSubmit({ operation, path })}>
+      <SelectField label="Operation" value={operation} options={OPERATIONS} onChange={setOperation} />
+      <TextField
+        grow
+        required
+        label="API path"
+        placeholder="secret/data/app/database"
+        value={path}
+        onChange={setPath}
+      />
+      {children}
+      <Button type="submit" look="primary">
+        {verb}
+      </Button>
+    </Form>
+  );
+}

@@ -1,0 +1,121 @@
+import { Pause, Play, Radio } from "lucide-react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import { useLoad } from "../../api/queries.ts";
+import { request } from "../../api/request.ts";
+import { useStream } from "../../api/stream.ts";
+import { Button } from "../../components/button.tsx";
+import { Command } from "../../components/copy.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
+import { Empty, Failure, Notice } from "../../components/states.tsx";
+import { type AuditedRequest, Requests } from "./requests.tsx";
+import { type Filter, flagsOf } from "./search.tsx";
+
+interface AuditRecord {
+  readonly time: string;
+  readonly error?: string;
+  readonly auth?: { readonly display_name?: string };
+  readonly request?: {
+    readonly id?: string;
+    readonly operation?: string;
+    readonly path?: string;
+    readonly remote_address?: string;
+    readonly namespace?: { readonly path?: string };
+  };
+}
+
+type Message =
+  | { readonly type: "record"; readonly node: string; readonly record: AuditRecord }
+  | { readonly type: "bookmark"; readonly cursor: string }
+  | { readonly type: "unavailable" | "available"; readonly node: string; readonly message?: string }
+  | { readonly type: "resync" | "error" };
+
+const KEPT = 200;
+/** A busy cluster writes thousands of records a second, so they are shown in batches. */
+const BATCH_MS = 300;
+
+/** Follows the responses of all nodes, the newest first. */
+export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode {
+  const [requests, setRequests] = useState<readonly AuditedRequest[]>([]);
+  const [gaps, setGaps] = useState<Readonly<Record<string, string | undefined>>>({});
+  const [isPaused, setPaused] = useState(false);
+  const received = useRef({ requests, cursor: "" });
+  const { operation: operations, ...same } = filter;
+  const query = { ...same, operations, cluster: true, types: "response,refused" };
+  const state = useStream<Message>({
+    path: "sys/audit-tail",
+    query: { ...query, follow: true, last: 50 },
+    resume: () => ({ after: received.current.cursor }),
+    onMessage: (message) => {
+      const { current } = received;
+      if (message.type === "record") current.requests = [requestOf(message), ...current.requests.slice(0, KEPT - 1)];
+      else if (message.type === "bookmark") current.cursor = message.cursor;
+      else if ("node" in message) setGaps((known) => ({ ...known, [message.node]: message.message }));
+    },
+  });
+  // A browser does not say why a WebSocket was refused, so the same request is made without one.
+  const probe = useLoad(["audit-tail", query], () =>
+    request({ operation: "read", path: "sys/audit-tail", query: { ...query, last: 0 } }),
+  );
+  useEffect(() => {
+    if (isPaused) return undefined;
+    const timer = setInterval(() => setRequests(unique(received.current.requests)), BATCH_MS);
+    return () => clearInterval(timer);
+  }, [isPaused]);
+
+  if (probe.isError && state !== "live") return <Failure error={probe.error} />;
+  const controls = (
+    <>
+      <Badge tone={state === "live" ? "good" : "warn"}>{state}</Badge>
+      <Button icon={isPaused ? Play : Pause} onClick={() => setPaused(!isPaused)}>
+        {isPaused ? "Resume" : "Pause"}
+      </Button>
+    </>
+  );
+  return (
+    <>
+      {Object.entries(gaps).map(
+        ([node, message]) =>
+          message && (
+            <Notice key={node} tone="warn">
+              The records of {node} are missing: {message}
+            </Notice>
+          ),
+      )}
+      <Card flush title="The newest requests" actions={controls}>
+        {requests.length === 0 ? <Empty icon={Radio} title="Waiting for requests" /> : <Requests requests={requests} />}
+      </Card>
+      <Command words={["audit", "tail", "-cluster", ...flagsOf(filter)]} />
+    </>
+  );
+}
+
+const uniques = new WeakMap<readonly AuditedRequest[], readonly AuditedRequest[]>();
+
+/** Drops the records that were sent again after a reconnect. The same list gives the same result, which renders nothing. */
+function unique(requests: readonly AuditedRequest[]): readonly AuditedRequest[] {
+  const result = uniques.get(requests) ?? [...new Map(requests.map((each) => [JSON.stringify(each), each])).values()];
+  uniques.set(requests, result);
+  return result;
+}
+
+function requestOf({ node, record }: Extract<Message, { type: "record" }>): AuditedRequest {
+  const {
+    time,
+    error = "",
+    auth,
+    request: { id = "", operation = "", path = "", remote_address: address = "", namespace } = {},
+  } = record;
+  const result = error === "" ? "ok" : error.includes("permission denied") ? "denied" : "error";
+  const client = auth?.display_name ?? "";
+  return {
+    time,
+    node,
+    error,
+    result,
+    client,
+    address,
+    operation,
+    request_id: id,
+    path: (namespace?.path ?? "") + path,
+  };
+}

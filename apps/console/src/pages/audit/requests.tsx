@@ -1,0 +1,51 @@
+import type { ReactNode } from "react";
+import { Badge, type Tone } from "../../components/layout.tsx";
+import { Table } from "../../components/table.tsx";
+import { Moment } from "../../components/time.tsx";
+
+/** A request with its result, as `sys/audit-search` returns it. */
+export interface AuditedRequest {
+  readonly time: string;
+  readonly client: string;
+  readonly address: string;
+  readonly operation: string;
+  readonly path: string;
+  readonly result: string;
+  readonly error: string;
+  readonly request_id: string;
+  readonly node: string;
+  readonly via?: string;
+  readonly version?: number;
+}
+
+const TONES: Readonly<Record<string, Tone>> = { ok: "good", wrapped: "info", denied: "bad", error: "warn" };
+
+export function Requests({ requests }: { readonly requests: readonly AuditedRequest[] }): ReactNode {
+  return (
+    <Table
+      label="Requests"
+      rowsAtOnce={Infinity}
+      rows={requests}
+      keyOf={({ node, time, request_id: id }, index) => `${node} ${time} ${id || index}`}
+      columns={{
+        Time: ({ time }) => <Moment time={time} />,
+        Client: ({ client }) => client || <span className="muted">no token</span>,
+        Operation: ({ operation }) => operation,
+        Path: ({ path, via, version }) => (
+          <>
+            <code>{path}</code>
+            {Boolean(version) && <span className="muted small nowrap"> version {version}</span>}
+            {via && <div className="muted small">via {via}</div>}
+          </>
+        ),
+        Result: ({ result, error }) => (
+          <span title={error}>
+            <Badge tone={TONES[result] ?? "neutral"}>{result}</Badge>
+          </span>
+        ),
+        Address: ({ address }) => <span className="muted">{address}</span>,
+        Node: ({ node }) => <span className="muted nowrap">{node}</span>,
+      }}
+    />
+  );
+}

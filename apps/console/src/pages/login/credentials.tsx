@@ -1,0 +1,81 @@
+import { useMutation } from "@tanstack/react-query";
+import { type ReactNode, useState } from "react";
+import { BASE, goTo, inNamespace, useNamespace, useParameter } from "../../api/location.ts";
+import { useMounts } from "../../api/node.ts";
+import { hasStatus } from "../../api/request.ts";
+import { Button } from "../../components/button.tsx";
+import { Form, Segments, TextField } from "../../components/form.tsx";
+import { Failure } from "../../components/states.tsx";
+import { hasDrafts } from "../../session/drafts.ts";
+import { begin } from "../../session/lifetime.ts";
+import { type Auth, logInWithPassword, startOidc } from "./methods.ts";
+
+const METHODS = { token: "Token", userpass: "Password", ldap: "LDAP", oidc: "OIDC" };
+type Method = keyof typeof METHODS;
+
+const isMethod = (name: string | undefined): name is Method => Object.hasOwn(METHODS, name ?? "");
+
+/** The first step of a login. It starts with the method of the parameter `with`, or with the first public one. */
+export function Credentials({ accept }: { readonly accept: (auth: Auth) => Promise<void> }): ReactNode {
+  const listed = useMounts().data?.logins ?? [];
+  const [chosen, setChosen] = useState<string>(useParameter("with"));
+  const method = [chosen, ...listed.map(({ type }) => type)].find(isMethod) ?? "token";
+  const [typed, setTyped] = useState({ secret: "", username: "", role: "", mount: "", namespace: useNamespace() });
+  const input = (name: keyof typeof typed) => ({
+    value: typed[name],
+    onChange: (value: string) => setTyped({ ...typed, [name]: value }),
+  });
+  const usualMount = listed.find(({ type }) => type === method)?.path.slice("auth/".length, -1) ?? method;
+
+  const login = useMutation({
+    mutationFn: async () => {
+      const query = new URLSearchParams(location.search);
+      query.set("namespace", typed.namespace.trim());
+      goTo(`${location.pathname.slice(BASE.length)}?${query}`, { replace: true });
+      const mount = typed.mount.split("/").filter(Boolean).join("/") || usualMount;
+      if (method === "token") await logInWithToken(typed.secret.trim());
+      else if (method !== "oidc") await accept(await logInWithPassword({ ...typed, mount, password: typed.secret }));
+      // Leaving the page would lose the drafts. The other tab passes its login to this one.
+      else if (hasDrafts()) window.open(inNamespace(`${BASE}/login?with=oidc`), "_blank", "noopener");
+      else await startOidc(mount, typed.role);
+    },
+  });
+  const choose = (next: Method): void => {
+    setChosen(next);
+    setTyped({ ...typed, secret: "", mount: "" });
+    login.reset();
+  };
+
+  return (
+    <Form onSubmit={login.mutate}>
+      <Segments label="Method" value={method} options={METHODS} onChange={choose} />
+      {method === "token" && <TextField label="Token" type="password" required {...input("secret")} />}
+      {(method === "userpass" || method === "ldap") && (
+        <>
+          <TextField label="Username" autoComplete="username" required {...input("username")} />
+          <TextField label="Password" type="password" autoComplete="current-password" required {...input("secret")} />
+        </>
+      )}
+      {method === "oidc" && <TextField label="Role" hint="Leave it empty for the default role." {...input("role")} />}
+      <details>
+        <summary>{typed.namespace === "" ? "More options" : `In the namespace ${typed.namespace}`}</summary>
+        <div className="stack">
+          <TextField label="Namespace" placeholder="root" {...input("namespace")} />
+          {method !== "token" && <TextField label="Mount path" placeholder={usualMount} {...input("mount")} />}
+        </div>
+      </details>
+      <Failure error={login.error} />
+      <Button type="submit" look="primary" busy={login.isPending}>
+        {method === "oidc" ? "Continue to your provider" : "Log in"}
+      </Button>
+    </Form>
+  );
+}
+
+async function logInWithToken(token: string): Promise<void> {
+  const invalid = new Error("This token is not valid here. It may be mistyped, expired or of another namespace.");
+  if (!/^[!-~]+$/.test(token)) throw invalid;
+  await begin(token, { isOwned: false }).catch((error: unknown) => {
+    throw hasStatus(error, 403) ? invalid : error;
+  });
+}

@@ -1,0 +1,58 @@
+/** The login. It appears at the address of the page that was asked for, and that page follows it. */
+import { useMutation } from "@tanstack/react-query";
+import { type ReactNode, useEffect, useState } from "react";
+import { goTo } from "../../api/location.ts";
+import { Page } from "../../components/layout.tsx";
+import { Failure, Loading, Notice } from "../../components/states.tsx";
+import { hasDrafts } from "../../session/drafts.ts";
+import { begin } from "../../session/lifetime.ts";
+import { sessions } from "../../session/store.ts";
+import { Credentials } from "./credentials.tsx";
+import { type Auth, finishOidc, type MfaRequirement, takeOidcLogin } from "./methods.ts";
+import { SecondFactors } from "./second-factors.tsx";
+import "./login.css";
+
+const ENDINGS = {
+  idle: "Your login ended because you were idle.",
+  expired: "Your token has expired or was revoked.",
+  logout: "You are logged out.",
+};
+
+export function LoginPage(): ReactNode {
+  const [requirement, setRequirement] = useState<MfaRequirement>();
+  const accept = async (auth: Auth): Promise<void> => {
+    if (auth.mfa_requirement) setRequirement(auth.mfa_requirement);
+    else await begin(auth.client_token, { isOwned: true });
+  };
+
+  const { mutate: returnFromProvider, ...oidc } = useMutation({
+    mutationFn: async () => {
+      const [answer, login] = [new URLSearchParams(location.search), takeOidcLogin()];
+      goTo(login?.page ?? "/login", { replace: true });
+      if (login === undefined) throw new Error("This tab has not started that login. Log in again.");
+      await accept(await finishOidc(login, answer));
+    },
+  });
+  useEffect(() => {
+    if (location.pathname.endsWith("/oidc/callback")) returnFromProvider();
+  }, [returnFromProvider]);
+
+  if (oidc.isPending) return <Loading />;
+  return (
+    <div className="card stack login">
+      <Page title={requirement ? "Confirm that it is you" : "Log in"}>
+        {sessions.ended && (
+          <Notice tone="neutral">
+            {ENDINGS[sessions.ended]} {hasDrafts() && "Log in again to continue your edit."}
+          </Notice>
+        )}
+        <Failure error={oidc.error} />
+        {requirement ? (
+          <SecondFactors requirement={requirement} accept={accept} onCancel={() => setRequirement(undefined)} />
+        ) : (
+          <Credentials accept={accept} />
+        )}
+      </Page>
+    </div>
+  );
+}

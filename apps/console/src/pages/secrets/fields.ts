@@ -1,0 +1,77 @@
+/** A secret as a list of editable fields, and the comparison of two of its states. */
+import { isObject, type Json, type JsonObject, parseJson, textOf } from "../../api/json.ts";
+
+export interface SecretField {
+  readonly id: number;
+  readonly key: string;
+  readonly text: string;
+  /** False if the text is the value itself, whatever it looks like. */
+  readonly isJson: boolean;
+}
+
+export interface Change {
+  readonly key: string;
+  readonly before: Json | undefined;
+  readonly after: Json | undefined;
+}
+
+export function fieldsOf(data: JsonObject): SecretField[] {
+  return Object.entries(data).map(([key, value], id) => ({
+    id,
+    key,
+    text: textOf(value),
+    isJson: typeof value !== "string",
+  }));
+}
+
+/** Reverses `fieldsOf`. New fields have negative ids, and blank ones are left out. Throws an `Error` for the user. */
+export function dataOf(fields: readonly SecretField[]): JsonObject {
+  const data = new Map<string, Json>();
+  for (const { id, key, text, isJson } of fields) {
+    if (id < 0 && key === "" && text === "") continue;
+    if (id < 0 && key === "") throw new Error("A new value has no key.");
+    if (data.has(key)) throw new Error(`The key "${key}" appears twice.`);
+    data.set(key, isJson ? parsed(text, `The value of "${key}"`) : text);
+  }
+  return Object.fromEntries(data);
+}
+
+/** Parses a whole secret. Throws an `Error` for the user. */
+export function dataOfJson(text: string): JsonObject {
+  const data = parsed(text, "The text");
+  if (!isObject(data)) throw new Error('A secret is a JSON object, such as {"password": "…"}.');
+  return data;
+}
+
+/** Gives edited text the line breaks that it had before, because a text area turns each CRLF into LF. */
+export function withBreaksOf(before: string, edited: string): string {
+  return before.includes("\r\n") && !/(?<!\r)\n/.test(before) ? edited.replaceAll("\n", "\r\n") : edited;
+}
+
+export function changesOf(before: JsonObject, after: JsonObject): Change[] {
+  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return [...new Set([...old.keys(), ...now.keys()])]
+    .map((key) => ({ key, before: old.get(key), after: now.get(key) }))
+    .filter((change) => JSON.stringify(change.before) !== JSON.stringify(change.after));
+}
+
+/** Applies changes to another state of the secret, and keeps all its other keys. */
+export function withChanges(data: JsonObject, changes: readonly Change[]): JsonObject {
+  const merged = new Map(Object.entries(data));
+  for (const { key, after } of changes) {
+    if (after === undefined) merged.delete(key);
+    else merged.set(key, after);
+  }
+  return Object.fromEntries(merged);
+}
+
+/** The browser's own message quotes the text, which may be masked, so only its position is passed on. */
+function parsed(text: string, subject: string): Json {
+  try {
+    return parseJson(text);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    const place = /line \d+ column \d+/.exec(error.message);
+    throw new Error(`${subject} is not valid JSON${place ? ` at ${place[0]}` : ""}.`);
+  }
+}

@@ -1,0 +1,82 @@
+/** The key-value engines. A page's path is that of the `kv` commands, and a folder's ends in a slash. */
+import { Archive, KeyRound } from "lucide-react";
+import type { ReactNode } from "react";
+import { useParameter } from "../../api/location.ts";
+import { type Mount, mountOf, useMounts } from "../../api/node.ts";
+import { queries } from "../../api/queries.ts";
+import { useStream } from "../../api/stream.ts";
+import { Card, Page, Tile } from "../../components/layout.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import type { SectionProps } from "../../shell/sections.ts";
+import { Folder } from "./folder.tsx";
+import { NewSecret } from "./new-secret.tsx";
+import { OpenPath } from "./open-path.tsx";
+import { Secret } from "./secret.tsx";
+import { type Entry, entryAt, hrefOf } from "./store.ts";
+import "./secrets.css";
+
+export default function SecretsPage({ path }: SectionProps): ReactNode {
+  return (
+    <Loaded query={useMounts()}>
+      {({ stores }) => {
+        const mount = mountOf(stores, path);
+        if (mount === undefined) return <Stores stores={stores} missing={path} />;
+        return <EntryPage entry={entryAt(mount, path.slice(mount.path.length))} />;
+      }}
+    </Loaded>
+  );
+}
+
+function EntryPage({ entry }: { readonly entry: Entry }): ReactNode {
+  const view = useParameter("view");
+  const isFolder = entry.path.endsWith("/");
+  useStream<{ type: string }>({
+    path: entry.mount.type.endsWith("cubbyhole") ? undefined : `sys/watch/${entry.path}`,
+    onMessage: ({ type }) => type !== "bookmark" && refreshSoon(),
+  });
+  if (!isFolder) return <Secret key={entry.path} entry={entry} />;
+  return view === "new" ? <NewSecret key={entry.path} folder={entry} /> : <Folder entry={entry} />;
+}
+
+const REFRESH_MS = 500;
+let isRefreshDue = false;
+
+/** Reads the page again, once for a burst of changes. */
+function refreshSoon(): void {
+  if (isRefreshDue) return;
+  isRefreshDue = true;
+  setTimeout(() => {
+    isRefreshDue = false;
+    for (const kind of ["secret", "list", "scan", "read"]) {
+      void queries.invalidateQueries({ queryKey: [kind] }, { cancelRefetch: false });
+    }
+  }, REFRESH_MS);
+}
+
+function Stores({ stores, missing }: { readonly stores: readonly Mount[]; readonly missing: string }): ReactNode {
+  return (
+    <Page title="Secrets" lead="The key-value engines that your token can use.">
+      {(missing !== "" || stores.length === 0) && (
+        <Card>
+          <Empty title={missing === "" ? "No key-value engine" : `No key-value engine at ${missing}`}>
+            None is enabled there, or your policies grant nothing in it.
+          </Empty>
+        </Card>
+      )}
+      <div className="tiles">
+        {stores.map(({ path, type, description, options }) => (
+          <Tile
+            key={path}
+            href={hrefOf(path)}
+            icon={type.endsWith("cubbyhole") ? Archive : KeyRound}
+            text={path}
+            detail={description || (options?.version === "2" ? "Key-value, with versions" : "Key-value")}
+          />
+        ))}
+      </div>
+      <Card>
+        <OpenPath below="" />
+      </Card>
+    </Page>
+  );
+}

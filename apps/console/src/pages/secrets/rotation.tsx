@@ -1,0 +1,111 @@
+import { CalendarClock, RefreshCw } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { useLoad, useMay } from "../../api/queries.ts";
+import { orMissing, read, remove, write } from "../../api/request.ts";
+import { ActionButton } from "../../components/dialog.tsx";
+import { TextField } from "../../components/form.tsx";
+import { Badge, Card, Facts } from "../../components/layout.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import { Ago } from "../../components/time.tsx";
+import { apiPath, type Entry } from "./store.ts";
+
+interface Schedule {
+  readonly state: string;
+  readonly key: string;
+  readonly period: string;
+  readonly password_policy: string;
+  readonly webhook_url: string;
+  readonly due_time: string;
+  readonly last_rotation_time: string;
+  readonly last_error: string;
+}
+
+export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
+  const [settings, rotate] = [apiPath(entry, "rotation"), apiPath(entry, "rotate")];
+  const may = useMay([settings, rotate]);
+  const query = useLoad(["secret", settings], () => orMissing(read<Schedule>(settings)));
+  const actionsFor = (schedule: Schedule | null): ReactNode => (
+    <>
+      {schedule && may(settings, "delete") && (
+        <ActionButton
+          dangerous
+          verb="Stop"
+          title="Stop the rotation?"
+          command={["kv", "rotation", "delete", entry.path]}
+          run={() => remove(settings)}
+        >
+          <p>The secret keeps its values. It no longer rotates or becomes due.</p>
+        </ActionButton>
+      )}
+      {may(settings, "update") && <ScheduleButton key={schedule?.period} entry={entry} schedule={schedule} />}
+      {schedule?.key && may(rotate, "update") && (
+        <ActionButton
+          look="primary"
+          icon={RefreshCw}
+          verb="Rotate"
+          text="Rotate now"
+          title={`Rotate ${entry.path}?`}
+          command={["kv", "rotate", entry.path]}
+          run={() => write(rotate)}
+        >
+          <p>
+            A new version gets a random <code>{schedule.key}</code>, and applications read it from then on.
+          </p>
+        </ActionButton>
+      )}
+    </>
+  );
+  return (
+    <Loaded query={query}>
+      {(schedule) => (
+        <Card title="Rotation" actions={actionsFor(schedule)}>
+          {schedule === null ? (
+            <Empty icon={CalendarClock} title="This secret does not rotate">
+              A schedule gives one key a new random value after each period, or reminds you when the secret is due.
+            </Empty>
+          ) : (
+            <Facts
+              facts={{
+                State: <Badge tone={schedule.state === "scheduled" ? "good" : "warn"}>{schedule.state}</Badge>,
+                Key: schedule.key ? <code>{schedule.key}</code> : "none: the secret only becomes due",
+                Period: schedule.period,
+                Due: schedule.due_time && <Ago time={schedule.due_time} />,
+                "Last rotation": schedule.last_rotation_time && <Ago time={schedule.last_rotation_time} />,
+                "Last error": schedule.last_error,
+                "Password policy": schedule.password_policy,
+                Webhook: schedule.webhook_url,
+              }}
+            />
+          )}
+        </Card>
+      )}
+    </Loaded>
+  );
+}
+
+function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly schedule: Schedule | null }): ReactNode {
+  const [period, setPeriod] = useState(schedule?.period ?? "720h");
+  const [key, setKey] = useState(schedule?.key ?? "");
+  const [policy, setPolicy] = useState(schedule?.password_policy ?? "");
+  const flags = [`-period=${period}`, `-key=${key}`, `-password-policy=${policy}`].filter(
+    (flag) => !flag.endsWith("="),
+  );
+  return (
+    <ActionButton
+      verb="Save"
+      text={schedule ? "Change" : "Set a schedule"}
+      title="Rotation schedule"
+      command={["kv", "rotation", "set", ...flags, entry.path]}
+      run={() => write(apiPath(entry, "rotation"), { period, key, password_policy: policy })}
+    >
+      <TextField label="Period" hint="A duration, such as 720h." required value={period} onChange={setPeriod} />
+      <TextField
+        label="Key"
+        hint="The key that rotates. Without one the secret only becomes due."
+        value={key}
+        onChange={setKey}
+      />
+      <TextField label="Password policy" hint="Leave it empty for the default." value={policy} onChange={setPolicy} />
+    </ActionButton>
+  );
+}

@@ -1,0 +1,59 @@
+import { ChevronDown, ChevronRight } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { useList } from "../../api/queries.ts";
+import { Button } from "../../components/button.tsx";
+import { apiPath, type Entry, entryAt, hrefOf } from "./store.ts";
+
+/** The list beside the tree shows all folders. */
+const MOST_BRANCHES = 100;
+
+/** The folders of an engine. A folder is listed when it is opened, and those above the current one are open. */
+export function Tree({ current }: { readonly current: Entry }): ReactNode {
+  return (
+    <nav className="card tree" aria-label="Folders">
+      <ul>
+        <Branch entry={entryAt(current.mount, "")} text={current.mount.path} current={current.path} />
+      </ul>
+    </nav>
+  );
+}
+
+function Branch({ entry, text, current }: { entry: Entry; text: string; current: string }): ReactNode {
+  const [chosen, setChosen] = useState<boolean>();
+  const leadsToCurrent = current.startsWith(entry.path);
+  const isOpen = chosen ?? leadsToCurrent;
+  const { data } = useList(apiPath(entry, "metadata"), { enabled: isOpen });
+  const folders = data?.keys.filter((key) => key.endsWith("/")) ?? [];
+  // The way to the current folder is known even if the token may not list this one.
+  const next = leadsToCurrent ? (/^[^/]+\//.exec(current.slice(entry.path.length)) ?? []) : [];
+  const shown = [...new Set([...folders.slice(0, MOST_BRANCHES), ...next])];
+  return (
+    <li>
+      <div className="branch">
+        <Button
+          look="quiet"
+          icon={isOpen ? ChevronDown : ChevronRight}
+          label={`Folders in ${text}`}
+          aria-expanded={isOpen}
+          onClick={() => setChosen(!isOpen)}
+        />
+        <Link
+          className="clipped grow"
+          href={hrefOf(entry.path)}
+          aria-current={current === entry.path ? "page" : undefined}
+        >
+          {text.slice(0, -1)}
+        </Link>
+      </div>
+      {isOpen && shown.length > 0 && (
+        <ul>
+          {shown.map((name) => (
+            <Branch key={name} entry={entryAt(entry.mount, entry.name + name)} text={name} current={current} />
+          ))}
+          {folders.length > MOST_BRANCHES && <li className="muted small">{folders.length - MOST_BRANCHES} more</li>}
+        </ul>
+      )}
+    </li>
+  );
+}

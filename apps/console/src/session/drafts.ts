@@ -1,0 +1,43 @@
+/**
+ * Unsaved edits. They live in memory only, and survive a change of page, a seal and the end of a token. A logout or
+ * another user's login discards them.
+ */
+import { useSyncExternalStore } from "react";
+import { useNamespace } from "../api/location.ts";
+import { sessions } from "./store.ts";
+
+const drafts = new Map<string, unknown>();
+const listeners = new Set<() => void>();
+
+/** Ties the drafts to the user from now on, and lets the browser warn before it discards any. */
+export function superviseDrafts(): void {
+  let owner = sessions.current?.identity;
+  sessions.subscribe(() => {
+    const identity = sessions.current?.identity ?? owner;
+    if (sessions.ended === "logout" || identity !== owner) drafts.clear();
+    owner = identity;
+  });
+  addEventListener("beforeunload", (event) => {
+    if (hasDrafts()) event.preventDefault();
+  });
+}
+
+export function hasDrafts(): boolean {
+  return drafts.size > 0;
+}
+
+/** Returns the draft of an object, such as a secret's path, and a function that replaces or discards it. */
+export function useDraft<T>(name: string): [T | undefined, (draft: T | undefined) => void] {
+  const key = JSON.stringify([useNamespace(), name]);
+  const set = (draft: T | undefined): void => {
+    if (draft === undefined) drafts.delete(key);
+    else drafts.set(key, draft);
+    for (const listener of listeners) listener();
+  };
+  return [useSyncExternalStore(subscribe, () => drafts.get(key) as T | undefined), set];
+}
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}

@@ -1,0 +1,86 @@
+/**
+ * The login of this browser. A tab keeps it in `sessionStorage`, which survives a reload and ends with the tab. The tabs
+ * pass it to each other over a channel, so a new tab needs no login and a logout reaches all of them.
+ */
+import { useSyncExternalStore } from "react";
+
+export interface Session {
+  readonly token: string;
+  /** The namespace of the login. */
+  readonly namespace: string;
+  readonly name: string;
+  /** Tells whether a later login is the same user's. */
+  readonly identity: string;
+  /** True if the console obtained the token, and so revokes it at the end. */
+  readonly isOwned: boolean;
+  readonly expiresAtMs: number | null;
+  /** When the token should next be renewed; null if it cannot be. */
+  readonly renewAtMs: number | null;
+  readonly activeAtMs: number;
+}
+
+export type EndReason = "logout" | "idle" | "expired";
+type Message = { readonly ask: true } | { readonly session: Session } | { readonly ended: EndReason };
+
+const KEY = "strongroom-session";
+/** A new tab shows the login page if no other tab has answered by then. A later answer still counts. */
+const ANSWER_MS = 200;
+
+class SessionStore {
+  readonly #channel = new BroadcastChannel(KEY);
+  readonly #listeners = new Set<() => void>();
+  current: Session | undefined = JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? undefined;
+  /** Why the last session has ended. */
+  ended: EndReason | undefined;
+
+  constructor() {
+    this.#channel.onmessage = ({ data }: MessageEvent<Message>) => {
+      if ("session" in data) this.#keep(data.session);
+      else if ("ended" in data) this.#drop(data.ended);
+      else if (this.current !== undefined) this.#post({ session: this.current });
+    };
+  }
+
+  /** Asks the other tabs for their login. */
+  async join(): Promise<void> {
+    this.#post({ ask: true });
+    if (this.current === undefined) await new Promise((resolve) => setTimeout(resolve, ANSWER_MS));
+  }
+
+  set(session: Session): void {
+    this.#keep(session);
+    this.#post({ session });
+  }
+
+  end(reason: EndReason): void {
+    this.#drop(reason);
+    this.#post({ ended: reason });
+  }
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  #post(message: Message): void {
+    this.#channel.postMessage(message);
+  }
+
+  #keep(session: Session): void {
+    sessionStorage.setItem(KEY, JSON.stringify(session));
+    [this.current, this.ended] = [session, undefined];
+    for (const listener of this.#listeners) listener();
+  }
+
+  #drop(reason: EndReason): void {
+    sessionStorage.removeItem(KEY);
+    [this.current, this.ended] = [undefined, reason];
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+export const sessions: SessionStore = new SessionStore();
+
+export function useSession(): Session | undefined {
+  return useSyncExternalStore(sessions.subscribe, () => sessions.current);
+}

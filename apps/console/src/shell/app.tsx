@@ -1,0 +1,97 @@
+/** Chooses what the window shows, by the state of the node, the login and the address. */
+import { Lock, SearchX, Sparkles, Unplug } from "lucide-react";
+import { type ReactNode, Suspense, useEffect, useRef } from "react";
+import { Link, Redirect, useLocation } from "wouter";
+import { useNamespace } from "../api/location.ts";
+import { type SealStatus, useSealStatus } from "../api/node.ts";
+import { decodePath } from "../api/paths.ts";
+import { queries } from "../api/queries.ts";
+import { Empty, Loading } from "../components/states.tsx";
+import { LoginPage } from "../pages/login/page.tsx";
+import { useSession } from "../session/store.ts";
+import { Banners } from "./banners.tsx";
+import { CrashGuard } from "./crash-guard.tsx";
+import { SECTIONS, useUsableSections } from "./sections.ts";
+import { Brand, Sidebar } from "./sidebar.tsx";
+import "./shell.css";
+
+export function App(): ReactNode {
+  const [location] = useLocation();
+  const [, name = "", ...below] = location.split("/");
+  const status = useSealStatus();
+  const session = useSession();
+  const namespace = useNamespace();
+  const isOpen = status.data?.sealed === false;
+  const hasSidebar = isOpen && session !== undefined;
+  const main = useRef<HTMLElement>(null);
+
+  const isServing = isOpen && !status.isError;
+  useEffect(() => {
+    if (isServing) void queries.invalidateQueries({ predicate: ({ state }) => state.status === "error" });
+  }, [isServing]);
+  // A link that was followed is often gone, and the keyboard would start again from the top of the window.
+  useEffect(() => {
+    if (location !== "" && document.activeElement === document.body) main.current?.focus({ preventScroll: true });
+  }, [location]);
+
+  const content = (): ReactNode => {
+    const section = SECTIONS.find((each) => each.name === name);
+    const view = section && <section.View path={decodePath(below.join("/"))} />;
+    if (status.data === undefined) return status.errorUpdateCount > 0 ? <Disconnected /> : <Loading />;
+    if (name === "ceremony") return view;
+    if (!isOpen) return name === "" ? <Redirect to="/ceremony" replace /> : <Closed status={status.data} />;
+    if (session === undefined || location.endsWith("/oidc/callback")) return <LoginPage />;
+    if (name === "" || name === "login") return <Home />;
+    return view ?? <Empty icon={SearchX} title="This page does not exist" action={<Link href="/">Start page</Link>} />;
+  };
+
+  // The ceremony room keeps new shares on screen while the node opens or a login ends, so its place in the tree is fixed.
+  const key = name === "ceremony" ? name : JSON.stringify([name, session?.token, session && namespace]);
+  return (
+    <div className={hasSidebar ? "shell" : "plain"}>
+      {hasSidebar ? (
+        <Sidebar key={session.token} session={session} current={name} />
+      ) : (
+        <header>
+          <Brand />
+        </header>
+      )}
+      <main id="main" className="stack" tabIndex={-1} ref={main}>
+        <Banners isDisconnected={status.isError && status.data !== undefined} />
+        <CrashGuard key={key}>
+          <Suspense fallback={<Loading />}>{content()}</Suspense>
+        </CrashGuard>
+      </main>
+    </div>
+  );
+}
+
+function Home(): ReactNode {
+  const [first] = useUsableSections() ?? [];
+  return first === undefined ? <Loading /> : <Redirect to={`/${first.name}`} replace />;
+}
+
+function Disconnected(): ReactNode {
+  return (
+    <Empty icon={Unplug} tone="bad" title="The node does not answer">
+      The console keeps trying. Every other node of the cluster serves it too.
+    </Empty>
+  );
+}
+
+function Closed({ status }: { readonly status: SealStatus }): ReactNode {
+  const action = (
+    <Link href="/ceremony" className="button primary">
+      Go to the ceremony room
+    </Link>
+  );
+  return status.initialized ? (
+    <Empty icon={Lock} tone="warn" title="This node is sealed" action={action}>
+      It serves no secrets until it is unsealed. This page then continues by itself.
+    </Empty>
+  ) : (
+    <Empty icon={Sparkles} tone="info" title="This node is not initialized" action={action}>
+      Initialize it to make a new cluster, or join it to an existing one.
+    </Empty>
+  );
+}

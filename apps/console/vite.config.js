@@ -1,0 +1,13 @@
+import { defineConfig } from "vite";
+
+export default defineConfig({
+  base: "/ui/",
+  build: {
+    outDir: "build",
+    // The content security policy allows no inlined font.
+    assetsInlineLimit: 0,
+    // The libraries' "use client" is for servers that render React.
+    rolldownOptions: { onLog: (level, log, report) => log.code === "MODULE_LEVEL_DIRECTIVE" || report(level, log) },
+  },
+  server: { proxy: { "/v1": { target: process.env["VAULT_ADDR"] ?? "http://127.0.0.1:8200", ws: true } } },
+});

@@ -1,0 +1,105 @@
+/** Chromium for a whole test file, with pages that fail a test if the console misbehaves in them. */
+import { execFileSync } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import axe from "axe-core";
+import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished } from "vitest";
+
+/** Only ends a test that hangs. */
+const WAIT_MS = 45_000;
+/** A host name that is not localhost, so that a page from it is no secure context. It resolves to the loopback address. */
+export const PLAIN_HOST = "console.test";
+
+export function launchChromium(): Promise<Browser> {
+  const executablePath = execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  const hosts = `MAP ${PLAIN_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`;
+  return chromium.launch({ executablePath, args: [`--host-resolver-rules=${hosts}`, "--no-proxy-server"] });
+}
+
+/** Call at the top of a test file. Each call of the result is a browser of its own, which is closed after the test. */
+export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launchChromium();
+  });
+  afterAll(() => browser?.close());
+  return async (options) => {
+    const context = await browser.newContext({
+      ignoreHTTPSErrors: true,
+      viewport: { width: 1360, height: 860 },
+      ...options,
+    });
+    context.setDefaultTimeout(WAIT_MS);
+    const faults: string[] = [];
+    context.on("weberror", (error) => faults.push(String(error.error())));
+    context.on("console", (message) => /Content Security Policy/.test(message.text()) && faults.push(message.text()));
+    context.on("request", (request) => {
+      if (/\bhv[sb]\./.test(request.url())) faults.push(`a token is in the URL ${request.url()}`);
+    });
+    const page = await context.newPage();
+    let lastText = "";
+    onTestFailed(() => void process.stderr.write(`The page showed:\n${lastText}\n`));
+    onTestFinished(async () => {
+      lastText = await page.innerText("body", { timeout: 1000 }).catch(() => "");
+      const { origins, cookies } = await context.storageState();
+      await context.close();
+      const kept = [
+        ...origins.flatMap(({ localStorage }) => localStorage),
+        ...cookies.filter(({ name }) => !name.startsWith("_")),
+      ];
+      expect({ faults, kept }).toEqual({ faults: [], kept: [] });
+    });
+    return page;
+  };
+}
+
+/** Opens a page of the console, such as `https://127.0.0.1:8200/ui/secrets`, and logs in there with a token. */
+export async function logIn(page: Page, address: string, token: string): Promise<void> {
+  await page.goto(address);
+  await button(page, "Token").click();
+  await page.getByLabel("Token", { exact: true }).fill(token);
+  await button(page, "Log in").click();
+  await button(page, "Log out").waitFor();
+}
+
+export function button(within: Page | Locator, name: string): Locator {
+  return within.getByRole("button", { name, exact: true });
+}
+
+export function link(within: Page | Locator, name: string): Locator {
+  return within.getByRole("link", { name, exact: true });
+}
+
+/** Waits until the text is visible. */
+export async function sees(within: Page | Locator, text: string | RegExp): Promise<void> {
+  await within.getByText(text).filter({ visible: true }).first().waitFor();
+}
+
+/** Presses the button of the open dialog, and waits until its action has succeeded. */
+export async function confirm(page: Page, verb: string): Promise<void> {
+  await button(page.getByRole("dialog"), verb).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+/**
+ * Checks the page with axe, in light and in dark. With a folder in `CONSOLE_SCREENSHOTS`, it also saves both pictures
+ * there.
+ */
+export async function inspect(page: Page, name: string): Promise<void> {
+  const folder = process.env["CONSOLE_SCREENSHOTS"];
+  await page.getByText("Loading…").first().waitFor({ state: "detached" });
+  if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
+  for (const colorScheme of ["dark", "light"] as const) {
+    await page.emulateMedia({ colorScheme });
+    if (folder !== undefined) {
+      mkdirSync(folder, { recursive: true });
+      await page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`), fullPage: true });
+    }
+    const options = { resultTypes: ["violations"], ...(colorScheme === "dark" && { runOnly: ["color-contrast"] }) };
+    const { violations } = await page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(options)})`);
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    const found = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
+    expect(found, `${name} in ${colorScheme}`).toEqual([]);
+  }
+}
