@@ -9,7 +9,6 @@ import {
   ControlPlane,
   installController,
   type KubeSecret,
-  SECRETS,
   Tenant,
   trustCluster,
   type Vault,
@@ -504,11 +503,17 @@ describe("a generator", () => {
 
 describe("the controller", () => {
   async function versions(): Promise<string[]> {
-    const found = [];
-    for await (const { items } of plane.api.pages(SECRETS, { namespace: "shop" })) found.push(...items);
-    return found.flatMap(({ metadata: { name, resourceVersion } }) =>
+    return (await shop.list("Secret")).flatMap(({ metadata: { name, resourceVersion } }) =>
       name === "mark" ? [] : `${name} ${resourceVersion}`,
     );
+  }
+
+  /** Returns the ExternalSecrets of the shop that are ready, and the controller's count. The bank has none of them. */
+  async function readiness(): Promise<{ names: string[]; gauge: number }> {
+    const gauge = await controller.metric('external_secrets{ready="true"}');
+    const found = await shop.list("ExternalSecret");
+    const ready = found.filter(({ status }) => status?.conditions?.[0]?.status === "True");
+    return { names: ready.map(({ metadata }) => metadata.name), gauge };
   }
 
   it("shows no value in its log, conditions or events", async () => {
@@ -520,13 +525,15 @@ describe("the controller", () => {
   it("is replaced after SIGKILL by a replica that rewrites no Secret and issues no credential", async () => {
     await caughtUp();
     const [before, usersBefore] = [await versions(), await users()];
-    const ready = await controller.metric('external_secrets{ready="true"}');
+    const { names } = await readiness();
+    const allReady = { names, gauge: names.length };
+    await soon(readiness).toEqual(allReady);
     const standby = await ControllerProcess.start(kubeconfig, FLAGS);
     expect(await standby.metric("leader")).toBe(0);
     await controller.stop("SIGKILL");
     controller = standby;
     await caughtUp();
-    await soon(() => controller.metric('external_secrets{ready="true"}')).toBeGreaterThanOrEqual(ready);
+    await soon(readiness).toEqual(allReady);
     await caughtUp();
     expect([await versions(), await users()]).toEqual([before, usersBefore]);
     expect(await controller.metric('requests{kind="issue"}')).toBe(0);

@@ -63,7 +63,6 @@ async function reconcile(term: Term, options: SyncOptions, origins: readonly str
   sync.queue.start();
 
   while (!signal.aborted) {
-    sync.updateGauges();
     // An object that waits in a queue has not named its logins yet.
     if (sync.queue.hasRunAll && stores.queue.hasRunAll) {
       connections.maintain(new Set([...sync.connections, ...stores.connections]));

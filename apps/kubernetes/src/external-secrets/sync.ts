@@ -49,6 +49,8 @@ export class Sync {
   readonly queue: WorkQueue;
   readonly #parts: SyncParts;
   readonly #served = new Map<string, Served>();
+  /** The keys of the objects by the status that this term has found for them. */
+  readonly #keys = { True: new Set<string>(), False: new Set<string>() };
 
   constructor(parts: SyncParts) {
     const { term } = parts;
@@ -77,15 +79,6 @@ export class Sync {
     }
   }
 
-  updateGauges(): void {
-    const { ready, failing } = this.#parts.metrics;
-    const states = [...this.#served.keys()].map(
-      (key) => this.informer.get(key)?.status?.conditions?.find(({ type }) => type === "Ready")?.status,
-    );
-    ready.set(states.filter((status) => status === "True").length);
-    failing.set(states.filter((status) => status === "False").length);
-  }
-
   async #reconcile(key: string): Promise<void> {
     const found = this.informer.get(key);
     const object = found !== undefined && this.#serves(found) ? found : undefined;
@@ -93,6 +86,7 @@ export class Sync {
       const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
       this.#served.get(key)?.feeds.close(isDeleted ? { overlapMs: 0 } : {});
       this.#served.delete(key);
+      this.#count(key, undefined);
     }
     if (object === undefined) return;
     const { uid } = object.metadata;
@@ -227,7 +221,16 @@ export class Sync {
 
   #setReady(object: Custom, condition: Omit<Condition, "type">, fields = {}): Promise<boolean> {
     const parts = { ...this.#parts.term, informer: this.informer };
+    this.#count(keyOf(object.metadata), condition.status);
     return writeStatus(parts, object, { condition: { type: "Ready", ...condition }, fields });
+  }
+
+  #count(key: string, status: Condition["status"] | undefined): void {
+    const { ready, failing } = this.#parts.metrics;
+    for (const keys of Object.values(this.#keys)) keys.delete(key);
+    if (status !== undefined) this.#keys[status].add(key);
+    ready.set(this.#keys.True.size);
+    failing.set(this.#keys.False.size);
   }
 }
 

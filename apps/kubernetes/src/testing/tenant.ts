@@ -98,6 +98,13 @@ export class Tenant {
     return this.#plane.api.get<Item>(resourceOf(kind), this.#target(kind, name));
   }
 
+  async list(kind: string): Promise<WithStatus[]> {
+    const found: WithStatus[] = [];
+    const pages = this.#plane.api.pages<WithStatus>(resourceOf(kind), { namespace: this.namespace });
+    for await (const { items } of pages) found.push(...items);
+    return found;
+  }
+
   async patch(kind: string, name: string, patch: object): Promise<void> {
     await this.#plane.api.patch(resourceOf(kind), this.#target(kind, name), patch);
   }
