@@ -1,5 +1,31 @@
-/** Recognizes the Secrets that external-secrets has written. */
-import type { KubeObject, KubeSecret } from "../cluster/objects.ts";
+/** What external-secrets leaves behind: the Secrets that it has written, and its finalizer. */
+import { statusOf } from "../cluster/errors.ts";
+import type { KubeObject, KubeSecret, Resource } from "../cluster/objects.ts";
+import type { Term } from "../cluster/reconciler.ts";
+
+const FINALIZER = "externalsecrets.external-secrets.io/externalsecret-cleanup";
+
+/**
+ * Lets the deletion of an ExternalSecret finish without external-secrets. The garbage collector then deletes the Secret
+ * that the object owns. Removing the finalizer earlier would be futile while external-secrets runs and adds it again.
+ */
+export async function removeFinalizer({ api, events }: Term, resource: Resource, object: KubeObject): Promise<void> {
+  const { name, namespace, resourceVersion, finalizers = [] } = object.metadata;
+  if (!finalizers.includes(FINALIZER)) return;
+  // The patch replaces the whole list, so it must fail if another controller has changed that meanwhile.
+  const metadata = { resourceVersion, finalizers: finalizers.filter((one) => one !== FINALIZER) };
+  try {
+    await api.patch(resource, { name, namespace }, { metadata });
+  } catch (error) {
+    if (statusOf(error) === 404) return;
+    if (statusOf(error) === 403) {
+      const message = `the controller needs patch on externalsecrets to remove the finalizer ${FINALIZER}`;
+      events.record(object, { type: "Warning", reason: "FinalizerKept", message });
+      return;
+    }
+    throw error;
+  }
+}
 
 /** Older releases set only the annotation. */
 export function isLeftBehind({ metadata: { labels, annotations } }: KubeSecret): boolean {

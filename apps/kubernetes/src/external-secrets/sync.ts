@@ -11,13 +11,15 @@ import type { Connection } from "./connection.ts";
 import type { Connections } from "./connections.ts";
 import { EXTERNAL_SECRETS } from "./definitions.ts";
 import { Feeds, type Wish } from "./feeds.ts";
+import { removeFinalizer } from "./left-behind.ts";
 import { at, failureAt } from "./limits.ts";
 import { type Entry, FORCE_ANNOTATION, MAX_INTERVAL_MS, type Plan, planOf, referencesOf } from "./plan.ts";
 import type { Receipt } from "./receipt.ts";
 import type { Custom } from "./specs.ts";
 import { type Outcome, Target, type TargetParts } from "./target.ts";
+import { Renderer } from "./template.ts";
 
-interface SyncParts extends Omit<TargetParts, "exists"> {
+interface SyncParts extends Omit<TargetParts, "exists" | "renderer"> {
   readonly catalog: Catalog;
   readonly connections: Connections;
   readonly controllerClass: string;
@@ -27,6 +29,7 @@ interface SyncParts extends Omit<TargetParts, "exists"> {
 interface Served {
   readonly uid: string;
   readonly feeds: Feeds;
+  readonly renderer: Renderer;
   /** The logins of its entries, which stay open while it has no feed. */
   connections: readonly Connection[];
 }
@@ -81,16 +84,23 @@ export class Sync {
 
   async #reconcile(key: string): Promise<void> {
     const found = this.informer.get(key);
-    const object = found !== undefined && this.#serves(found) ? found : undefined;
+    const ours = found !== undefined && this.#serves(found) ? found : undefined;
+    const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
+    const object = isDeleted ? undefined : ours;
     if (this.#served.get(key)?.uid !== object?.metadata.uid) {
-      const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
       this.#served.get(key)?.feeds.close(isDeleted ? { overlapMs: 0 } : {});
       this.#served.delete(key);
       this.#count(key, undefined);
     }
+    if (isDeleted && ours !== undefined) await removeFinalizer(this.#parts.term, this.informer.resource, ours);
     if (object === undefined) return;
     const { uid } = object.metadata;
-    const served = this.#served.get(key) ?? { uid, feeds: new Feeds(() => this.queue.add(key)), connections: [] };
+    const served = this.#served.get(key) ?? {
+      uid,
+      feeds: new Feeds(() => this.queue.add(key)),
+      renderer: new Renderer(),
+      connections: [],
+    };
     this.#served.set(key, served);
     let outcome: Outcome | undefined;
     try {
@@ -110,8 +120,7 @@ export class Sync {
   /** An object whose store is missing may be another controller's. Only one without a class then speaks for it. */
   #serves(object: Custom): boolean {
     const { catalog, controllerClass } = this.#parts;
-    const { namespace = "", deletionTimestamp } = object.metadata;
-    if (deletionTimestamp !== undefined) return false;
+    const { namespace = "" } = object.metadata;
     const owners = referencesOf(object).map((reference) => catalog.ownerOf(reference, namespace));
     if (owners.includes("ours")) return true;
     return !owners.includes("other") && (controllerClass === "" || this.#served.has(keyOf(object.metadata)));
@@ -119,11 +128,11 @@ export class Sync {
 
   /** Returns undefined while values have yet to arrive. */
   async #apply(object: Custom, served: Served): Promise<Outcome | undefined> {
-    const { feeds } = served;
+    const { feeds, renderer } = served;
     this.#checkAccess(object);
     const plan = planOf(object);
     const wishes = await this.#wishesOf(object, plan, served);
-    const target = new Target({ ...this.#parts, exists: (...writer) => this.#exists(...writer) }, object, plan);
+    const target = new Target({ ...this.#parts, renderer, exists: this.#exists.bind(this) }, object, plan);
     const isSynced = object.status?.["syncedResourceVersion"] === versionOf(object);
     const isSettled = plan.refresh === "never" || (plan.refresh === "onChange" && isSynced);
     const settled = isSettled ? await target.intactReceipt() : undefined;

@@ -14,7 +14,7 @@ import { formatReceipt, type Receipt, readWritten, receiptAnnotation, sorted } f
 import { References } from "./references.ts";
 import type { SavedState } from "./saved-state.ts";
 import type { Custom } from "./specs.ts";
-import { applyTemplate, type Content, piecesOf } from "./template.ts";
+import { type Content, piecesOf, type Renderer } from "./template.ts";
 import type { Values } from "./values.ts";
 import { restartWorkload } from "./workloads.ts";
 
@@ -22,6 +22,7 @@ export interface TargetParts {
   readonly term: Term;
   readonly state: SavedState;
   readonly metrics: SyncMetrics;
+  readonly renderer: Renderer;
   /** Says whether a writer of Secrets, given as `KIND/NAME`, exists in a namespace. */
   readonly exists: (namespace: string | undefined, writer: string) => boolean;
 }
@@ -124,7 +125,7 @@ export class Target {
   }
 
   async #next(values: Values, credentials: string): Promise<Written> {
-    const { term, state } = this.#parts;
+    const { term, state, renderer } = this.#parts;
     const { template } = this.#plan.target;
     const { namespace = "", labels, annotations } = this.#owner.metadata;
     const pieces = template === undefined ? [] : await piecesOf(template, new References(term.api, namespace));
@@ -135,7 +136,9 @@ export class Target {
     const intact = await this.intactReceipt();
     if (old !== undefined && intact?.inputs === inputs && intact.credentials === credentials) return old;
 
-    const content = template ? applyTemplate({ template, pieces }, values, term) : { data: values, ...copied };
+    const content = template
+      ? renderer.render(inputs, { template, pieces }, values, term)
+      : { data: values, ...copied };
     const output = await this.#outputDigest(content);
     // A value that no template uses has changed.
     if (old !== undefined && intact?.output === output && intact.credentials === credentials) return old;

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { describe, expect, it } from "vitest";
-import { applyTemplate, type Piece } from "./template.ts";
+import { applyTemplate, type Piece, Renderer } from "./template.ts";
 
 function rendered(pieces: readonly Partial<Piece>[], values: Record<string, string> = {}): Record<string, string> {
   const complete = pieces.map((piece): Piece => ({ field: "field", part: "data", key: "k", text: "", ...piece }));
@@ -36,5 +36,18 @@ describe("applyTemplate", () => {
     const piece = { text: '{{ repeat 1000000 "a" | len }}' };
     expect(rendered([piece])).toEqual({ k: "1000000" });
     expect(() => rendered(Array.from({ length: 100 }, () => piece))).toThrow("more than");
+  });
+});
+
+describe("Renderer", () => {
+  it("repeats a failure without rendering, until the inputs change", () => {
+    const renderer = new Renderer();
+    const pieces = [{ field: "field", part: "data", key: "k", text: "{{ .a }}" }] as const;
+    const plan = { template: { mergePolicy: "Replace" }, pieces } as const;
+    const render = (inputs: string, values: Record<string, string>) =>
+      renderer.render(inputs, plan, new Map(Object.entries(values)), { clock: nodeClock, entropy: nodeEntropy });
+    expect(() => render("first", {})).toThrow("field");
+    expect(() => render("first", { a: "1" })).toThrow("field");
+    expect(render("second", { a: "1" }).data.get("k")).toBe("1");
   });
 });

@@ -66,6 +66,22 @@ export async function piecesOf(template: TemplateSpec, references: References): 
   return pieces;
 }
 
+/** Renders for one ExternalSecret. A failing object is tried again and again, and must not spend its budget each time. */
+export class Renderer {
+  #failure: { readonly inputs: string; readonly error: unknown } | undefined;
+
+  /** `inputs` is the digest of the templates and values. Throws the last error again if it is unchanged. */
+  render(inputs: string, ...work: Parameters<typeof applyTemplate>): Content {
+    if (this.#failure?.inputs === inputs) throw this.#failure.error;
+    try {
+      return applyTemplate(...work);
+    } catch (error) {
+      this.#failure = { inputs, error };
+      throw error;
+    }
+  }
+}
+
 /** Throws `SetupError`. */
 export function applyTemplate(
   { template, pieces }: { readonly template: TemplateSpec; readonly pieces: readonly Piece[] },

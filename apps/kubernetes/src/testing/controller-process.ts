@@ -19,6 +19,7 @@ const rule = (group: string, resources: string, verbs: string): object => ({
 const CONTROLLER_RULES = {
   cluster: [
     rule("external-secrets.io", "externalsecrets secretstores clustersecretstores", "list watch"),
+    rule("external-secrets.io", "externalsecrets", "patch"),
     rule("external-secrets.io", "externalsecrets/status secretstores/status clustersecretstores/status", "patch"),
     rule("generators.external-secrets.io", "vaultdynamicsecrets", "list watch"),
     rule("", "secrets", "get list watch create update delete"),

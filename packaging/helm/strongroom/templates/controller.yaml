@@ -6,7 +6,7 @@
 - { apiGroups: [""], resources: [namespaces], verbs: [list, watch] }
 {{- end }}
 - { apiGroups: [external-secrets.io], resources: [{{ join ", " $kinds }}], verbs: [list, watch] }
-- { apiGroups: [external-secrets.io], resources: [{{ join "/status, " $kinds }}/status], verbs: [patch] }
+- { apiGroups: [external-secrets.io], resources: [{{ join "/status, " $kinds }}/status, externalsecrets], verbs: [patch] }
 - { apiGroups: [generators.external-secrets.io], resources: [vaultdynamicsecrets], verbs: [list, watch] }
 - { apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, delete] }
 - { apiGroups: [""], resources: [configmaps], verbs: [get] }
