@@ -3,7 +3,7 @@
  * below, and installs what they need. Without `TEST_SUITE`, vitest runs any file.
  */
 
-const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "test/**/*.test.ts"];
+const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "packaging/src/*.test.ts", "test/**/*.test.ts"];
 
 /** These start a real service, or call a program that a machine may lack, such as openssl. */
 const WITH_SERVICES = [

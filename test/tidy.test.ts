@@ -169,6 +169,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "logger.ts",
     "shared-log.ts",
     "config",
+    "console",
     "settings",
     "diagnose",
     "passwords",

@@ -291,6 +291,7 @@ function settingsOf({
     grpcAddress: grpcPort === undefined ? "" : `${host}:${grpcPort}`,
     listeners: [listener],
     grpcListeners: grpcPort === undefined ? [] : [{ ...listener, port: grpcPort }],
+    ui: true,
     joinToken: undefined,
     retryJoin: [],
     seal: { keyServices: [], sharesOpen: false },
@@ -348,6 +349,7 @@ You may need to set the following environment variables:
 
     $ export VAULT_ADDR='${apiAddress}'${caFile === undefined ? "" : `\n    $ export VAULT_CACERT='${caFile}'`}
 
+Console: ${apiAddress}/ui/
 gRPC, for the client library: ${grpc}
 
 The unseal key and root token are displayed below in case you want to

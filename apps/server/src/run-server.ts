@@ -203,6 +203,7 @@ function banner(settings: NodeSettings, caEnd: string | undefined): string {
   const lines: (readonly [string, string])[] = [
     ["Api Address", settings.apiAddress],
     ["Cluster Address", settings.clusterAddress],
+    ...(settings.ui === true ? [["Console", new URL("/ui/", settings.apiAddress).href] as const] : []),
     ...settings.listeners.map(
       ({ host, port, tls }, i) =>
         [

@@ -75,6 +75,9 @@ server:
       enabled: false
       issuerRef: {}    # { kind: ClusterIssuer, name: company }
 
+  # Serves the web console at /ui/.
+  ui: true
+
   # Default: one a core, as far as the memory limit allows. The limit below allows two.
   workers: null
   resources:

@@ -60,7 +60,7 @@ Show how the cluster survives the loss of its leader, then exit:
     let ready = false;
     try {
       const basePort = flags["base-port"] ?? DEFAULT_BASE_PORT;
-      cluster = await LocalCluster.create({ directory, nodes, basePort, temporary: temporary !== undefined });
+      cluster = await LocalCluster.create({ directory, nodes, basePort, ui: true, temporary: temporary !== undefined });
       const steps = new Steps(context.terminal);
       if (flags.tour) {
         const facts = await interruption.race(tour(cluster, steps, startMs));
@@ -99,6 +99,9 @@ Use the cluster from another terminal, with this tool or with Vault's:
 
   npx strongroom kv put secret/hello name=world
   npx strongroom kv get secret/hello
+
+Console: ${cluster.nodes[0]?.apiAddress}/ui/
+Log in with the token above. The browser warns once, because it does not know the demo's CA.
 
 Key shares, process ids and addresses are in ${join(directory, "cluster.json")}. Ctrl-C stops the cluster.
 `;

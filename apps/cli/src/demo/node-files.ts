@@ -61,6 +61,8 @@ export function planNodes({ directory, nodes, basePort }: ClusterPlan): readonly
 export interface NodeFileOptions {
   /** Worker threads of each node. Default: the nodes share this machine's cores. */
   readonly workers?: number | undefined;
+  /** Serves the web console on each node. Default: false. */
+  readonly ui?: boolean | undefined;
   /** More keys for the configuration of each node, such as `seal`. */
   readonly config?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -69,7 +71,7 @@ export interface NodeFileOptions {
 export function writeNodeFiles(
   directory: string,
   nodes: readonly NodePlan[],
-  { workers = Math.max(1, Math.floor(availableParallelism() / nodes.length)), config = {} }: NodeFileOptions = {},
+  { workers = Math.max(1, Math.floor(availableParallelism() / nodes.length)), ui, config = {} }: NodeFileOptions = {},
 ): { readonly caCertificateFile: string; readonly caCertificate: string } {
   const used = nodes.find(({ dataDir, configFile }) => existsSync(dataDir) || existsSync(configFile));
   if (used !== undefined) {
@@ -90,6 +92,7 @@ export function writeNodeFiles(
       listener: [{ tcp: { address: new URL(node.apiAddress).host, ...tls } }],
       grpc_listener: [{ tcp: { address: node.grpcAddress, ...tls } }],
       workers,
+      ...(ui === true && { ui }),
       ...config,
     };
     writePrivately(node.configFile, `${JSON.stringify(configuration, undefined, 2)}\n`);

@@ -1,7 +1,8 @@
 /** Opens a worker's HTTP and gRPC listeners. */
-import { type HttpTlsOptions, startGrpcServer, startHttpServer, WebSockets } from "@strongroom/api";
+import { type ConsoleSource, type HttpTlsOptions, startGrpcServer, startHttpServer, WebSockets } from "@strongroom/api";
 import type { Core } from "@strongroom/core";
 import { asError } from "@strongroom/runtime";
+import { ConsoleFiles, installedConsole } from "../console/console-files.ts";
 import type { TlsSettings } from "../settings/listener-tls.ts";
 import type { ListenerSettings } from "../settings/settings.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
@@ -16,8 +17,9 @@ export interface ListeningServer {
 /** Opens all listeners or none. */
 export async function openServers(parts: WorkerHostParts, core: Core): Promise<readonly ListeningServer[]> {
   const { settings } = parts;
+  const files = settings.ui === true ? new ConsoleFiles(installedConsole(), parts) : undefined;
   const opening = await Promise.allSettled([
-    ...settings.listeners.map((listener) => openHttp(parts, core, listener)),
+    ...settings.listeners.map((listener) => openHttp(parts, core, listener, files && (() => files.state()))),
     ...settings.grpcListeners.map((listener) => openGrpc(parts, core, listener)),
   ]);
   const servers = opening.flatMap((server) => (server.status === "fulfilled" ? [server.value] : []));
@@ -27,7 +29,12 @@ export async function openServers(parts: WorkerHostParts, core: Core): Promise<r
   throw asError(failed.reason);
 }
 
-function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings): Promise<ListeningServer> {
+function openHttp(
+  parts: WorkerHostParts,
+  core: Core,
+  listener: ListenerSettings,
+  source: ConsoleSource | undefined,
+): Promise<ListeningServer> {
   const { clock, timers, entropy, logger, metrics, bodies, loopbackHostsOnly } = parts;
   return startHttpServer(
     {
@@ -39,6 +46,7 @@ function openHttp(parts: WorkerHostParts, core: Core, listener: ListenerSettings
       keepAliveTimeoutMs: listener.idleTimeoutMs,
       openMetrics: listener.unauthenticatedMetrics,
       openCeremonies: listener.openCeremonies,
+      console: source,
     },
     {
       core,

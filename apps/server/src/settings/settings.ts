@@ -48,6 +48,8 @@ export interface NodeSettings {
   readonly grpcAddress: string;
   readonly listeners: readonly ListenerSettings[];
   readonly grpcListeners: readonly ListenerSettings[];
+  /** True if the listeners serve the web console. */
+  readonly ui?: boolean;
   readonly joinToken: string | undefined;
   /** The file in which a node without a cluster waits for its join token. */
   readonly joinFile?: string | undefined;
@@ -126,6 +128,7 @@ export function resolveSettings(
     grpcAddress: grpc === undefined ? "" : `${apiHost}:${grpc.port}`,
     listeners: config.listeners.map(resolve),
     grpcListeners: config.grpcListeners.map(resolve),
+    ui: config.ui,
     // Templated configurations leave an empty string if there is no cluster to join.
     joinToken: overrides.joinToken || config.join || tokenOfMember(config),
     joinFile: config.joinFile || undefined,

@@ -12,6 +12,7 @@ export function sanitizedSettings(settings: NodeSettings): JsonMembers {
     max_lease_ttl: settings.leaseTtls.maxLeaseTtlSeconds,
     log_level: settings.logLevel,
     log_format: settings.logFormat,
+    enable_ui: settings.ui === true,
     workers: settings.workers,
     listeners: settings.listeners.map(listenerBody),
     grpc_listeners: settings.grpcListeners.map(listenerBody),

@@ -26,6 +26,7 @@ import type { PeerCertificates } from "../peer-certificates.ts";
 import { type CountResponse, responseCounter } from "../response-metrics.ts";
 import { wireStatus } from "../status.ts";
 import { checkBodyHeaders, hasBody, readBody } from "./body.ts";
+import { type ConsoleSource, consolePage } from "./console-pages.ts";
 import { corsHeaders } from "./cors.ts";
 import { ClientGoneError, ListenerRefusalError } from "./errors.ts";
 import { formToJson, isForm } from "./form-body.ts";
@@ -52,6 +53,8 @@ export interface HandlerOptions {
   readonly openMetrics: boolean;
   /** The ceremonies that clients may start and cancel without a token. */
   readonly openCeremonies: CoreRequest["openCeremonies"];
+  /** Undefined if the console is off. */
+  readonly console: ConsoleSource | undefined;
   /** Undefined if the client is the peer of the connection. */
   readonly forwardedFor: ForwardedFor | undefined;
   readonly peers: PeerCertificates;
@@ -130,8 +133,10 @@ export class HttpHandler {
       const { origin, host } = headers;
       if (origin !== undefined) cors = corsHeaders(this.#core.browserSettings()?.cors, { method, origin, host });
       if (cors !== undefined && method === "OPTIONS") reply = PREFLIGHT;
-      else
-        reply = this.#page(method, request.url) ?? (await this.#answer(request, response, method, headers, incoming));
+      else {
+        const page = request.url?.startsWith(API_PREFIX) ? undefined : await this.#page(request, method, host);
+        reply = page ?? (await this.#answer(request, response, method, headers, incoming));
+      }
     } catch (thrown) {
       if (thrown instanceof ClientGoneError) {
         response.destroy();
@@ -169,12 +174,21 @@ export class HttpHandler {
     if (reply !== undefined) sendRaw(socket, reply, `${REQUEST_ID_HEADER}: ${id}`);
   }
 
-  /** The web page at `target` with the operator's headers; undefined if there is none. */
-  #page(method: string, target: string | undefined): Reply | undefined {
-    const page = oidcLoginPage(method, target);
+  /** The requested web page with the operator's headers; undefined if there is none. */
+  async #page({ url = "", headers }: IncomingMessage, method: string, host?: string): Promise<Reply | undefined> {
+    if (method !== "GET" && method !== "HEAD") return undefined;
+    this.#checkHost(host);
+    const page =
+      oidcLoginPage(method, url) ?? (await consolePage(this.#options.console, url, headers["accept-encoding"]));
     if (page === undefined) return undefined;
     const added = this.#core.browserSettings()?.pageHeaders ?? [];
     return withHeaders(page, new Map(added.map(({ name, values }) => [name, values.join(", ")])));
+  }
+
+  #checkHost(host = ""): void {
+    if (this.#options.loopbackHostsOnly && !LOOPBACK_HOST.test(host)) {
+      throw new ListenerRefusalError(403, ["this server accepts only requests to a loopback host name"]);
+    }
   }
 
   /** Throws `ListenerRefusalError` if the client cannot be determined. */
@@ -244,9 +258,7 @@ export class HttpHandler {
     headers: RequestHeaders,
     incoming: Incoming,
   ): MutableCoreRequest {
-    if (this.#options.loopbackHostsOnly && !LOOPBACK_HOST.test(headers.host ?? "")) {
-      throw new ListenerRefusalError(403, ["this server accepts only requests to a loopback host name"]);
-    }
+    this.#checkHost(headers.host);
     const target = parseTarget(method === "GET" ? withUrlSafeOcsp(request.url ?? "") : (request.url ?? ""));
     if (!target.path.startsWith(API_PREFIX) || target.path.length === API_PREFIX.length) {
       throw new ListenerRefusalError(404, []);
@@ -355,7 +367,7 @@ export class HttpHandler {
   #send(response: ServerResponse, full: Reply, id: string, close: boolean, namespace: string | undefined): void {
     // RFC 9110 §8.6: these have no content and no Content-Length.
     const reply = full.status === 204 || full.status === 304 ? withoutBody(full) : full;
-    const headers = ["Cache-Control", "no-store"];
+    const headers = ["Cache-Control", reply.cacheControl ?? "no-store"];
     if (reply.contentType !== undefined) headers.push("Content-Type", reply.contentType);
     if (reply.body !== undefined) headers.push("Content-Length", String(reply.body.length));
     if (this.#options.strictTransportSecurity) headers.push("Strict-Transport-Security", STRICT_TRANSPORT_SECURITY);

@@ -11,6 +11,8 @@ export interface Reply {
   readonly body?: Buffer;
   /** Headers of the engine, in addition to the listener's. */
   readonly headers?: ReadonlyMap<string, string>;
+  /** `no-store` by default. */
+  readonly cacheControl?: string;
   /** Sent instead of a body, as the data arrives. */
   readonly stream?: AsyncIterable<Uint8Array>;
 }

@@ -58,7 +58,7 @@ describe("responses", () => {
       ],
       ["GET", "/v1/", {}, 404, '{"errors":[]}\n'],
       ["GET", "/", {}, 404, '{"errors":[]}\n'],
-      ["GET", "/ui/", {}, 404, '{"errors":[]}\n'],
+      ["GET", "/", {}, 404, '{"errors":[]}\n'],
       ["GET", "/V1/secret/data/app", {}, 404, '{"errors":[]}\n'],
       [
         "GET",

@@ -44,6 +44,8 @@ export interface HttpServerOptions {
   readonly loopbackHostsOnly?: boolean;
   readonly openMetrics?: boolean;
   readonly openCeremonies?: HandlerOptions["openCeremonies"];
+  /** The files of the web console; undefined if it is off. */
+  readonly console?: HandlerOptions["console"];
   /** Proxies whose `X-Forwarded-For` contains the client's address. */
   readonly forwardedFor?: ForwardedForOptions;
   /** Load balancers that send the client's address before a connection's first byte. */
@@ -161,6 +163,7 @@ function handlerOptions(
     loopbackHostsOnly: options.loopbackHostsOnly ?? false,
     openMetrics: options.openMetrics ?? false,
     openCeremonies: options.openCeremonies,
+    console: options.console,
     strictTransportSecurity: options.tls !== undefined,
   };
 }

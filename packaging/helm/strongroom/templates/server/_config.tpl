@@ -1,6 +1,9 @@
 {{/* The configuration that a running pod depends on. A change of it replaces the pods. */}}
 {{- define "strongroom.config" -}}
 cluster_name = {{ .Release.Name | quote }}
+{{- if .Values.server.ui }}
+ui           = true
+{{- end }}
 {{- with .Values.server.workers }}
 workers      = {{ . }}
 {{- end }}

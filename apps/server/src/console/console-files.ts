@@ -1,0 +1,127 @@
+/**
+ * Reads the console's files into memory when a browser first asks for them. A package contains them. A clone builds them
+ * then, if they are missing or older than their sources, so a server whose console is never opened does no work for it.
+ */
+import { readdir, readFile, stat } from "node:fs/promises";
+import { join, relative, resolve } from "node:path";
+import type { ConsoleState } from "@strongroom/api";
+import { asError, type Clock, type Logger, type Timers } from "@strongroom/runtime";
+import { runBuild } from "./run-build.ts";
+
+export interface ConsoleLocation {
+  /** The folder with `index.html`. */
+  readonly built: string;
+  /** Undefined in a package. */
+  readonly sources?: {
+    /** Files, and folders with all that is below them. */
+    readonly paths: readonly string[];
+    /** Resolves when the files are built. Rejects with the output of a failed build. */
+    readonly build: () => Promise<void>;
+  };
+}
+
+interface World {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** The disk is checked for changes at most once in this time. */
+const CHECK_INTERVAL_MS = 1_000;
+/** A request waits this long for a build, which usually ends sooner. */
+const PATIENCE_MS = 4_000;
+
+/** The location in this installation. The bundle runs from a folder of `lib/src`. */
+export function installedConsole(): ConsoleLocation {
+  if (!import.meta.filename.endsWith(".ts")) return { built: resolve(import.meta.dirname, "../../console") };
+  const root = resolve(import.meta.dirname, "../../../..");
+  const folder = join(root, "apps/console");
+  const paths = ["src", "public", "index.html", "package.json", "vite.config.js"].map((name) => join(folder, name));
+  return {
+    built: join(folder, "build"),
+    sources: { paths, build: () => runBuild(join(root, "packaging/src/build-console.ts")) },
+  };
+}
+
+export class ConsoleFiles {
+  readonly #location: ConsoleLocation;
+  readonly #world: World;
+  #state: ConsoleState = { kind: "building" };
+  #checkedMs = Number.NEGATIVE_INFINITY;
+  /** Resolves when the current check has ended or has taken `PATIENCE_MS`. */
+  #checking: Promise<void> | undefined;
+  /** The times of the sources and of the page that `#state` belongs to. */
+  #version = "";
+
+  constructor(location: ConsoleLocation, world: World) {
+    this.#location = location;
+    this.#world = world;
+  }
+
+  /** Never rejects. */
+  async state(): Promise<ConsoleState> {
+    const { clock, timers } = this.#world;
+    if (this.#checking === undefined && clock.monotonicMs() - this.#checkedMs >= CHECK_INTERVAL_MS) {
+      this.#checking = new Promise((done) => {
+        const cancel = timers.after(PATIENCE_MS, done);
+        void this.#check().finally(() => {
+          this.#checkedMs = clock.monotonicMs();
+          this.#checking = undefined;
+          cancel();
+          done();
+        });
+      });
+    }
+    await this.#checking;
+    return this.#state;
+  }
+
+  /** A failed build is tried again only after a change, so requests cannot keep a node building. */
+  async #check(): Promise<void> {
+    const { built, sources } = this.#location;
+    const { logger } = this.#world;
+    const page = [join(built, "index.html")];
+    const sourcesMs = await lastChangeMs(sources?.paths ?? []);
+    let pageMs = await lastChangeMs(page);
+    if (this.#version === `${sourcesMs} ${pageMs}`) return;
+    try {
+      if (sources !== undefined && pageMs < sourcesMs) {
+        this.#state = { kind: "building" };
+        logger.info("building the console");
+        await sources.build();
+        pageMs = await lastChangeMs(page);
+      }
+      this.#state = { kind: "ready", files: await readFiles(built) };
+    } catch (thrown) {
+      const error = asError(thrown);
+      logger.error("the console is unavailable", { error });
+      this.#state = { kind: "failed", reason: error.message };
+    }
+    this.#version = `${sourcesMs} ${pageMs}`;
+  }
+}
+
+/** Returns -1 if none of the paths exists. The time of a folder reveals a deleted file. */
+async function lastChangeMs(paths: readonly string[]): Promise<number> {
+  let last = -1;
+  for (const path of paths) {
+    const below = await readdir(path, { recursive: true }).catch(() => []);
+    const found = await Promise.allSettled(["", ...below].map((name) => stat(join(path, name))));
+    for (const each of found) if (each.status === "fulfilled") last = Math.max(last, each.value.mtimeMs);
+  }
+  return last;
+}
+
+/** Reads the page first: a build writes it last, so the files that it names exist by then. */
+async function readFiles(folder: string): Promise<ReadonlyMap<string, Buffer>> {
+  const files = new Map([["index.html", await readFile(join(folder, "index.html"))]]);
+  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    const name = relative(folder, path);
+    if (!entry.isFile() || files.has(name)) continue;
+    // Another node's build may be removing the files of the previous one.
+    const file = await readFile(path).catch(() => undefined);
+    if (file !== undefined) files.set(name, file);
+  }
+  return files;
+}
