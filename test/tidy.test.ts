@@ -29,7 +29,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   hcl: ["runtime"],
   template: ["runtime"],
   leaks: ["runtime"],
-  policy: ["runtime", "logical", "hcl"],
+  policy: ["runtime", "logical", "hcl", "template"],
   cluster: ["runtime", "x509", "raft", "storage", "proto"],
   audit: ["runtime", "network", "storage", "logical"],
   ldap: ["runtime", "x509", "network", "logical"],

@@ -9,7 +9,7 @@ export interface AclChange {
   readonly path: string;
   readonly gained: readonly string[];
   readonly lost: readonly string[];
-  /** True if the path stays granted, with other conditions for parameters or wrapping. */
+  /** True if the path stays granted, with other conditions for parameters, wrapping or the keys of a list. */
   readonly conditionsChanged: boolean;
 }
 
@@ -54,8 +54,8 @@ function changeAt(
   const granted = (acl: CompiledAcl): readonly string[] =>
     acl.capabilities(asked.path, asked.canonicalPath, asked.spelling).filter((capability) => capability !== "deny");
   const conditions = (acl: CompiledAcl): string =>
-    acl
-      .deciding({ ...asked, operation: "read" })
+    (["read", "list"] as const)
+      .flatMap((operation) => acl.deciding({ ...asked, operation }))
       .map(conditionsOf)
       .join("");
   const [had, has] = [granted(before), granted(after)];
@@ -71,9 +71,9 @@ function summaries({ rules }: CompiledAcl): ReadonlyMap<string, string> {
 
 /** Returns a text that is equal for equal conditions, and empty for none. */
 function conditionsOf(rule: MergedRule): string {
-  const { restrictsParameters, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
-  if (!restrictsParameters && min === 0 && max === 0) return "";
-  return JSON.stringify([rule.parameters, min, max], (_key, value: unknown) =>
+  const { restrictsParameters, listFilter, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
+  if (!restrictsParameters && min === 0 && max === 0 && listFilter === undefined) return "";
+  return JSON.stringify([rule.parameters, min, max, listFilter?.text], (_key, value: unknown) =>
     value instanceof Map ? [...value] : value,
   );
 }

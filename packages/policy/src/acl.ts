@@ -7,6 +7,7 @@
 import { type Spelling, spellingBelow } from "@strongroom/logical";
 import type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
 import { MixedRootPolicyError } from "./errors.ts";
+import type { ListFilter } from "./list-filter.ts";
 import { CAPABILITY_BIT, type CapabilityMask, capabilitiesOf, type MergedRule } from "./merged-rule.ts";
 import { NarrowingRules } from "./narrowing-rules.ts";
 import { refuseParameters } from "./parameters.ts";
@@ -134,6 +135,12 @@ export class CompiledAcl implements Acl {
       return this.checkParameters({ path, operation: "read" }, undefined).outcome === "allowed";
     };
     return this.root || this.rules.some(suggestsReadable);
+  }
+
+  /** The filters of a list or a scan. A key must pass all of them. */
+  listFilters(asked: AskedPath): readonly ListFilter[] {
+    if (asked.operation !== "list" && asked.operation !== "scan") return [];
+    return this.deciding(asked).flatMap(({ listFilter }) => listFilter ?? []);
   }
 
   /** The rules that decide. All of them must grant the request. */

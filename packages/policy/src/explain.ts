@@ -53,7 +53,7 @@ export function explain(acl: CompiledAcl, query: AclQuery, mayRead: boolean): Ex
     rules: tellsRules ? acl.deciding(query).flatMap(({ origins }) => origins) : [],
     overruled: mayRead ? overruled(acl, query) : [],
     suggestion: suggestion(acl, query, reason, capability),
-    hints: decision.outcome === "denied" ? hints(acl, query) : [],
+    hints: decision.outcome === "denied" ? hints(acl, query) : filterHints(acl, query, mayRead),
   };
 }
 
@@ -189,6 +189,13 @@ function suggestion(
 function meansItself(path: string): boolean {
   const template = parseTemplate(path);
   return path !== "" && !/[*+]/.test(path) && template.ok && template.parts.every((part) => typeof part === "string");
+}
+
+function filterHints(acl: CompiledAcl, query: AclQuery, mayRead: boolean): readonly string[] {
+  return acl.listFilters(query).map(({ text }) => {
+    const path = mayRead ? JSON.stringify(text) : "the path that the rule names for it";
+    return `the response is filtered: a key needs read, and a folder list, on ${path}`;
+  });
 }
 
 const KV_PARTS: ReadonlySet<string> = new Set(["data", "metadata", "delete", "undelete", "destroy", "subkeys"]);

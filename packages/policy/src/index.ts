@@ -12,6 +12,7 @@ export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
 export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
+export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";

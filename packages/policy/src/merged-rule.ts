@@ -2,6 +2,7 @@
  * Merges all rules with the same pattern from all policies of a token: capabilities add up, `deny` removes them all.
  */
 
+import type { ListFilter } from "./list-filter.ts";
 import type { ParameterRules } from "./parameters.ts";
 import { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
 import {
@@ -100,6 +101,11 @@ export class MergedRule {
 
   get restrictsParameters(): boolean {
     return this.#allowed !== undefined || this.#denied !== undefined || this.#required.size > 0;
+  }
+
+  /** The filter of the first rule that has one, as in OpenBao. */
+  get listFilter(): ListFilter | undefined {
+    return this.#rules.find((rule) => rule.listFilter !== undefined)?.listFilter;
   }
 
   /** The merged rules; if the result is a deny, only those that deny. */

@@ -137,7 +137,7 @@ path "/secret/+/{{ identity.entity.name }}/x*" {
     for (const [text, message] of table) expect(problemOf(text).slice(0, message.length), text).toBe(message);
   });
 
-  it.each(["mfa_methods", "control_group", "expiration", "pagination_limit", "list_scan_response_keys_filter_path"])(
+  it.each(["mfa_methods", "control_group", "expiration", "pagination_limit"])(
     "refuses %s, which it would not enforce",
     (key) => {
       expect(problemOf(`path "a" {\n  ${key} = 1\n}`)).toBe(

@@ -5,9 +5,10 @@
  */
 
 import { type HclEntry, HclError, type HclNode, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
-import { parseDuration } from "@strongroom/logical";
+import { LogicalError, parseDuration } from "@strongroom/logical";
 import { asciiLowerCase } from "./ascii.ts";
 import { PolicyParseError } from "./errors.ts";
+import { LIST_FILTER_KEY, ListFilter } from "./list-filter.ts";
 import {
   CAPABILITIES,
   type Capability,
@@ -33,19 +34,14 @@ const OLD_POLICIES: ReadonlyMap<string, readonly Capability[]> = new Map([
 ]);
 
 /** Restrictions of other servers that this one does not enforce. */
-const NOT_ENFORCED: ReadonlySet<string> = new Set([
-  "control_group",
-  "expiration",
-  "list_scan_response_keys_filter_path",
-  "mfa_methods",
-  "pagination_limit",
-]);
+const NOT_ENFORCED: ReadonlySet<string> = new Set(["control_group", "expiration", "mfa_methods", "pagination_limit"]);
 
 const RULE_KEYS: ReadonlySet<string> = new Set([
   "allowed_parameters",
   "capabilities",
   "comment",
   "denied_parameters",
+  LIST_FILTER_KEY,
   "max_wrapping_ttl",
   "min_wrapping_ttl",
   "policy",
@@ -126,17 +122,20 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
   const comment = members.get("comment");
   if (comment !== undefined) textOf(comment);
   const eventTypes = members.get("subscribe_event_types");
+  const capabilities = readCapabilities(members);
+  const listFilter = readListFilter(members.get(LIST_FILTER_KEY), pattern, capabilities);
   return {
     policy,
     pattern,
     at,
     template: template.parts,
-    capabilities: readCapabilities(members),
+    capabilities,
     allowedParameters: readParameters(members.get("allowed_parameters")),
     deniedParameters: readParameters(members.get("denied_parameters")),
     requiredParameters: readRequired(members.get("required_parameters")),
     minWrappingTtlSeconds,
     maxWrappingTtlSeconds,
+    ...(listFilter && { listFilter }),
     ...(eventTypes && { subscribeEventTypes: stringsOf(eventTypes).map(({ value }) => value) }),
   };
 }
@@ -181,6 +180,23 @@ function readCapabilities(members: ReadonlyMap<string, HclEntry>): ReadonlySet<C
     for (const capability of capabilities) granted.add(capability);
   }
   return granted.has("deny") ? new Set(["deny"]) : granted;
+}
+
+function readListFilter(
+  entry: HclEntry | undefined,
+  pattern: string,
+  granted: ReadonlySet<Capability>,
+): ListFilter | undefined {
+  if (entry === undefined) return undefined;
+  if (!granted.has("list") && !granted.has("scan")) {
+    throw new PolicyParseError(`${LIST_FILTER_KEY} needs the capability list or scan`, entry.at);
+  }
+  const text = textOf(entry);
+  try {
+    return new ListFilter(text, pattern);
+  } catch (error) {
+    throw error instanceof LogicalError ? new PolicyParseError(error.message, entry.value.at) : error;
+  }
 }
 
 function isCapability(text: string): text is Capability {

@@ -1,5 +1,6 @@
 /** A policy as written and parsed: rules with their positions in the text. `acl.ts` combines them. */
 import type { Position } from "@strongroom/hcl";
+import type { ListFilter } from "./list-filter.ts";
 import type { TemplatePart } from "./template.ts";
 
 /**
@@ -53,6 +54,8 @@ export interface PathRule extends RuleOrigin {
   /** 0 if there is none. */
   readonly minWrappingTtlSeconds: number;
   readonly maxWrappingTtlSeconds: number;
+  /** Hides keys from lists and scans. */
+  readonly listFilter?: ListFilter;
   /** Restricts `subscribe`, which grants nothing here: a token receives the events of what it may read. */
   readonly subscribeEventTypes?: readonly string[];
   /** `pattern` in parts: a single literal part, unless it contains templates. */

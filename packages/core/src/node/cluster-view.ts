@@ -69,6 +69,8 @@ export const ALIAS_SPELLINGS = 7;
 export const INHERITED_MFA = 7;
 /** The cluster version from which on all members run scheduled backups and serve loaded snapshots. */
 export const BACKUPS = 8;
+/** The cluster version from which on all members understand a policy that filters lists. */
+export const LIST_FILTERS = 8;
 
 export interface ClusterSummary {
   readonly nodeId: number;

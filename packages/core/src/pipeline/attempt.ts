@@ -4,6 +4,7 @@
  */
 
 import {
+  type Call,
   callOf,
   DEFAULT_JSON_LIMITS,
   type EffectResponse,
@@ -27,14 +28,23 @@ import type { CoreResult, ExpectedEngine } from "../request/request.ts";
 import { engineResult, systemResult } from "../request/result.ts";
 import type { CoreServices } from "../system/services.ts";
 import { SystemContext } from "../system/system-context.ts";
-import { accessOf } from "../system/system-path.ts";
-import { declaredOf, type EngineTarget, type SystemTarget, type Target, takesPolicy } from "../system/target.ts";
+import { accessOf, type SystemBackend } from "../system/system-path.ts";
+import {
+  aclPathOf,
+  declaredOf,
+  type EngineTarget,
+  type SystemTarget,
+  type Target,
+  takesPolicy,
+  targetOf,
+} from "../system/target.ts";
 import { type Bearer, callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";
 import type { Mode } from "../token/token-store.ts";
 import { Authorization } from "./authorize.ts";
 import { claimUntilMs } from "./engine-effect.ts";
+import { filteredList, unfilterable } from "./filtered-list.ts";
 import { type Grantee, grantLease, loginResult } from "./grants.ts";
 import { answeredHeaders, credentialHeaders, declaredHeaders, givenHeaders, MFA_HEADER } from "./mount-headers.ts";
 import { otherPaths } from "./other-paths.ts";
@@ -43,6 +53,7 @@ import { changesState, type Outcome, type RequestState, RunAgain } from "./reque
 import { requireSnapshotSupport, type SnapshotUse, serveFromSnapshot, snapshotUseOf } from "./snapshot-request.ts";
 
 interface AttemptOptions {
+  readonly systems: readonly SystemBackend[];
   /** Undefined if no mount serves the path. */
   readonly target: Target | undefined;
   /** Undefined if the path needs no token. */
@@ -56,6 +67,7 @@ interface AttemptOptions {
 
 export class Attempt {
   readonly #services: CoreServices;
+  readonly #systems: readonly SystemBackend[];
   readonly #tx: Transaction;
   readonly #state: RequestState;
   readonly #target: Target | undefined;
@@ -65,9 +77,12 @@ export class Attempt {
   readonly #preparing: boolean;
   /** Set if the request names a loaded snapshot. */
   #snapshotUse: SnapshotUse | undefined;
+  /** Set if the policy hides keys from this list. */
+  #showsKey: ((key: string) => boolean) | undefined;
 
   constructor(services: CoreServices, tx: Transaction, state: RequestState, options: AttemptOptions) {
     this.#services = services;
+    this.#systems = options.systems;
     this.#tx = tx;
     this.#state = state;
     this.#target = options.target;
@@ -104,8 +119,10 @@ export class Attempt {
     const asked: LogicalRequest = { ...early, operation, body };
     if (context instanceof SystemContext) {
       if (sudo) context.grantSudo();
-      if (target.kind === "system" && target.declared?.run === "effect")
+      if (target.kind === "system" && target.declared?.run === "effect") {
+        if (this.#showsKey !== undefined) throw unfilterable();
         return { kind: "effect", target, asked, context };
+      }
     }
     if (this.#preparing) {
       await this.#state.trail.written();
@@ -142,6 +159,13 @@ export class Attempt {
     const body = recovers ? undefined : this.#body(operation);
     const writes = changesState(operation);
     authorization?.checkParameters(writes ? body : request.query);
+    if (operation === "list" && target !== undefined) {
+      const { mounts } = this.#services;
+      const folder = target.path.endsWith("/") ? target.path : `${target.path}/`;
+      this.#showsKey = authorization?.keyFilter(folder, (path) =>
+        aclPathOf(targetOf(this.#systems, mounts.table(tx, mode), path), path, (mount) => mounts.storage(tx, mount)),
+      );
+    }
     if (!recovers) trail.operation = operation;
     trail.body = body;
     trail.grantedBy = authorization?.grantedBy ?? [];
@@ -176,11 +200,9 @@ export class Attempt {
     const prepares = definition.prepare !== undefined && (definition.preparesOnDemand !== true || state.stale);
     if (prepares && state.prepared === undefined) throw new RunAgain("prepared");
     await NEXT_STAGE;
-    const use = this.#snapshotUse;
+    const shows = this.#showsKey;
     const called =
-      use === undefined
-        ? runCall(call, context)
-        : serveFromSnapshot(this.#services, this.#tx, { use, state, target, bearer: this.#bearer, call, context });
+      shows === undefined ? this.#call(target, call, context) : this.#filtered(target, call, context, shows);
     const response = called instanceof Promise ? await called : called;
     if (response.kind === "refusal") throw new KeptWrites({ kind: "refusal", error: response.error });
     if (response.kind === "effect") throw new KeptWrites(this.#effect(target, response));
@@ -195,6 +217,28 @@ export class Attempt {
     if (request.wrapTtlSeconds === undefined || !wrapper.wraps(result)) return result;
     state.unwrapped = result;
     return wrapper.wrap(this.#tx, result, { request, nowMs: this.#nowMs });
+  }
+
+  #call(target: Target, call: Call, context: RequestContext): LogicalResponse | Promise<LogicalResponse> {
+    const [use, state, bearer] = [this.#snapshotUse, this.#state, this.#bearer];
+    if (use === undefined) return runCall(call, context);
+    return serveFromSnapshot(this.#services, this.#tx, { use, state, target, bearer, call, context });
+  }
+
+  #filtered(
+    target: Target,
+    { request, fields }: Call,
+    context: RequestContext,
+    shows: (key: string) => boolean,
+  ): Promise<LogicalResponse> {
+    const declared = target.match?.route.fields ?? {};
+    return filteredList({
+      query: request.query,
+      limit: "after" in declared && "limit" in declared ? Number(fields.get("limit") ?? 0) : 0,
+      list: (query) => this.#call(target, callOf(target.match, { ...request, query }), context),
+      shows,
+      timers: this.#services.dependencies.timers,
+    });
   }
 
   /** The lease is committed with the handler's writes, claimed until the effect is over. */

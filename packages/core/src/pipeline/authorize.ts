@@ -1,6 +1,6 @@
 /** The policy check: first by the path, then, if a rule restricts parameters, by the request's parameters. */
 import { isScan, type JsonObject, type Operation } from "@strongroom/logical";
-import type { Acl, AclQuery, Decision } from "@strongroom/policy";
+import type { AclQuery, CompiledAcl, Decision } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { deniedByPolicy } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
@@ -20,11 +20,11 @@ interface Asked {
 }
 
 export class Authorization {
-  readonly #acl: Acl;
+  readonly #acl: CompiledAcl;
   readonly #query: AclQuery;
   readonly #decision: Decision;
 
-  private constructor(acl: Acl, query: AclQuery, decision: Decision) {
+  private constructor(acl: CompiledAcl, query: AclQuery, decision: Decision) {
     this.#acl = acl;
     this.#query = query;
     this.#decision = decision;
@@ -52,6 +52,25 @@ export class Authorization {
   /** True if the token has the sudo capability, or root's, on the path. */
   get sudo(): boolean {
     return this.#decision.sudo;
+  }
+
+  /**
+   * Returns whether the list of `folder` shows a key, or undefined if it shows all. `resolve` gives the path that
+   * policies are checked for.
+   */
+  keyFilter(
+    folder: string,
+    resolve: (path: string) => ReturnType<typeof aclPathOf>,
+  ): ((key: string) => boolean) | undefined {
+    const filters = this.#acl.listFilters(this.#query);
+    if (filters.length === 0) return undefined;
+    return (key) => {
+      const operation = key.endsWith("/") ? "list" : "read";
+      return filters.every((filter) => {
+        const query = { ...resolve(filter.pathOf(folder, key)), operation } as const;
+        return this.#acl.checkParameters(query, undefined).outcome === "allowed";
+      });
+    };
   }
 
   /** Checks the body of a write or the query of a read. Throws `PermissionDeniedError`. */

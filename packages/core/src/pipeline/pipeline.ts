@@ -223,7 +223,14 @@ export class Pipeline {
   #attempt(tx: Transaction, state: RequestState, mode: Mode, preparing: boolean): Promise<Outcome> {
     const { target, bearer, nowMs } = this.#identify(tx, state, mode);
     const attempt = (as: Bearer | undefined): Promise<Outcome> =>
-      new Attempt(this.#services, tx, state, { target, bearer: as, mode, nowMs, preparing }).run();
+      new Attempt(this.#services, tx, state, {
+        systems: this.#systems,
+        target,
+        bearer: as,
+        mode,
+        nowMs,
+        preparing,
+      }).run();
     if (bearer === undefined || !bearer.useLimited || preparing) return attempt(bearer);
     // The response commits together with the token use, so rows that are read without a guard must be fresh too.
     if (!state.writes) throw new RunAgain("write");

@@ -23,7 +23,9 @@ export function expiringPath(services: CoreServices, systems: () => readonly Sys
           const viewer: Viewer = {
             may(operation, path) {
               const { acl, asked } = check(path);
-              return acl.checkParameters({ ...asked, operation }, undefined).outcome === "allowed";
+              const query = { ...asked, operation };
+              // A filtered list does not show all of its keys.
+              return acl.checkParameters(query, undefined).outcome === "allowed" && acl.listFilters(query).length === 0;
             },
             reaches(path) {
               const { acl, asked } = check(path);

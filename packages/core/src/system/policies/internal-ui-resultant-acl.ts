@@ -3,6 +3,7 @@ import type { JsonValue } from "@strongroom/logical";
 import {
   type CompiledAcl,
   capabilitiesOf,
+  LIST_FILTER_KEY,
   type MergedRule,
   type ParameterValue,
   type ParameterValues,
@@ -55,6 +56,7 @@ function ruleBody(rule: MergedRule): JsonValue {
     ...(max === 0 ? undefined : { max_wrapping_ttl: max }),
     ...(allowed === undefined ? undefined : { allowed_parameters: parametersBody(allowed) }),
     ...(denied === undefined ? undefined : { denied_parameters: parametersBody(denied) }),
+    ...(rule.listFilter && { [LIST_FILTER_KEY]: rule.listFilter.text }),
     ...(required.length === 0 ? undefined : { required_parameters: required }),
   };
 }

@@ -1,8 +1,8 @@
 /** Writes an ACL policy, for both paths that do so. */
 import { type Fields, LogicalError, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
-import { deadRuleWarnings, isPlainPolicyName, requirePolicyName } from "@strongroom/policy";
+import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY, requirePolicyName } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
-import { ANY_POLICY_NAME, CHANGE_FEED } from "../../node/cluster-view.ts";
+import { ANY_POLICY_NAME, CHANGE_FEED, LIST_FILTERS } from "../../node/cluster-view.ts";
 import type { CoreServices } from "../services.ts";
 
 /**
@@ -44,6 +44,8 @@ export async function putPolicy(
   const policy = policies.put(transaction, name, text);
   if (policy.rules.some((rule) => rule.subscribeEventTypes !== undefined))
     await requireVersion(CHANGE_FEED, "subscribe_event_types", "leave it out");
+  if (policy.rules.some((rule) => rule.listFilter !== undefined))
+    await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
   return withWarnings({ kind: "empty" }, deadRuleWarnings(policy));
 }
 
