@@ -66,6 +66,22 @@ threeNodes(async (up) => {
 afterAll(() => root.close());
 
 describe("calls", { timeout: 180_000 }, () => {
+  it("read many secrets at once, of which a denied one fails alone", async () => {
+    await root.kv("secret").put("app/many", Buffer.from('{"n": 1.0}'));
+    const kv = (await connect({ token: (await root.tokens.create({ policies: ["app"] })).token })).kv("secret");
+    expect(await kv.getMany(["app/many", "other", "app/absent"])).toEqual([
+      { path: "app/many", secret: await kv.get("app/many"), error: undefined },
+      { path: "other", secret: undefined, error: expect.any(PermissionDeniedError) },
+      { path: "app/absent", secret: undefined, error: undefined },
+    ]);
+    await root.logical.write("sys/mounts/plain", { type: "kv" });
+    await root.logical.write("plain/data/a", { n: 1 });
+    expect(await root.kv("plain").getMany(["a"])).toMatchObject([{ error: { code: "unsupported_path" } }]);
+    const paths = ["database/creds/app"];
+    const { data } = await root.logical.write("sys/batch-read", { paths });
+    expect(data).toMatchObject({ results: [{ error: { code: "unsupported_path" } }] });
+  });
+
   it("reach any path", async () => {
     const { logical } = root;
     await logical.write("secret/data/any/a", { data: { a: 1 } });

@@ -143,3 +143,8 @@ export function wireStatus(error: unknown): WireStatus {
   const message = rule.named === true ? `${error.code}: ${error.message}` : error.message;
   return { code: error.code, http: rule.http, grpc: rule.grpc, text: rule.text ?? message };
 }
+
+/** Returns the gRPC status of a code, for an error inside a successful response. */
+export function grpcStatusOf(code: string): number {
+  return (RULES.get(code) ?? INTERNAL).grpc;
+}

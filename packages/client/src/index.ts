@@ -42,6 +42,7 @@ export type {
   SealState,
   Secret,
   SecretMetadata,
+  SecretResult,
   SecretVersion,
   TokenInfo,
   WatchEvent,

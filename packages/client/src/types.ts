@@ -2,6 +2,7 @@
  * The client's inputs and results: plain data, with numbers and dates where the wire has 64-bit integers and
  * timestamps.
  */
+import type { CallError } from "./errors.ts";
 
 /** The connection and the identity. Missing options come from the environment: see `settings.ts`. */
 export interface ConnectOptions {
@@ -125,6 +126,15 @@ export interface Secret<Data = JsonObject> {
   readonly version: SecretVersion;
   /** Set if the cluster is unavailable and this is the last version that the cache has seen. */
   readonly stale?: true;
+}
+
+/** The result of `getMany` for one path. */
+export interface SecretResult<Data = JsonObject> {
+  readonly path: string;
+  /** Undefined if the secret never existed, or if the read failed. */
+  readonly secret: Secret<Data> | undefined;
+  /** The error that `get` would have thrown, without an `address`. */
+  readonly error: CallError | undefined;
 }
 
 export interface WatchOptions {

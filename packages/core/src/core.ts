@@ -109,7 +109,7 @@ export class Core {
       const needsNoToken =
         isOpen(declared, request.operation) || (isOpenedByListener(declared, request) && !barrier.sealed);
       // Clients send their namespace header with every request, so open endpoints ignore it. They take no path prefix.
-      if (system !== undefined && route.request === request && needsNoToken)
+      if (system !== undefined && route.request === request && needsNoToken && request.batch === undefined)
         return await runOpenRequest(this.#services, system, request);
       if (barrier.sealed) throw await this.refused(request, new SealedError());
       return await this.#pipeline.run(route);

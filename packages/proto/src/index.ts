@@ -28,10 +28,14 @@ export {
 export type {
   DeleteRequest,
   DeleteResponse,
+  GetError,
+  GetManyRequest,
+  GetManyResponse,
   GetMetadataRequest,
   GetMetadataResponse,
   GetRequest,
   GetResponse,
+  GetResult,
   ListRequest,
   ListResponse,
   PutRequest,
@@ -40,6 +44,8 @@ export type {
 } from "./gen/strongroom/v1/kv_pb.ts";
 export {
   DeleteResponseSchema,
+  GetErrorSchema,
+  GetManyResponseSchema,
   GetMetadataResponseSchema,
   GetResponseSchema,
   KvService,

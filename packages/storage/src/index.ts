@@ -68,7 +68,7 @@ export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts
 export type { Row } from "./row.ts";
 export { decodeRow, encodeRow, ROW_FORMAT, ROW_HEADER_BYTES } from "./row.ts";
 export type { TransactionOptions, TransactionResult } from "./run-transaction.ts";
-export { runTransaction } from "./run-transaction.ts";
+export { readSnapshot, runTransaction } from "./run-transaction.ts";
 export { openSnapshotReader } from "./snapshot-reader.ts";
 export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotReader, WaitOptions } from "./store.ts";
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";

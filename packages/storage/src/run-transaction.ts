@@ -46,6 +46,15 @@ export async function runTransaction<T>(
   return { result: answer.give() };
 }
 
+/** Runs a `body` that only reads on a snapshot of the caller, who has proven it fresh and still releases it. */
+export async function readSnapshot<T>(
+  snapshot: SnapshotReader,
+  body: (transaction: Transaction) => Promise<T> | T,
+): Promise<T> {
+  snapshot.retain();
+  return (await runOnce(snapshot, body, { readOnly: true })).give();
+}
+
 /** The outcome of one run of the body. */
 interface Answer<T> {
   readonly appliedIndex: number;

@@ -6,6 +6,11 @@ import {
   type DeleteRequest,
   type DeleteResponse,
   DeleteResponseSchema,
+  type GetError,
+  GetErrorSchema,
+  type GetManyRequest,
+  type GetManyResponse,
+  GetManyResponseSchema,
   type GetMetadataRequest,
   type GetMetadataResponse,
   GetMetadataResponseSchema,
@@ -22,6 +27,7 @@ import {
   VersionSchema,
 } from "@strongroom/proto";
 import { assert, concatBytes, utf8 } from "@strongroom/runtime";
+import { grpcStatusOf } from "../status.ts";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
 import { GrpcRefusal } from "./errors.ts";
 import {
@@ -29,6 +35,7 @@ import {
   entriesOf,
   flagMember,
   isMembers,
+  listMember,
   type Members,
   numberMember,
   objectMember,
@@ -54,11 +61,19 @@ export class KvHandlers {
       path,
       ...(query === undefined ? undefined : { query }),
     });
-    const answer = found(result);
-    const data = answer["data"];
-    assert(data === null || data instanceof RawJson, "a secret's data is kept as bytes");
-    const version = versionOf(objectMember(answer, "metadata"));
-    return create(GetResponseSchema, data === null ? { version } : { version, data: data.bytes });
+    return secretOf(found(result));
+  }
+
+  async getMany(request: GetManyRequest, call: Call): Promise<GetManyResponse> {
+    const mountPath = mountPathOf(request.mount);
+    const body = utf8(JSON.stringify({ paths: request.paths.map((path) => `${mountPath}data/${path}`) }));
+    const batch = await this.#call(call, request, { operation: "update", path: "sys/batch-read", body });
+    const results = listMember(dataOf(batch), "results").map(({ data, error }, index) => ({
+      path: request.paths[index] ?? "",
+      ...(isMembers(data) && { secret: secretOf(data) }),
+      ...(isMembers(error) && { error: errorOf(error) }),
+    }));
+    return create(GetManyResponseSchema, { results });
   }
 
   async put(request: PutRequest, call: Call): Promise<PutResponse> {
@@ -135,6 +150,18 @@ function putBody({ data, cas }: PutRequest): Uint8Array {
 function found(result: CoreResult): Members {
   if (result.kind === "not-found") throw new GrpcRefusal("not_found", "there is no such secret or version");
   return dataOf(result);
+}
+
+function secretOf(answer: Members): GetResponse {
+  const data = answer["data"];
+  assert(data === null || data instanceof RawJson, "a secret's data is kept as bytes");
+  const version = versionOf(objectMember(answer, "metadata"));
+  return create(GetResponseSchema, data === null ? { version } : { version, data: data.bytes });
+}
+
+function errorOf(error: Members): GetError {
+  const code = textMember(error, "code");
+  return create(GetErrorSchema, { code, message: textMember(error, "message"), status: grpcStatusOf(code) });
 }
 
 function versionOf(metadata: Members): Version {

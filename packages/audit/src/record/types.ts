@@ -39,7 +39,7 @@ export interface AuditRequest {
   /** The path after `/v1/`. */
   readonly path: string;
   /** For a read that is part of another request, such as a copy: the path of that request. */
-  readonly via?: string;
+  readonly via?: string | undefined;
   /** Empty: the root namespace. */
   readonly namespace: string;
   /** Missing if the request was refused before its namespace was found. */

@@ -1,12 +1,14 @@
 /** Converts the wire's messages to the client's plain data. */
 import * as proto from "@strongroom/proto";
 import { assert, copyBytes, fromUtf8 } from "@strongroom/runtime";
+import { refusal } from "../transport/failure.ts";
 import type {
   Lease,
   NodeStatus,
   SealState,
   Secret,
   SecretMetadata,
+  SecretResult,
   SecretVersion,
   TokenInfo,
   WatchEvent,
@@ -18,6 +20,14 @@ export function secretFrom<Data>({ data, version }: proto.GetResponse): Secret<D
     // A view would keep the whole receive buffer in the cache, with other responses in it.
     bytes: data && copyBytes(data),
     version: versionFrom(version),
+  };
+}
+
+export function resultFrom<Data>({ path, secret, error }: proto.GetResult): SecretResult<Data> {
+  return {
+    path,
+    secret: secret && secretFrom<Data>(secret),
+    error: error && refusal(error.message, { code: error.code, address: "", grpcStatus: error.status }).error,
   };
 }
 

@@ -11,12 +11,13 @@ import type {
   PutOptions,
   Secret,
   SecretMetadata,
+  SecretResult,
   SecretVersion,
   WatchEvent,
   WatchOptions,
 } from "../types.ts";
 import { jsonBytes, wholeNumber } from "./arguments.ts";
-import { metadataFrom, secretFrom, versionFrom } from "./convert.ts";
+import { metadataFrom, resultFrom, secretFrom, versionFrom } from "./convert.ts";
 import { SecretCache } from "./secret-cache.ts";
 import { watchSecrets } from "./watch.ts";
 
@@ -50,6 +51,26 @@ export class Kv {
   async get<Data = JsonObject>(path: string, options: GetOptions = {}): Promise<Secret<Data> | undefined> {
     const cache = options.cache === false || options.version !== undefined ? undefined : this.#cache;
     return (await (cache?.get(path, options) ?? this.#read(path, options))) as Secret<Data> | undefined;
+  }
+
+  /**
+   * Reads the newest versions of up to 1,000 secrets as they were at one moment, in one call and without the cache. Returns
+   * a result for each path, in the same order. A path that is denied has an `error`, and does not fail the call.
+   *
+   * ```ts
+   * for (const { path, secret, error } of await kv.getMany(["billing/db", "billing/mail"])) {
+   *   if (secret?.data === undefined) throw error ?? new Error(`${path} is missing or deleted`);
+   * }
+   * ```
+   */
+  async getMany<Data = JsonObject>(
+    paths: readonly string[],
+    options: CallOptions = {},
+  ): Promise<readonly SecretResult<Data>[]> {
+    if (paths.length === 0) return [];
+    const request = { mount: this.#mount, paths: [...paths] };
+    const { results } = await this.#session.call(KvService.method.getMany, request, options);
+    return results.map(resultFrom<Data>);
   }
 
   /**

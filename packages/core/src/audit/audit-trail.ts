@@ -45,6 +45,7 @@ export interface IncomingRequest {
   readonly remoteAddress: string;
   readonly remotePort?: number;
   readonly header?: (name: string) => readonly string[];
+  readonly batch?: { readonly path: string };
 }
 
 export class AuditTrail {
@@ -173,6 +174,7 @@ export class AuditTrail {
       body: body?.bytes(),
       query,
       wrapTtlSeconds,
+      via: this.#incoming.batch?.path,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }

@@ -113,7 +113,8 @@ export class Attempt {
       const refuse = (): Promise<CoreResult> => Promise.reject(noHandler(request.path));
       return { kind: "answer", result: await (once === undefined ? refuse() : once.run(this.#tx, refuse)) };
     }
-    if (request.engine !== undefined) checkEngine(target, request.engine);
+    if (request.engine !== undefined && !isBatch(target)) checkEngine(target, request.engine);
+    if (request.batch !== undefined) requireHarmlessRead(target);
     if (this.#snapshotUse !== undefined) requireSnapshotSupport(target, this.#snapshotUse);
     if (operation === "read" && target.kind === "engine") this.#recordAlias(target);
     const asked: LogicalRequest = { ...early, operation, body };
@@ -417,6 +418,16 @@ function checkEngine({ mount }: Target, expected: ExpectedEngine): void {
   throw new LogicalError("unsupported_path", `there is no ${engine} at ${mountPath}`, {
     fromState: true,
   });
+}
+
+function isBatch(target: Target): boolean {
+  return target.kind === "system" && target.declared?.batch === true;
+}
+
+/** A path that can be read from a loaded snapshot depends on nothing but its rows, and issues nothing. */
+function requireHarmlessRead(target: Target): void {
+  if (target.kind === "engine" && target.match?.route.snapshots !== undefined) return;
+  throw new LogicalError("unsupported_path", "a batch reads only the secrets of KV mounts", { fromState: true });
 }
 
 function systemAnswer(response: LogicalResponse, target: SystemTarget, context: SystemContext): CoreResult {

@@ -5,7 +5,7 @@
  */
 import { LogicalError, PreparedStaleError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { runTransaction, type Transaction } from "@strongroom/storage";
+import { readSnapshot, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
@@ -35,6 +35,8 @@ import { runEffect } from "./run-effect.ts";
 /** `login`: the path needs no token. `bearer`: the token may write to it. */
 export type BodyAdmission = "login" | "bearer";
 
+const NO_DATA: CoreResult = { kind: "empty" };
+
 export class Pipeline {
   readonly #services: CoreServices;
   readonly #systems: readonly SystemBackend[];
@@ -56,6 +58,7 @@ export class Pipeline {
     try {
       checkRate(this.#services, state);
       result = await this.#serve(state);
+      state.request.batch?.accept(result);
     } catch (error) {
       if (error instanceof QuotaError) {
         quotaViolations(this.#services.dependencies.metrics, error.violation).add();
@@ -66,8 +69,9 @@ export class Pipeline {
       throw await state.trail.refusal(error, state.tookEffect);
     }
     const wrap = result.kind === "data" ? result.wrap : undefined;
+    const audited = state.system?.declared?.omitsAuditedData ? NO_DATA : (state.unwrapped ?? result);
     try {
-      await state.trail.response(state.unwrapped ?? result, wrap, state.tookEffect);
+      await state.trail.response(audited, wrap, state.tookEffect);
     } catch (error) {
       if (result.kind === "stream") await result.body[Symbol.asyncIterator]().return?.();
       throw error;
@@ -196,7 +200,7 @@ export class Pipeline {
   }
 
   async #transact(state: RequestState, preparing: boolean): Promise<Outcome> {
-    const { deadlineMs, signal, operation, path } = state.request;
+    const { deadlineMs, signal, operation, path, batch } = state.request;
     const { dependencies, mounts } = this.#services;
     const effect = state.system?.declared?.run === "effect";
     const writing = changesState(operation) && !effect;
@@ -210,6 +214,7 @@ export class Pipeline {
         throw mode === "read" ? error : withRouteFromState(error);
       }
     };
+    if (batch !== undefined) return readSnapshot(batch.snapshot, run);
     const fresh = state.writes || (state.system === undefined && mounts.mostlyReads(state.namespace, path));
     const options = { mode, fresh, deadlineMs, signal };
     const { result, revision } = await runTransaction(dependencies.store, run, options);

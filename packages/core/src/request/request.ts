@@ -1,5 +1,6 @@
 /** The interface between listeners and core: requests and results. The HTTP and the gRPC listener both use it. */
 import type { ClientCertificates, JsonValue, Operation, RawJson } from "@strongroom/logical";
+import type { SnapshotReader } from "@strongroom/storage";
 
 export type OpenCeremony = "generate-root" | "rekey";
 
@@ -47,6 +48,18 @@ export interface CoreRequest {
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
+  /** Set by core if the request is one of the reads of a batch. */
+  readonly batch?: Batch;
+}
+
+/** What the reads of one batch share. */
+export interface Batch {
+  /** The path of the batch's own request. */
+  readonly path: string;
+  /** A state that is at least as new as that request. */
+  readonly snapshot: SnapshotReader;
+  /** Receives a result before it is audited. Throws `LogicalError` if the client will not get it. */
+  accept(result: CoreResult): void;
 }
 
 /** The request's namespace as the beginning of a path from the root. */

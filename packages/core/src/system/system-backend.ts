@@ -9,6 +9,7 @@ import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
+import { batchReadPath } from "./batch-read.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
 import { corsPath } from "./config/cors.ts";
@@ -188,6 +189,7 @@ const NAMESPACE_PATHS = [
   authMountPath,
   authMountsPath,
   authMountTunePath,
+  batchReadPath,
   hashByAlgorithmPath,
   hashPath,
   internalUiMountPath,

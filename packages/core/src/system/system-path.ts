@@ -56,6 +56,10 @@ interface SystemAccess {
    * that mount normalizes them.
    */
   readonly mountedPath?: string;
+  /** The handler makes a request for each part, and `CoreRequest.engine` applies to the parts. */
+  readonly batch?: true;
+  /** The audit record of the response omits its data, which is large and has no secret without a record of its own. */
+  readonly omitsAuditedData?: true;
 }
 
 /** An endpoint as the router and the pipeline use it. */

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file strongroom/v1/kv.proto.
  */
 export const file_strongroom_v1_kv: GenFile = /*@__PURE__*/
-  fileDesc("ChZzdHJvbmdyb29tL3YxL2t2LnByb3RvEg1zdHJvbmdyb29tLnYxIksKCkdldFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIUCgd2ZXJzaW9uGAMgASgESACIAQFCCgoIX3ZlcnNpb24iUgoLR2V0UmVzcG9uc2USEQoEZGF0YRgBIAEoDEgAiAEBEicKB3ZlcnNpb24YAiABKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb25CBwoFX2RhdGEiZQoKUHV0UmVxdWVzdBINCgVtb3VudBgBIAEoCRIMCgRwYXRoGAIgASgJEgwKBGRhdGEYAyABKAwSEAoDY2FzGAQgASgESACIAQESEgoKcmVxdWVzdF9pZBgFIAEoCUIGCgRfY2FzIjYKC1B1dFJlc3BvbnNlEicKB3ZlcnNpb24YASABKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb24iKgoLTGlzdFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCSIcCgxMaXN0UmVzcG9uc2USDAoEa2V5cxgBIAMoCSJSCg1EZWxldGVSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkSEAoIdmVyc2lvbnMYAyADKAQSEgoKcmVxdWVzdF9pZBgEIAEoCSIQCg5EZWxldGVSZXNwb25zZSIxChJHZXRNZXRhZGF0YVJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCSKmAwoTR2V0TWV0YWRhdGFSZXNwb25zZRIXCg9jdXJyZW50X3ZlcnNpb24YASABKAQSFgoOb2xkZXN0X3ZlcnNpb24YAiABKAQSMAoMY3JlYXRlZF90aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIwCgx1cGRhdGVkX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhQKDG1heF92ZXJzaW9ucxgFIAEoBBIUCgxjYXNfcmVxdWlyZWQYBiABKAgSHAoUZGVsZXRlX3ZlcnNpb25fYWZ0ZXIYByABKAkSTwoPY3VzdG9tX21ldGFkYXRhGAggAygLMjYuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlc3BvbnNlLkN1c3RvbU1ldGFkYXRhRW50cnkSKAoIdmVyc2lvbnMYCSADKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb24aNQoTQ3VzdG9tTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIo0CCgdWZXJzaW9uEg4KBm51bWJlchgBIAEoBBIwCgxjcmVhdGVkX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDWRlbGV0aW9uX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWRlc3Ryb3llZBgEIAEoCBJDCg9jdXN0b21fbWV0YWRhdGEYBSADKAsyKi5zdHJvbmdyb29tLnYxLlZlcnNpb24uQ3VzdG9tTWV0YWRhdGFFbnRyeRo1ChNDdXN0b21NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEy5QIKCUt2U2VydmljZRI8CgNHZXQSGS5zdHJvbmdyb29tLnYxLkdldFJlcXVlc3QaGi5zdHJvbmdyb29tLnYxLkdldFJlc3BvbnNlEjwKA1B1dBIZLnN0cm9uZ3Jvb20udjEuUHV0UmVxdWVzdBoaLnN0cm9uZ3Jvb20udjEuUHV0UmVzcG9uc2USPwoETGlzdBIaLnN0cm9uZ3Jvb20udjEuTGlzdFJlcXVlc3QaGy5zdHJvbmdyb29tLnYxLkxpc3RSZXNwb25zZRJFCgZEZWxldGUSHC5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlcXVlc3QaHS5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlc3BvbnNlElQKC0dldE1ldGFkYXRhEiEuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlcXVlc3QaIi5zdHJvbmdyb29tLnYxLkdldE1ldGFkYXRhUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_timestamp]);
+  fileDesc("ChZzdHJvbmdyb29tL3YxL2t2LnByb3RvEg1zdHJvbmdyb29tLnYxIksKCkdldFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIUCgd2ZXJzaW9uGAMgASgESACIAQFCCgoIX3ZlcnNpb24iUgoLR2V0UmVzcG9uc2USEQoEZGF0YRgBIAEoDEgAiAEBEicKB3ZlcnNpb24YAiABKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb25CBwoFX2RhdGEiLgoOR2V0TWFueVJlcXVlc3QSDQoFbW91bnQYASABKAkSDQoFcGF0aHMYAiADKAkiPAoPR2V0TWFueVJlc3BvbnNlEikKB3Jlc3VsdHMYASADKAsyGC5zdHJvbmdyb29tLnYxLkdldFJlc3VsdCJtCglHZXRSZXN1bHQSDAoEcGF0aBgBIAEoCRIqCgZzZWNyZXQYAiABKAsyGi5zdHJvbmdyb29tLnYxLkdldFJlc3BvbnNlEiYKBWVycm9yGAMgASgLMhcuc3Ryb25ncm9vbS52MS5HZXRFcnJvciI5CghHZXRFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDgoGc3RhdHVzGAMgASgNImUKClB1dFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIMCgRkYXRhGAMgASgMEhAKA2NhcxgEIAEoBEgAiAEBEhIKCnJlcXVlc3RfaWQYBSABKAlCBgoEX2NhcyI2CgtQdXRSZXNwb25zZRInCgd2ZXJzaW9uGAEgASgLMhYuc3Ryb25ncm9vbS52MS5WZXJzaW9uIioKC0xpc3RSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkiHAoMTGlzdFJlc3BvbnNlEgwKBGtleXMYASADKAkiUgoNRGVsZXRlUmVxdWVzdBINCgVtb3VudBgBIAEoCRIMCgRwYXRoGAIgASgJEhAKCHZlcnNpb25zGAMgAygEEhIKCnJlcXVlc3RfaWQYBCABKAkiEAoORGVsZXRlUmVzcG9uc2UiMQoSR2V0TWV0YWRhdGFSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkipgMKE0dldE1ldGFkYXRhUmVzcG9uc2USFwoPY3VycmVudF92ZXJzaW9uGAEgASgEEhYKDm9sZGVzdF92ZXJzaW9uGAIgASgEEjAKDGNyZWF0ZWRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMAoMdXBkYXRlZF90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIUCgxtYXhfdmVyc2lvbnMYBSABKAQSFAoMY2FzX3JlcXVpcmVkGAYgASgIEhwKFGRlbGV0ZV92ZXJzaW9uX2FmdGVyGAcgASgJEk8KD2N1c3RvbV9tZXRhZGF0YRgIIAMoCzI2LnN0cm9uZ3Jvb20udjEuR2V0TWV0YWRhdGFSZXNwb25zZS5DdXN0b21NZXRhZGF0YUVudHJ5EigKCHZlcnNpb25zGAkgAygLMhYuc3Ryb25ncm9vbS52MS5WZXJzaW9uGjUKE0N1c3RvbU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKNAgoHVmVyc2lvbhIOCgZudW1iZXIYASABKAQSMAoMY3JlYXRlZF90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIxCg1kZWxldGlvbl90aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglkZXN0cm95ZWQYBCABKAgSQwoPY3VzdG9tX21ldGFkYXRhGAUgAygLMiouc3Ryb25ncm9vbS52MS5WZXJzaW9uLkN1c3RvbU1ldGFkYXRhRW50cnkaNQoTQ3VzdG9tTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBMq8DCglLdlNlcnZpY2USPAoDR2V0Ehkuc3Ryb25ncm9vbS52MS5HZXRSZXF1ZXN0Ghouc3Ryb25ncm9vbS52MS5HZXRSZXNwb25zZRJICgdHZXRNYW55Eh0uc3Ryb25ncm9vbS52MS5HZXRNYW55UmVxdWVzdBoeLnN0cm9uZ3Jvb20udjEuR2V0TWFueVJlc3BvbnNlEjwKA1B1dBIZLnN0cm9uZ3Jvb20udjEuUHV0UmVxdWVzdBoaLnN0cm9uZ3Jvb20udjEuUHV0UmVzcG9uc2USPwoETGlzdBIaLnN0cm9uZ3Jvb20udjEuTGlzdFJlcXVlc3QaGy5zdHJvbmdyb29tLnYxLkxpc3RSZXNwb25zZRJFCgZEZWxldGUSHC5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlcXVlc3QaHS5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlc3BvbnNlElQKC0dldE1ldGFkYXRhEiEuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlcXVlc3QaIi5zdHJvbmdyb29tLnYxLkdldE1ldGFkYXRhUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_timestamp]);
 
 /**
  * @generated from message strongroom.v1.GetRequest
@@ -72,6 +72,109 @@ export const GetResponseSchema: GenMessage<GetResponse> = /*@__PURE__*/
   messageDesc(file_strongroom_v1_kv, 1);
 
 /**
+ * @generated from message strongroom.v1.GetManyRequest
+ */
+export type GetManyRequest = Message<"strongroom.v1.GetManyRequest"> & {
+  /**
+   * @generated from field: string mount = 1;
+   */
+  mount: string;
+
+  /**
+   * The names of the secrets below the mount.
+   *
+   * @generated from field: repeated string paths = 2;
+   */
+  paths: string[];
+};
+
+/**
+ * Describes the message strongroom.v1.GetManyRequest.
+ * Use `create(GetManyRequestSchema)` to create a new message.
+ */
+export const GetManyRequestSchema: GenMessage<GetManyRequest> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 2);
+
+/**
+ * @generated from message strongroom.v1.GetManyResponse
+ */
+export type GetManyResponse = Message<"strongroom.v1.GetManyResponse"> & {
+  /**
+   * One for each path, in the same order.
+   *
+   * @generated from field: repeated strongroom.v1.GetResult results = 1;
+   */
+  results: GetResult[];
+};
+
+/**
+ * Describes the message strongroom.v1.GetManyResponse.
+ * Use `create(GetManyResponseSchema)` to create a new message.
+ */
+export const GetManyResponseSchema: GenMessage<GetManyResponse> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 3);
+
+/**
+ * The result of one path. It has neither a secret nor an error if the secret never existed.
+ *
+ * @generated from message strongroom.v1.GetResult
+ */
+export type GetResult = Message<"strongroom.v1.GetResult"> & {
+  /**
+   * @generated from field: string path = 1;
+   */
+  path: string;
+
+  /**
+   * @generated from field: strongroom.v1.GetResponse secret = 2;
+   */
+  secret?: GetResponse | undefined;
+
+  /**
+   * @generated from field: strongroom.v1.GetError error = 3;
+   */
+  error?: GetError | undefined;
+};
+
+/**
+ * Describes the message strongroom.v1.GetResult.
+ * Use `create(GetResultSchema)` to create a new message.
+ */
+export const GetResultSchema: GenMessage<GetResult> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 4);
+
+/**
+ * @generated from message strongroom.v1.GetError
+ */
+export type GetError = Message<"strongroom.v1.GetError"> & {
+  /**
+   * The stable code, such as "permission_denied"; "value_too_large" once the results exceed 8 MiB.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * @generated from field: string message = 2;
+   */
+  message: string;
+
+  /**
+   * The gRPC status with which a Get would have failed.
+   *
+   * @generated from field: uint32 status = 3;
+   */
+  status: number;
+};
+
+/**
+ * Describes the message strongroom.v1.GetError.
+ * Use `create(GetErrorSchema)` to create a new message.
+ */
+export const GetErrorSchema: GenMessage<GetError> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 5);
+
+/**
  * @generated from message strongroom.v1.PutRequest
  */
 export type PutRequest = Message<"strongroom.v1.PutRequest"> & {
@@ -113,7 +216,7 @@ export type PutRequest = Message<"strongroom.v1.PutRequest"> & {
  * Use `create(PutRequestSchema)` to create a new message.
  */
 export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 2);
+  messageDesc(file_strongroom_v1_kv, 6);
 
 /**
  * @generated from message strongroom.v1.PutResponse
@@ -130,7 +233,7 @@ export type PutResponse = Message<"strongroom.v1.PutResponse"> & {
  * Use `create(PutResponseSchema)` to create a new message.
  */
 export const PutResponseSchema: GenMessage<PutResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 3);
+  messageDesc(file_strongroom_v1_kv, 7);
 
 /**
  * @generated from message strongroom.v1.ListRequest
@@ -154,7 +257,7 @@ export type ListRequest = Message<"strongroom.v1.ListRequest"> & {
  * Use `create(ListRequestSchema)` to create a new message.
  */
 export const ListRequestSchema: GenMessage<ListRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 4);
+  messageDesc(file_strongroom_v1_kv, 8);
 
 /**
  * @generated from message strongroom.v1.ListResponse
@@ -171,7 +274,7 @@ export type ListResponse = Message<"strongroom.v1.ListResponse"> & {
  * Use `create(ListResponseSchema)` to create a new message.
  */
 export const ListResponseSchema: GenMessage<ListResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 5);
+  messageDesc(file_strongroom_v1_kv, 9);
 
 /**
  * @generated from message strongroom.v1.DeleteRequest
@@ -207,7 +310,7 @@ export type DeleteRequest = Message<"strongroom.v1.DeleteRequest"> & {
  * Use `create(DeleteRequestSchema)` to create a new message.
  */
 export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 6);
+  messageDesc(file_strongroom_v1_kv, 10);
 
 /**
  * @generated from message strongroom.v1.DeleteResponse
@@ -220,7 +323,7 @@ export type DeleteResponse = Message<"strongroom.v1.DeleteResponse"> & {
  * Use `create(DeleteResponseSchema)` to create a new message.
  */
 export const DeleteResponseSchema: GenMessage<DeleteResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 7);
+  messageDesc(file_strongroom_v1_kv, 11);
 
 /**
  * @generated from message strongroom.v1.GetMetadataRequest
@@ -242,7 +345,7 @@ export type GetMetadataRequest = Message<"strongroom.v1.GetMetadataRequest"> & {
  * Use `create(GetMetadataRequestSchema)` to create a new message.
  */
 export const GetMetadataRequestSchema: GenMessage<GetMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 8);
+  messageDesc(file_strongroom_v1_kv, 12);
 
 /**
  * @generated from message strongroom.v1.GetMetadataResponse
@@ -305,7 +408,7 @@ export type GetMetadataResponse = Message<"strongroom.v1.GetMetadataResponse"> &
  * Use `create(GetMetadataResponseSchema)` to create a new message.
  */
 export const GetMetadataResponseSchema: GenMessage<GetMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 9);
+  messageDesc(file_strongroom_v1_kv, 13);
 
 /**
  * What is known of a version besides its data.
@@ -350,7 +453,7 @@ export type Version = Message<"strongroom.v1.Version"> & {
  * Use `create(VersionSchema)` to create a new message.
  */
 export const VersionSchema: GenMessage<Version> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 10);
+  messageDesc(file_strongroom_v1_kv, 14);
 
 /**
  * Secrets with versions: the KV engine, version 2.
@@ -367,6 +470,17 @@ export const KvService: GenService<{
     methodKind: "unary";
     input: typeof GetRequestSchema;
     output: typeof GetResponseSchema;
+  },
+  /**
+   * The newest versions of up to 1,000 secrets as they were at one moment. Each is authorized, limited and audited like
+   * a Get, and fails alone.
+   *
+   * @generated from rpc strongroom.v1.KvService.GetMany
+   */
+  getMany: {
+    methodKind: "unary";
+    input: typeof GetManyRequestSchema;
+    output: typeof GetManyResponseSchema;
   },
   /**
    * Writes a new version.
