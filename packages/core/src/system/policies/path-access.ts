@@ -34,7 +34,7 @@ export class PathAccess {
   /** `query` names the path as the policies of `home` do. */
   constructor(review: Review, home: Namespace, query: Query) {
     this.#query = query;
-    this.#policies = new ReviewPolicies(review, home, (policy) => this.#mayMatch(policy));
+    this.#policies = new ReviewPolicies(review, home, (policy) => this.#relevantPart(policy));
   }
 
   /** Undefined if none of the holder's tokens has the access. */
@@ -88,13 +88,25 @@ export class PathAccess {
       .map(({ policy, pattern, at }) => ({ policy, path: pattern, line: at.line }));
   }
 
-  /** Most policies have no rule for the path. Without them, most holders have equal policies and share a decision. */
-  #mayMatch(policy: Policy): boolean {
-    const [top = ""] = this.#query.path.split("/");
-    const mayBegin = ({ template: [start] }: PathRule): boolean =>
-      typeof start !== "string" || !start.includes("/") || [top, "+"].includes(start.split("/")[0] ?? "");
-    if (policy.name === ROOT_POLICY || policy.rules.filter(isTemplated).some(mayBegin)) return true;
-    return compileAcl([policy], NO_IDENTITY).matching(this.#query).length > 0;
+  /**
+   * Returns the policy with only the rules that may match the path; undefined if it has none. Without the other rules, most
+   * holders have equal policies and share a decision.
+   */
+  #relevantPart(policy: Policy): Policy | undefined {
+    if (policy.name === ROOT_POLICY) return policy;
+    const plain = compileAcl([policy], NO_IDENTITY).matching(this.#query);
+    const matching = new Set(plain.flatMap(({ sources }) => sources));
+    const rules = policy.rules.filter((rule) => (isTemplated(rule) ? this.#mayBegin(rule) : matching.has(rule)));
+    return rules.length === 0 ? undefined : { ...policy, rules };
+  }
+
+  /** Compares the whole segments before a rule's first template. Where names have several spellings, only the first. */
+  #mayBegin({ template: [start] }: PathRule): boolean {
+    const { path, spelling } = this.#query;
+    const own = typeof start === "string" ? start.split("/").slice(0, -1) : [];
+    const asked = path.split("/");
+    const compared = spelling === undefined ? own : own.slice(0, 1);
+    return compared.every((segment, i) => segment === "+" || segment === asked[i]);
   }
 }
 

@@ -28,6 +28,7 @@ export function policiesDiffPath(services: CoreServices, systems: () => readonly
     access: "sudo",
     run: "transaction",
     reply: "envelope",
+    omitsAuditedData: true,
     fields: {
       name: { type: "string", description: "The name of the policy, which need not exist.", default: "" },
       policy: { type: "string", size: "body", description: "The proposed text, plain or in base64.", default: "" },

@@ -18,6 +18,7 @@ export function policiesWhoCanPath(services: CoreServices, systems: () => readon
     access: "sudo",
     run: "transaction",
     reply: "envelope",
+    omitsAuditedData: true,
     fields: {
       path: { type: "string", description: "The path as in the API, such as secret/data/app.", default: "" },
       operation: { type: "string", description: `One of ${OPERATIONS.join(", ")}.`, default: "read" },
@@ -65,7 +66,7 @@ async function whoCan(
       if (found !== undefined) holders.push(bodyOf(holder, place, found));
     }
   }
-  const warnings = warningsAbout(target, operation);
+  const warnings = warningsAbout(target, operation, namespace.path.slice(context.namespace.path.length));
   if (context.namespace.parent !== undefined) {
     warnings.push("tokens of the enclosing namespaces may have this access too, and are not listed");
   }
@@ -84,7 +85,8 @@ function bodyOf(holder: Holder, namespace: string, { rules, conditions }: Access
   };
 }
 
-function warningsAbout(target: Target | undefined, operation: Asked["operation"]): string[] {
+/** `prefix` has the namespaces at the start of the path. */
+function warningsAbout(target: Target | undefined, operation: Asked["operation"], prefix: string): string[] {
   if (target === undefined) return ["no mount serves this path"];
   if (!takesPolicy(target, operation === "scan" ? "list" : operation)) {
     return ["this path needs no policy, so clients that are not listed can use it too"];
@@ -94,6 +96,6 @@ function warningsAbout(target: Target | undefined, operation: Asked["operation"]
   if (!isVersioned || target.match?.route.pattern.startsWith("*") === false) return [];
   const folder = operation === "list" || operation === "scan" ? "metadata" : "data";
   return [
-    `this mount keeps versions: a request for this secret has the path ${target.mount.path}${folder}/${target.below}`,
+    `this mount keeps versions: a request for this secret has the path ${prefix}${target.mount.path}${folder}/${target.below}`,
   ];
 }

@@ -8,22 +8,22 @@ import type { Review } from "./holders.ts";
 export class ReviewPolicies {
   readonly #review: Review;
   readonly #home: Namespace;
-  readonly #isRelevant: (policy: Policy) => boolean;
+  readonly #relevantPart: (policy: Policy) => Policy | undefined;
   readonly #byName = new Map<string, Policy | undefined>();
 
-  constructor(review: Review, home: Namespace, isRelevant: (policy: Policy) => boolean = () => true) {
+  constructor(review: Review, home: Namespace, relevantPart: (policy: Policy) => Policy | undefined = (all) => all) {
     this.#review = review;
     this.#home = home;
-    this.#isRelevant = isRelevant;
+    this.#relevantPart = relevantPart;
   }
 
-  /** Returns the policies that exist and are relevant. */
+  /** Returns the relevant parts of the policies that exist. */
   named(names: readonly string[]): readonly Policy[] {
     const { services, tx } = this.#review;
     return names.flatMap((name) => {
       if (!this.#byName.has(name)) {
         const policy = inNamespace(tx, this.#home, () => services.policies.get(tx, name));
-        this.#byName.set(name, policy !== undefined && this.#isRelevant(policy) ? policy : undefined);
+        this.#byName.set(name, policy && this.#relevantPart(policy));
       }
       return this.#byName.get(name) ?? [];
     });
