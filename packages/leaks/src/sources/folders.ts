@@ -13,6 +13,14 @@ import { basename, dirname, join, relative } from "node:path";
 import { reasonOf, type Scan } from "./scan.ts";
 
 const READ_BYTES = 1024 * 1024;
+const SLASH = Buffer.from("/");
+
+interface Entry {
+  /** The path below the scanned folder, for reports. */
+  readonly name: string;
+  /** The whole path, which need not be UTF-8. */
+  readonly bytes: Buffer;
+}
 
 /** Whatever cannot be read becomes an omission. */
 export async function scanPath(scan: Scan, path: string): Promise<void> {
@@ -24,11 +32,12 @@ export async function scanPath(scan: Scan, path: string): Promise<void> {
     const folder = realpathSync(stats.isFile() ? dirname(path) : path);
     const checkout = checkoutOf(folder);
     const prefix = checkout === undefined ? "" : relative(checkout, folder);
-    const names = stats.isFile() ? [basename(path)] : [...filesBelow(scan, path, "")];
-    for (const name of names) {
+    const top = { name: stats.isFile() ? basename(path) : "", bytes: Buffer.from(path) };
+    const files = stats.isFile() ? [top] : [...filesBelow(scan, path, top)];
+    for (const { name, bytes } of files) {
       const file = stats.isFile() ? path : join(path, name);
-      await scan.add({ file, portable: join(prefix, name), checkout }, chunksOf(file));
-      scan.onProgress(names.length);
+      await scan.add({ file, portable: join(prefix, name), checkout }, chunksOf(bytes));
+      scan.onProgress(files.length);
     }
   } catch (error) {
     scan.omit(path, reasonOf(error), true);
@@ -40,20 +49,27 @@ function checkoutOf(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : checkoutOf(dirname(folder));
 }
 
-function* filesBelow(scan: Scan, root: string, folder: string): Generator<string> {
-  const entries = readdirSync(join(root, folder), { withFileTypes: true });
-  for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    const name = join(folder, entry.name);
-    const path = join(root, name);
+function child(folder: Entry, name: Buffer): Entry {
+  return { name: join(folder.name, name.toString()), bytes: Buffer.concat([folder.bytes, SLASH, name]) };
+}
+
+function* filesBelow(scan: Scan, root: string, folder: Entry): Generator<Entry> {
+  const listed = readdirSync(folder.bytes, { withFileTypes: true, encoding: "buffer" });
+  for (const each of listed.sort((a, b) => a.name.compare(b.name))) {
+    const entry = child(folder, each.name);
+    const path = join(root, entry.name);
     try {
-      const target = entry.isSymbolicLink() ? statSync(path, { throwIfNoEntry: false }) : entry;
+      const target = each.isSymbolicLink() ? statSync(entry.bytes, { throwIfNoEntry: false }) : each;
       if (target === undefined) scan.omit(path, "the link leads nowhere", false);
-      else if (target.isFile()) yield name;
+      else if (target.isFile()) yield entry;
       else if (!target.isDirectory()) scan.omit(path, "it is a pipe, a socket or a device", false);
-      else if (entry.isSymbolicLink()) scan.omit(path, "links to folders are not followed", false);
-      else if (entry.name !== ".git") yield* filesBelow(scan, root, name);
-      // The URL of a remote may have a password. Everything else is history.
-      else if (existsSync(join(path, "config"))) yield join(name, "config");
+      else if (each.isSymbolicLink()) scan.omit(path, "links to folders are not followed", false);
+      else if (basename(path) !== ".git") yield* filesBelow(scan, root, entry);
+      else {
+        // The URL of a remote may have a password. Everything else is history.
+        const config = child(entry, Buffer.from("config"));
+        if (existsSync(config.bytes)) yield config;
+      }
     } catch (error) {
       scan.omit(path, reasonOf(error), true);
     }
@@ -61,7 +77,7 @@ function* filesBelow(scan: Scan, root: string, folder: string): Generator<string
 }
 
 /** Reads synchronously, which for many small files is several times faster than a stream. */
-function* chunksOf(file: string): Generator<Uint8Array> {
+function* chunksOf(file: Buffer): Generator<Uint8Array> {
   const descriptor = openSync(file, "r");
   try {
     for (let size = READ_BYTES / 16; ; ) {

@@ -81,6 +81,11 @@ describe("a folder", () => {
     expect(err).toMatch(/Error: .*b-unreadable: .*\nSkipped: .*a-link: /);
   });
 
+  it("is read even if a name is not UTF-8", async () => {
+    writeFileSync(Buffer.concat([Buffer.from(`${repository}/caf`), Buffer.of(0xe9)]), token(1));
+    expect(await scan(repository)).toMatchObject({ code: 1, places: ["caf\ufffd:1"] });
+  });
+
   it("is reported as SARIF, with each rule once", async () => {
     const sarif = async () => JSON.parse((await run(["leaks", "scan", "-format=sarif", repository])).out).runs[0];
     expect(await sarif()).toMatchObject({ results: [], tool: { driver: { rules: [] } } });
