@@ -83,3 +83,14 @@ it("matches only what the token may read, and is never clean if that is nothing"
   expect((await scan(withoutList, "-match=secret/")).code).toBe(2);
   expect((await scan("invalid", "-match=secret/")).code).toBe(2);
 });
+
+it("reads all versions that a mount keeps, also one by one if the token cannot read a batch", async () => {
+  await commandAt(cluster, 0, "secrets enable -path=deep -version=2 kv");
+  await commandAt(cluster, 0, "write deep/config max_versions=24");
+  for (let version = 1; version <= 25; version++)
+    await commandAt(cluster, 0, `kv put deep/a password=${VALUES[version - 1] ?? `other-Kx-${version}`}`);
+  const expected = { code: 1, found: [2, 3, 4, 5].map((version) => `${version} deep/a ${version} false password`) };
+  expect(await scan(cluster.rootToken, "-match=deep/")).toMatchObject(expected);
+  const limited = await commandAt(cluster, 0, "token create -use-limit=100 -field=token");
+  expect(await scan(limited, "-match=deep/")).toMatchObject(expected);
+});

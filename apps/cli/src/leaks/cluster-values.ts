@@ -4,11 +4,15 @@ import { RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../http/kv-path.ts";
 import { scan } from "../http/scan.ts";
-import { type ApiResponse, ServerApi } from "../http/server-api.ts";
+import { ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
+import { BATCH_READS, type ReadResult, SecretReader } from "./secret-reader.ts";
 
-const REQUESTS_AT_ONCE = 32;
+/** Each has a connection of its own, so several of the server's workers read while the client takes in a result. */
+const BATCHES_AT_ONCE = 4;
+/** A mount keeps ten versions by default. */
+const VERSIONS_AT_ONCE = 10;
 const RETRIES = 5;
 
 export interface ClusterValues {
@@ -30,56 +34,82 @@ export async function clusterValues(
     keepAlive: true,
     wrapTtl: undefined,
   });
-  const values = new StoredValues();
-  const denied: string[] = [];
-  let secrets = 0;
+  const collector = new Collector(new SecretReader(api));
   for (const path of paths) {
     const root = await kvPath(api, path, undefined);
+    const before = collector.secrets;
     const folder = root.name === "" || root.name.endsWith("/") ? root.name : `${root.name}/`;
-    const listed = await scan(api, endpoint({ ...root, name: folder }, "metadata"), { skipDenied: true });
-    const names = ((listed.body.data?.["keys"] ?? []) as readonly string[]).map((name) => folder + name);
     // The path may also be that of one secret, which needs no right to list.
-    const own = folder === root.name ? undefined : await addSecret(api, root, values);
-    denied.push(
-      ...listed.denied.filter((name) => name !== "" || own !== "read").map((name) => root.mount + folder + name),
-    );
-    const before = secrets;
-    secrets += Number(own === "read");
+    if (folder !== root.name) await collector.add([root]);
+    const isSecret = collector.secrets > before;
+    // A token that may read only below a folder is denied the folder's own name.
+    if (collector.denied.at(-1) === root.mount + root.name) collector.denied.pop();
+    const listed = await scan(api, endpoint({ ...root, name: folder }, "metadata"), { skipDenied: true });
+    for (const name of listed.denied) if (name !== "" || !isSecret) collector.denied.push(root.mount + folder + name);
+    const names = (listed.body.data?.["keys"] ?? []) as readonly string[];
     const bar = new ProgressBar(terminal, "Reading secrets", names.length);
-    const pending = names.values();
-    const reader = async (): Promise<void> => {
-      for (const name of pending) {
-        const outcome = await addSecret(api, { ...root, name }, values);
-        if (outcome === "denied") denied.push(root.mount + name);
-        secrets += Number(outcome === "read");
-        bar.add();
+    const pending = batchesOf(names.map((name) => ({ ...root, name: folder + name })));
+    const work = async (): Promise<void> => {
+      for (const secrets of pending) {
+        await collector.add(secrets);
+        bar.add(secrets.length);
       }
     };
-    await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, reader)).finally(() => bar.end());
-    if (secrets === before)
-      throw new RemoteError(`There is no secret at ${path} that this token may list and read.`, 404);
+    await Promise.all(Array.from({ length: BATCHES_AT_ONCE }, work)).finally(() => bar.end());
+    if (collector.secrets > before) continue;
+    const hint = root.versioned && root.name.startsWith("data/") ? " Give the path as for kv get, without data/." : "";
+    throw new RemoteError(`There is no secret at ${path} that this token may list and read.${hint}`, 404);
   }
-  return { values, secrets, denied };
+  return collector;
 }
 
-async function addSecret(api: ServerApi, secret: KvPath, values: StoredValues): Promise<"read" | "denied" | "absent"> {
-  const path = secret.mount + secret.name;
-  const get = (section: string, query: Record<string, string> = {}): Promise<ApiResponse> =>
-    api.call({ method: "GET", path: endpoint(secret, section), query }, [403, 404]);
-  const { status, json } = await get("data");
-  if (status === 403) return "denied";
-  if (!secret.versioned) {
-    values.add({ path, version: 0, current: true }, json?.data);
-    return status === 404 ? "absent" : "read";
+interface Version {
+  readonly secret: KvPath;
+  /** 0 stands for the newest. */
+  readonly version: number;
+  /** True if the versions before this one are yet to be requested. */
+  readonly continues: boolean;
+}
+
+class Collector implements ClusterValues {
+  readonly values = new StoredValues();
+  readonly denied: string[] = [];
+  secrets = 0;
+  readonly #reader: SecretReader;
+
+  constructor(reader: SecretReader) {
+    this.#reader = reader;
   }
-  // The response for a deleted version has its metadata too.
-  const newest = Number((json?.data?.["metadata"] as { readonly version?: number } | undefined)?.version ?? 0);
-  values.add({ path, version: newest, current: true }, json?.data?.["data"]);
-  for (let version = newest - 1; version > 0; version--) {
-    const { data } = (await get("data", { version: String(version) })).json ?? {};
-    // The mount has dropped this version and all before it.
-    if (data?.["metadata"] === undefined) break;
-    values.add({ path, version, current: false }, data["data"]);
+
+  /** Reads the newest versions, and then the earlier ones until the mount has no more. */
+  async add(secrets: readonly KvPath[]): Promise<void> {
+    let wanted: readonly Version[] = secrets.map((secret) => ({ secret, version: 0, continues: true }));
+    while (wanted.length > 0) {
+      const earlier: Version[] = [];
+      for (const batch of batchesOf(wanted)) {
+        const results = await this.#reader.read(
+          batch.map(({ secret, version }) => ({ path: endpoint(secret, "data"), version })),
+        );
+        for (const [index, version] of batch.entries()) earlier.push(...this.#take(version, results[index]));
+      }
+      wanted = earlier;
+    }
   }
-  return newest === 0 ? "absent" : "read";
+
+  /** Returns the versions to read next. */
+  #take({ secret, version, continues }: Version, result: ReadResult): readonly Version[] {
+    const path = secret.mount + secret.name;
+    if (result === "denied" && continues) this.denied.push(version === 0 ? path : `${path} (old versions)`);
+    if (result === "denied" || result === undefined) return [];
+    if (version === 0) this.secrets++;
+    // The response for a deleted version has its metadata too.
+    const number = secret.versioned ? Number((result["metadata"] as { readonly version: number }).version) : 0;
+    this.values.add({ path, version: number, current: version === 0 }, secret.versioned ? result["data"] : result);
+    const length = continues ? Math.min(VERSIONS_AT_ONCE, number - 1) : 0;
+    return Array.from({ length }, (_, i) => ({ secret, version: number - 1 - i, continues: i === length - 1 }));
+  }
+}
+
+function* batchesOf<T>(items: readonly T[]): Generator<readonly T[]> {
+  for (let start = 0; start < items.length; start += BATCH_READS) yield items.slice(start, start + BATCH_READS);
 }

@@ -22,8 +22,8 @@ export class ProgressBar {
     this.#total = total;
   }
 
-  add(): void {
-    this.#done++;
+  add(count = 1): void {
+    this.#done += count;
     const nowMs = nodeClock.monotonicMs();
     if (!this.#terminal.interactive || nowMs - this.#shownMs < REFRESH_MS) return;
     this.#shownMs = nowMs;

@@ -1,6 +1,6 @@
 /**
  * Finds many texts in one pass, in a time that hardly depends on their number. A rolling hash of the last few characters
- * is looked up in a bit set, which rejects nearly all positions.
+ * is looked up in a Bloom filter, which rejects nearly all positions. The filter is small enough for the processor's cache.
  */
 
 /** Needles are told apart by this many characters before they are compared whole. */
@@ -30,10 +30,16 @@ export class NeedleIndex<T> {
   constructor(needles: readonly Needle<T>[], window: 3 | 8) {
     this.#window = window;
     this.#shift = Math.ceil(32 / window);
-    const bits = Math.min(26, Math.max(16, Math.ceil(Math.log2(needles.length + 1)) + 6));
-    this.#filterShift = 32 - bits;
-    this.#filter = new Int32Array(2 ** (bits - 5));
     for (const needle of needles) this.#add(needle);
+    // One word of the filter for every one or two hashes.
+    const wordBits = Math.min(22, Math.max(11, Math.floor(Math.log2(this.#lengths.size + 1))));
+    this.#filterShift = 32 - wordBits;
+    this.#filter = new Int32Array(2 ** wordBits);
+    for (const hash of this.#lengths.keys()) {
+      const spread = Math.imul(hash, SPREAD);
+      const word = spread >>> this.#filterShift;
+      this.#filter[word] = (this.#filter[word] as number) | (1 << spread) | (1 << (spread >>> 5));
+    }
   }
 
   /** Calls `found` for each occurrence of a needle. */
@@ -42,8 +48,10 @@ export class NeedleIndex<T> {
     let hash = 0;
     for (let i = 0; i < text.length; i++) {
       hash = (hash << shift) ^ (GEAR[text.charCodeAt(i) & 0xff] as number);
-      const bit = Math.imul(hash, SPREAD) >>> filterShift;
-      if (((filter[bit >>> 5] as number) >>> (bit & 31)) & 1) this.#compare(text, i + 1 - this.#window, hash, found);
+      const spread = Math.imul(hash, SPREAD);
+      const word = filter[spread >>> filterShift] as number;
+      // A shift takes its count modulo 32, so each of the two bits is chosen by five bits of `spread`.
+      if ((word >>> spread) & (word >>> (spread >>> 5)) & 1) this.#compare(text, i + 1 - this.#window, hash, found);
     }
   }
 
@@ -65,8 +73,6 @@ export class NeedleIndex<T> {
   #add(needle: Needle<T>): void {
     let hash = 0;
     for (let i = 0; i < this.#window; i++) hash = (hash << this.#shift) ^ (GEAR[needle.text.charCodeAt(i)] as number);
-    const bit = Math.imul(hash, SPREAD) >>> this.#filterShift;
-    this.#filter[bit >>> 5] = (this.#filter[bit >>> 5] as number) | (1 << (bit & 31));
     const head = needle.text.slice(0, HEAD_MAX);
     const lengths = this.#lengths.get(hash);
     if (lengths === undefined) this.#lengths.set(hash, [head.length]);

@@ -24,14 +24,27 @@ interface Version {
   readonly isFile: boolean;
 }
 
+/** The objects of a repository that a scan reads. */
+export interface History {
+  readonly repository: Repository;
+  /** The way from the repository's `folder` to the top of the checkout. */
+  readonly prefix: string;
+  readonly isShallow: boolean;
+  readonly commits: number;
+  readonly submodules: ReadonlySet<string>;
+  /** The versions of one file after another, each from its oldest to its newest. */
+  readonly versions: readonly Version[];
+}
+
 /** Reports each value once for each file, at the first commit that has it there. Throws `LeakScanError`. */
-export async function scanHistory(scan: Scan, repository: Repository): Promise<void> {
+export async function scanHistory(scan: Scan, history: History): Promise<void> {
+  const { repository, prefix, versions } = history;
   const { folder } = repository;
-  if ((await repository.output(["rev-parse", "--is-shallow-repository"])) === "true") {
+  if (history.isShallow) {
     scan.omit(folder, "this is a shallow clone, which lacks older commits: run git fetch --unshallow", true);
   }
-  const prefix = await repository.output(["rev-parse", "--show-cdup"]);
-  const versions = await versionsOf(scan, repository);
+  for (const path of history.submodules) scan.omit(path, "a submodule has a history of its own", false);
+  scan.scanned.commits += history.commits;
   const reported = new Set<string>();
   let previous: { readonly path: string; readonly content: Buffer } | undefined;
   const findingsOf = async (
@@ -63,14 +76,15 @@ export async function scanHistory(scan: Scan, repository: Repository): Promise<v
   );
 }
 
-/** Returns the versions of one file after another, each from its oldest to its newest. */
-async function versionsOf(scan: Scan, repository: Repository): Promise<readonly Version[]> {
+/** Lists a history without reading any file, so it can run while the values are fetched. Throws `LeakScanError`. */
+export async function listHistory(repository: Repository): Promise<History> {
+  const isShallow = (await repository.output(["rev-parse", "--is-shallow-repository"])) === "true";
+  const prefix = await repository.output(["rev-parse", "--show-cdup"]);
   const lines = async (...args: string[]): Promise<string[]> =>
     (await repository.output(args)).split("\n").filter(Boolean);
   // Only the newest stash is a ref, and the others are in its log.
   const stashes = await lines("rev-list", "--walk-reflogs", "refs/stash", "--").catch(() => []);
   const commits = await lines("rev-list", "--all", "--topo-order", "--reverse", ...stashes);
-  scan.scanned.commits += commits.length;
   const byPath = new Map<string, Map<string, Version>>();
   const submodules = new Set<string>();
   let commit = "";
@@ -82,17 +96,16 @@ async function versionsOf(scan: Scan, repository: Repository): Promise<readonly 
     else if ("submodule" in entry) submodules.add(entry.submodule);
     else {
       const { path, blob } = entry.change;
-      const versions = byPath.get(path) ?? new Map<string, Version>();
-      if (!versions.has(blob)) versions.set(blob, { object: blob, commit, path, isFile: true });
-      byPath.set(path, versions);
+      const ofFile = byPath.get(path) ?? new Map<string, Version>();
+      if (!ofFile.has(blob)) ofFile.set(blob, { object: blob, commit, path, isFile: true });
+      byPath.set(path, ofFile);
     }
   }
-  for (const path of submodules) scan.omit(path, "a submodule has a history of its own", false);
   const tags = (await lines("for-each-ref", "--format=%(objecttype) %(objectname)")).filter((line) =>
     line.startsWith("tag "),
   );
-  return [
-    ...[...byPath.values()].flatMap((versions) => [...versions.values()]),
+  const versions = [
+    ...[...byPath.values()].flatMap((ofFile) => [...ofFile.values()]),
     ...commits.map((object) => ({ object, commit: object, path: "(commit message or author)", isFile: false })),
     ...tags.map((line) => ({
       object: line.slice(4),
@@ -101,6 +114,7 @@ async function versionsOf(scan: Scan, repository: Repository): Promise<readonly 
       isFile: false,
     })),
   ];
+  return { repository, prefix, isShallow, commits: commits.length, submodules, versions };
 }
 
 /** Returns the whole lines of `after` outside of which it equals `before`, with a margin. The rest was scanned before. */

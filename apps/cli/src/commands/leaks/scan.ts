@@ -2,6 +2,7 @@ import { fstatSync } from "node:fs";
 import {
   type Baseline,
   baselineOf,
+  listHistory,
   parseBaseline,
   Repository,
   reportOf,
@@ -58,6 +59,8 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
     if (!FORMATS.includes(format)) throw new LocalError(`Invalid output format "${format}": use table, json or sarif.`);
     if (history && staged) throw new LocalError("Give either -history or -staged.");
     const baseline = flags.baseline === undefined ? undefined : readBaseline(flags.baseline);
+    const defaultPath = !history && !staged && hasInput() ? "-" : ".";
+    const sources = (positional.length > 0 ? positional : [defaultPath]).map((path) => sourceAt(path, flags));
     const values =
       flags.match.length === 0 ? undefined : await valuesOf(context, connectionFrom(context, flags), flags.match);
 
@@ -69,14 +72,8 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
         bar.add();
       },
     });
-    const inGit = history ? scanHistory : staged ? scanStaged : undefined;
-    for (const path of positional.length > 0 ? positional : [inGit === undefined && hasInput() ? "-" : "."]) {
-      if (inGit !== undefined) {
-        await inGit(scan, new Repository(path)).catch((error: unknown) =>
-          scan.omit(path, asError(error).message, true),
-        );
-      } else if (path === "-") await scan.add(STANDARD_INPUT, process.stdin);
-      else await scanPath(scan, path);
+    for (const source of sources) {
+      await source(scan);
       bar?.end();
       bar = undefined;
     }
@@ -93,6 +90,26 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
     return findings.length > 0 ? EXIT_OF.findings : isIncomplete ? EXIT_OF.error : EXIT_OF.clean;
   },
 });
+
+/** Returns the function that scans a path. Git begins to list a history at once, while the cluster's values are read. */
+function sourceAt(
+  path: string,
+  { history, staged }: { readonly history: boolean | undefined; readonly staged: boolean | undefined },
+): (scan: Scan) => Promise<void> {
+  if (!history && !staged)
+    return (scan) => (path === "-" ? scan.add(STANDARD_INPUT, process.stdin) : scanPath(scan, path));
+  const repository = new Repository(path);
+  const listing = history ? listHistory(repository) : undefined;
+  // The scan reports the failure later.
+  listing?.catch(() => undefined);
+  return async (scan) => {
+    try {
+      await (listing === undefined ? scanStaged(scan, repository) : scanHistory(scan, await listing));
+    } catch (error) {
+      scan.omit(path, asError(error).message, true);
+    }
+  };
+}
 
 /** True if a shell has connected a pipe or a file. Programs that start others leave a socket there, with nothing in it. */
 function hasInput(): boolean {
