@@ -8,7 +8,7 @@ import { type LogicalError, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
-import { type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
+import { type IdentityRows, readJson, readJsonOnce, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
 const COUNT_PAGE = 512;
@@ -25,6 +25,11 @@ export class EntityStore {
 
   get(tx: Transaction, id: string): Entity | undefined {
     return id === "" || id.includes("/") ? undefined : readJson<Entity>(this.#rows.view(tx), entityPath(id));
+  }
+
+  /** Works like `get` for an id from `ids`, past the cache. */
+  listed(tx: Transaction, id: string): Entity | undefined {
+    return readJsonOnce<Entity>(this.#rows.view(tx), entityPath(id));
   }
 
   /** The id of the entity that `id` was merged into, or undefined. */

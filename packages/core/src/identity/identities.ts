@@ -68,6 +68,12 @@ export class Identities {
     return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId));
   }
 
+  /** Works like `of` for a walk over all entities, which would otherwise displace those of running requests from the caches. */
+  listed(tx: Transaction, entityId: string): Identity | undefined {
+    const entity = this.entities.listed(tx, entityId);
+    return entity === undefined || entity.disabled ? undefined : this.#resolve(tx, entity);
+  }
+
   onInvalidation(event: Invalidation): void {
     this.rows.onInvalidation(event);
     this.#epochs.onInvalidation(event);

@@ -56,6 +56,11 @@ export function readJson<T extends object>(view: Pick<BarrierView, "decoded">, p
   return ROW.readCached(view, path) as T | undefined;
 }
 
+/** Reads past the cache. */
+export function readJsonOnce<T extends object>(view: Pick<BarrierView, "get">, path: string): T | undefined {
+  return ROW.read(view, path) as T | undefined;
+}
+
 export function writeText(view: BarrierView, path: string, text: string): void {
   view.put(path, utf8(text));
 }

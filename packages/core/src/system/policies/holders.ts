@@ -60,11 +60,12 @@ export async function* holdersOf(review: Review, home: Namespace): AsyncGenerato
 
 async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder> {
   const { services, tx } = review;
+  const own = [DEFAULT_POLICY];
   for (const id of await inNamespace(tx, home, () => services.identities.entities.ids(tx))) {
-    const identity = inNamespace(tx, home, () => services.identities.of(tx, id));
+    const identity = inNamespace(tx, home, () => services.identities.listed(tx, id));
     if (identity?.entity === undefined) continue;
     const { name } = identity.entity;
-    yield { kind: "entity", id, name, ...withIdentity(review, home, [DEFAULT_POLICY], identity) };
+    yield { kind: "entity", id, name, ...withIdentity(review, home, own, identity) };
   }
 }
 
