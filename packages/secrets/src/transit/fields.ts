@@ -17,7 +17,8 @@ export const KEY_VERSION = {
 export const ASSOCIATED_DATA = {
   type: "string",
   size: "body",
-  description: "Data in base64 that is authenticated, not encrypted. Decryption requires the same.",
+  description:
+    "Data in base64 that is authenticated, not encrypted. Decryption requires the same. For an RSA key it is the OAEP label.",
 } as const;
 
 export const HASH_IN_PATH = { type: "string", description: "The name of the hash function." } as const;

@@ -1,3 +1,4 @@
+import { publicEncrypt } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { base64, TransitMount } from "../testing/transit-mount.ts";
@@ -48,8 +49,24 @@ describe("encryption", () => {
     expect(await mount.ask("POST encrypt/k", { plaintext: base64(new Uint8Array(300)) })).toMatchObject({
       status: 400,
     });
-    const data = { plaintext: SECRET, associated_data: "YQ==" };
-    expect(await mount.ask("POST encrypt/k", data)).toMatchObject({ status: 400 });
+  });
+
+  it("with RSA takes the associated data as the OAEP label", async () => {
+    const mount = new TransitMount();
+    await mount.create("k", { type: "rsa-2048" });
+    const keys = await mount.get<Record<string, { public_key: string }>>("keys", "GET keys/k");
+    const recipient = { key: keys["1"]?.public_key ?? "", oaepHash: "sha256", oaepLabel: Buffer.from("shop/db") };
+    const foreign = `vault:v1:${base64(publicEncrypt(recipient, Buffer.from("secret")))}`;
+    const associated_data = base64("shop/db");
+    const own = await mount.get("ciphertext", "POST encrypt/k", { plaintext: SECRET, associated_data });
+    const rewrapped = await mount.get("ciphertext", "POST rewrap/k", { ciphertext: foreign, associated_data });
+    for (const ciphertext of [foreign, own, rewrapped]) {
+      expect(await mount.data("POST decrypt/k", { ciphertext, associated_data })).toEqual({ plaintext: SECRET });
+      for (const other of ["", base64("shop")]) {
+        const refusal = await mount.ask("POST decrypt/k", { ciphertext, associated_data: other });
+        expect(refusal).toMatchObject({ status: 400, error: "failed to RSA decrypt the ciphertext" });
+      }
+    }
   });
 
   it("detects every changed byte", async () => {

@@ -19,7 +19,10 @@ export interface NamedKey {
 
 type Circumstances = Pick<Item, "context" | "associated_data" | "nonce">;
 
-/** PKCS #1 (RFC 8017) §7.1, without a label. */
+/**
+ * PKCS #1 (RFC 8017) §7.1. The label is the associated data: release 0.2 refuses that for RSA keys, whereas it would
+ * ignore a field of its own.
+ */
 const OAEP = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" } as const;
 const HMAC_KEY_BYTES = 32;
 
@@ -55,7 +58,7 @@ export class Encryption {
     const sealed =
       type.family === "aead"
         ? this.#seal(type, key, plaintext, circumstances, entropy)
-        : this.#encryptRsa(key, plaintext);
+        : encryptRsa(key, plaintext, associatedDataOf(circumstances));
     return { ciphertext: versionedText(version, sealed.toString("base64")), key_version: version };
   }
 
@@ -68,7 +71,7 @@ export class Encryption {
     if (sealed === undefined) throw new LogicalError("invalid_request", "invalid ciphertext: could not decode base64");
     this.#check(circumstances);
     const key = this.#version(version);
-    if (type.family !== "aead") return decryptRsa(key, sealed);
+    if (type.family !== "aead") return decryptRsa(key, sealed, associatedDataOf(circumstances));
     if (sealed.length < sealedOverhead(type)) throw new LogicalError("invalid_request", "invalid ciphertext length");
     const [secret] = this.#keysFor(type, key, circumstances);
     const plaintext = openAead(type, { key: secret, associatedData: associatedDataOf(circumstances), sealed });
@@ -100,20 +103,8 @@ export class Encryption {
     return convergent ? [keys.subarray(0, keyBytes), keys.subarray(keyBytes)] : [keys];
   }
 
-  #encryptRsa(key: VersionKey, plaintext: Uint8Array): Buffer {
-    try {
-      return publicEncrypt({ key: key.publicObject, ...OAEP }, plaintext);
-    } catch (cause) {
-      throw new LogicalError("invalid_request", "the plaintext is too long for the RSA key", { cause });
-    }
-  }
-
-  #check({ context = "", associated_data: associatedData = "" }: Circumstances): void {
-    const { derived, type } = this.#key.settings;
-    if (derived && context === "") throw new LogicalError("invalid_request", MISSING_CONTEXT);
-    if (associatedData !== "" && type.family !== "aead") {
-      throw new LogicalError("invalid_request", `associated_data is not supported for key type ${type.name}`);
-    }
+  #check({ context = "" }: Circumstances): void {
+    if (this.#key.settings.derived && context === "") throw new LogicalError("invalid_request", MISSING_CONTEXT);
   }
 
   #version(version: number): VersionKey {
@@ -147,10 +138,18 @@ function associatedDataOf({ associated_data: text }: Circumstances): Buffer | un
   return text === undefined || text === "" ? undefined : fromBase64(text, "unable to decode associated_data: ");
 }
 
-function decryptRsa(key: VersionKey, sealed: Uint8Array): Buffer {
+function encryptRsa(key: VersionKey, plaintext: Uint8Array, oaepLabel: Buffer | undefined): Buffer {
+  try {
+    return publicEncrypt({ key: key.publicObject, ...OAEP, ...(oaepLabel && { oaepLabel }) }, plaintext);
+  } catch (cause) {
+    throw new LogicalError("invalid_request", "the plaintext is too long for the RSA key", { cause });
+  }
+}
+
+function decryptRsa(key: VersionKey, sealed: Uint8Array, oaepLabel: Buffer | undefined): Buffer {
   if (!key.hasSecret) throw refused("the key has no private part");
   try {
-    return privateDecrypt({ key: key.privateObject, ...OAEP }, sealed);
+    return privateDecrypt({ key: key.privateObject, ...OAEP, ...(oaepLabel && { oaepLabel }) }, sealed);
   } catch (cause) {
     throw new LogicalError("invalid_request", "failed to RSA decrypt the ciphertext", { cause });
   }
