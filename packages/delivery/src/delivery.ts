@@ -1,11 +1,13 @@
 /** Keeps a set of secrets current for one login. */
 import {
+  type ApiRequest,
   backoffMs,
   type CallOptions,
   ClientOptionsError,
   errorsOf,
   HttpCaller,
   HttpSession,
+  type JsonObject,
   linkedController,
   type RawReply,
   type RawRequest,
@@ -119,6 +121,11 @@ export class Delivery {
   /** Returns the path that a reader reads for `path`, such as `secret/data/app` for `secret/app`. */
   async resolve(path: string, options: SecretOptions = {}): Promise<string> {
     return (await this.#sources.mounts.secret(path, undefined, options)).request.path;
+  }
+
+  /** Makes a request that is harmless to repeat, such as a decryption, and returns the body. Throws `CallError`. */
+  async call(request: Pick<ApiRequest, "method" | "path" | "data">, options: CallOptions = {}): Promise<JsonObject> {
+    return (await this.#around.session.call(request, options)).body;
   }
 
   /**

@@ -7,6 +7,7 @@ export {
   type JsonObject,
   type LoginMethod,
   PermissionDeniedError,
+  parseObject,
   type RawReply,
   type RawRequest,
   ResponseError,
