@@ -7,6 +7,8 @@ lint:
   ignore:
     # The gRPC project defines the names of these services.
     - grpc
+    # Kubernetes and the Secrets Store CSI driver define these.
+    - kubernetes
 breaking:
   use:
     - WIRE
