@@ -41,7 +41,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
   console: [],
-  kubernetes: ["runtime", "x509", "network", "cloud", "template", "delivery"],
+  kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [
     "leaks",
     "kubernetes",
@@ -163,7 +163,17 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "command.ts",
     "commands",
   ],
-  "apps/kubernetes": ["cluster", "injector", "external-secrets", "controller"],
+  "apps/kubernetes": [
+    "cluster",
+    "injector",
+    "upstream",
+    "plugin",
+    "kms",
+    "csi",
+    "external-secrets",
+    "sealed-secrets",
+    "controller",
+  ],
   "apps/server": [
     "backends.ts",
     "logger.ts",

@@ -4,6 +4,7 @@
 # accounts. These files in FOLDER are optional:
 #   controllers   the controllers of kube-controller-manager, separated by commas. Without the file it does not run.
 #   flags         further flags of the API server, one a line.
+#   snapshot      the path of a snapshot, from which etcd is restored.
 #   hold          delays the next start of the API server until the file is removed.
 # The API server starts again after a SIGKILL. Its process id is in apiserver.pid.
 . "$(dirname "$0")/lib.sh"
@@ -23,6 +24,10 @@ current-context: test
 CONF
 # All servers end with this shell, at once: there is nothing to save.
 start() { setpriv --pdeathsig KILL "$@" & }
+if [ -s snapshot ]; then
+  "${etcd}ctl" snapshot restore "$(cat snapshot)" --data-dir etcd \
+    --initial-advertise-peer-urls unix://peer:0 --initial-cluster default=unix://peer:0
+fi
 # etcd listens on sockets in the folder.
 start "$etcd" --data-dir etcd --unsafe-no-fsync --log-level error \
   --listen-client-urls unix://client:0 --advertise-client-urls unix://client:0 --listen-peer-urls unix://peer:0 \

@@ -169,9 +169,21 @@ export const COMMANDS: Commands = {
     summary: "Print the controller's definitions",
     load: async () => (await import("./commands/kubernetes/crds.ts")).kubernetesCrds,
   },
+  "kubernetes csi": {
+    summary: "Serve the Secrets Store CSI driver",
+    load: async () => (await import("./commands/kubernetes/csi.ts")).kubernetesCsi,
+  },
+  "kubernetes import-sealing-keys": {
+    summary: "Import the keys of Sealed Secrets",
+    load: async () => (await import("./commands/kubernetes/import-sealing-keys.ts")).kubernetesImportSealingKeys,
+  },
   "kubernetes injector": {
     summary: "Add the agent to annotated pods",
     load: async () => (await import("./commands/kubernetes/injector.ts")).kubernetesInjector,
+  },
+  "kubernetes kms": {
+    summary: "Encrypt etcd for the API server",
+    load: async () => (await import("./commands/kubernetes/kms.ts")).kubernetesKms,
   },
   ...KV_COMMANDS,
   "leaks install-hook": {

@@ -272,7 +272,7 @@ function headerOf(text: string): readonly [string, string] {
   return [name, value];
 }
 
-function isTrue(value: string | undefined): boolean {
+export function isTrue(value: string | undefined): boolean {
   return value !== undefined && ["1", "t", "true"].includes(value.toLowerCase());
 }
 

@@ -10,7 +10,7 @@ interface OwnerReference {
   readonly controller?: boolean;
 }
 
-interface Metadata {
+export interface Metadata {
   readonly name: string;
   readonly namespace?: string;
   readonly uid: string;

@@ -19,6 +19,8 @@ export interface WantedSecret {
    */
   readonly mode: "owned" | "orphan" | "merged";
   readonly data: ReadonlyMap<string, Uint8Array>;
+  /** Removes no key from an existing Secret, not even one that this writer gave earlier. */
+  readonly keepsKeys?: boolean | undefined;
   readonly type?: string | undefined;
   readonly labels?: TextMap | undefined;
   readonly annotations?: TextMap | undefined;
@@ -131,7 +133,7 @@ function nextSecret(writer: KubeObject, wanted: WantedSecret, existing: KubeSecr
   const isKept = (key: string): boolean =>
     mode === "merged" ? old?.data.includes(key) !== true : others.some(([, claim]) => claim.data.includes(key));
   const data = Object.fromEntries([
-    ...Object.entries(existing?.data ?? {}).filter(([key]) => isKept(key)),
+    ...Object.entries(existing?.data ?? {}).filter(([key]) => wanted.keepsKeys === true || isKept(key)),
     ...[...wanted.data].map(([key, value]) => [key, Buffer.from(value).toString("base64")] as const),
   ]);
   if (existing?.immutable === true && !isDeepStrictEqual(data, existing.data ?? {})) {

@@ -11,6 +11,7 @@ import { type Program, type ProgramOptions, runProgram } from "../cluster/progra
 import type { Reconciler } from "../cluster/reconciler.ts";
 import { externalSecrets } from "../external-secrets/external-secrets.ts";
 import type { SyncOptions } from "../external-secrets/options.ts";
+import { type SealingOptions, startSealing } from "../sealed-secrets/sealed-secrets.ts";
 import { leaderGauge } from "./controller-metrics.ts";
 
 export interface ControllerOptions extends ProgramOptions, AccessOptions, SyncOptions {
@@ -18,6 +19,8 @@ export interface ControllerOptions extends ProgramOptions, AccessOptions, SyncOp
   readonly namespace?: string | undefined;
   readonly watchNamespace?: string | undefined;
   readonly leaseSeconds: number;
+  /** SealedSecrets are served only with this. */
+  readonly sealing?: SealingOptions | undefined;
 }
 
 class NotLeaderError extends StrongroomError {
@@ -32,7 +35,7 @@ export function runController(options: ControllerOptions): Promise<void> {
         "the controller's name must be a DNS label: at most 63 lower-case letters, digits and hyphens",
       );
     }
-    const reconcilers = reconcilersOf(options);
+    const reconcilers = [externalSecrets(options)];
     const access = await findAccess(options, program.clock);
     const namespace = options.namespace ?? access.namespace;
     const leader = leaderGauge(program.metrics);
@@ -48,7 +51,13 @@ export function runController(options: ControllerOptions): Promise<void> {
       },
     });
     const setting = { program, access, election, reconcilers, namespace, watchNamespace: options.watchNamespace };
-    await election.run((signal) => lead(setting, signal), program.stop);
+    const sealing = options.sealing && (await startSealing(options.sealing, program));
+    if (sealing) reconcilers.push(sealing.reconciler);
+    try {
+      await election.run((signal) => lead(setting, signal), program.stop);
+    } finally {
+      await sealing?.close();
+    }
   });
 }
 
@@ -77,8 +86,4 @@ async function lead(setting: Setting, signal: AbortSignal): Promise<void> {
   } finally {
     hasEnded = true;
   }
-}
-
-function reconcilersOf(options: ControllerOptions): Reconciler[] {
-  return [externalSecrets(options)];
 }

@@ -14,6 +14,8 @@ export interface ControlPlaneOptions {
   readonly controllers?: readonly string[];
   /** Further flags of the API server. */
   readonly flags?: readonly string[];
+  /** The path of a snapshot of etcd to begin with. */
+  readonly snapshot?: string;
 }
 
 const KUBECTL_SCRIPT = resolve(import.meta.dirname, "../../../../test/services/kubectl.sh");
@@ -40,13 +42,14 @@ export class ControlPlane {
     this.api = administrator(service.port, identity);
   }
 
-  static async start({ controllers = [], flags = [] }: ControlPlaneOptions = {}): Promise<ControlPlane> {
+  static async start({ controllers = [], flags = [], snapshot = "" }: ControlPlaneOptions = {}): Promise<ControlPlane> {
     const identity = issue("kubernetes");
     const files = {
       "tls.crt": identity.cert,
       "tls.key": identity.key,
       controllers: controllers.join(","),
       flags: flags.join("\n"),
+      snapshot,
     };
     const service = await startService("kubernetes", (port) => checkReady(administrator(port, identity)), files);
     return new ControlPlane(service, identity);

@@ -22,6 +22,8 @@ const CONTROLLER_RULES = {
     rule("external-secrets.io", "externalsecrets", "patch"),
     rule("external-secrets.io", "externalsecrets/status secretstores/status clustersecretstores/status", "patch"),
     rule("generators.external-secrets.io", "vaultdynamicsecrets", "list watch"),
+    rule("bitnami.com", "sealedsecrets", "list watch"),
+    rule("bitnami.com", "sealedsecrets/status", "patch"),
     rule("", "secrets", "get list watch create update delete"),
     rule("", "configmaps", "get"),
     rule("", "namespaces", "list watch"),
@@ -59,14 +61,18 @@ export async function installController(plane: ControlPlane): Promise<string> {
   return plane.kubeconfigOf(CONTROLLER_ACCOUNT);
 }
 
+type Job = "controller" | "csi" | "kms";
+
 export class ControllerProcess {
   /** All that the process has printed. */
   log = "";
   readonly #child: ChildProcess;
+  readonly #job: Job;
   readonly #port: number;
   readonly #exited: Promise<unknown>;
 
-  private constructor(child: ChildProcess, port: number) {
+  private constructor(child: ChildProcess, job: Job, port: number) {
+    this.#job = job;
     this.#child = child;
     this.#port = port;
     const kill = (): void => void child.kill("SIGKILL");
@@ -80,15 +86,24 @@ export class ControllerProcess {
   }
 
   /** Resolves when the process is ready, which it also is while it stands by. */
-  static async start(
+  static start(
     kubeconfig: string,
     flags: readonly string[] = [],
     launcher: string = LAUNCHER,
   ): Promise<ControllerProcess> {
+    return ControllerProcess.startJob("controller", flags, { kubeconfig, launcher });
+  }
+
+  /** Starts any long-running `strongroom kubernetes` command, and resolves when it is ready. */
+  static async startJob(
+    job: Job,
+    flags: readonly string[],
+    { kubeconfig, launcher = LAUNCHER }: { readonly kubeconfig?: string | undefined; readonly launcher?: string } = {},
+  ): Promise<ControllerProcess> {
     const port = await freePort();
-    const args = ["kubernetes", "controller", `-health-address=127.0.0.1:${port}`, ...flags];
+    const args = ["kubernetes", job, `-health-address=127.0.0.1:${port}`, ...flags];
     const child = spawn(launcher, args, { env: { PATH: process.env["PATH"], KUBECONFIG: kubeconfig } });
-    const controller = new ControllerProcess(child, port);
+    const controller = new ControllerProcess(child, job, port);
     const isReady = async (): Promise<boolean> => {
       if (child.exitCode !== null) throw new Error(`the controller has ended:\n${controller.log}`);
       return (await controller.#get("/readyz").catch(() => "")) === "ok\n";
@@ -103,7 +118,7 @@ export class ControllerProcess {
 
   /** Returns the value of a series such as `requests{kind="read"}`, without its prefix. A missing one is 0. */
   async metric(series: string): Promise<number> {
-    const prefix = `strongroom_controller_${series} `;
+    const prefix = `strongroom_${this.#job}_${series} `;
     const line = (await this.#get("/metrics")).split("\n").find((one) => one.startsWith(prefix));
     return Number(line?.slice(prefix.length) ?? 0);
   }

@@ -4,6 +4,7 @@ import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import type { WithStatus } from "../cluster/conditions.ts";
 import type { KubeSecret, Resource } from "../cluster/objects.ts";
 import { EXTERNAL_SECRETS_DEFINITIONS } from "../external-secrets/definitions.ts";
+import { SEALED_SECRET_DEFINITION } from "../sealed-secrets/definition.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 /** The Strongroom of a test. */
@@ -131,6 +132,7 @@ export class Tenant {
 }
 
 function resourceOf(kind: string): Resource {
-  const custom = EXTERNAL_SECRETS_DEFINITIONS.find(({ resource }) => resource.kind === kind)?.resource;
+  const definitions = [...EXTERNAL_SECRETS_DEFINITIONS, SEALED_SECRET_DEFINITION];
+  const custom = definitions.find(({ resource }) => resource.kind === kind)?.resource;
   return custom ?? { apiVersion: kind === "Deployment" ? "apps/v1" : "v1", kind, plural: `${kind.toLowerCase()}s` };
 }

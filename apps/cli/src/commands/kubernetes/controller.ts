@@ -2,6 +2,9 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
+import { loginFlags, loginSettings, SERVER_FLAGS, serverSettings } from "./upstream-flags.ts";
+
+const LOGIN_FLAGS = loginFlags(["kubernetes", "jwt", "approle", "cert", "token"]);
 
 export const kubernetesController: Command = defineCommand({
   usage: "[options]",
@@ -10,7 +13,9 @@ export const kubernetesController: Command = defineCommand({
   strongroom kubernetes crds | kubectl apply --server-side -f -
   strongroom kubernetes controller -namespace=strongroom
 
-The address and the login come from each SecretStore, never from this command's environment.`,
+The address and the login come from each SecretStore, never from this command's flags or environment.
+
+With -sealing-key it also opens SealedSecrets. The flags from -address to -token-file are for that key only.`,
   flags: {
     ...ACCESS_FLAGS,
     namespace: {
@@ -52,12 +57,27 @@ The address and the login come from each SecretStore, never from this command's 
       help: "How long the leader must be silent before another replica takes over.",
       default: 15,
     },
+    "sealing-key": {
+      kind: "string",
+      value: "MOUNT/NAME",
+      help: "Open SealedSecrets with this RSA key of transit, such as transit/sealed-secrets.",
+    },
+    "sealing-listen": {
+      kind: "string",
+      value: "HOST:PORT",
+      help: "Serve the certificate, validation and re-encryption to kubeseal, over plain HTTP.",
+    },
+    ...SERVER_FLAGS,
+    ...LOGIN_FLAGS,
     ...PROGRAM_FLAGS,
   },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const leaseSeconds = flags["lease-seconds"] ?? 15;
     if (leaseSeconds < 2 || leaseSeconds > 600) throw new LocalError("-lease-seconds must be between 2 and 600.");
+    const [key, listenAddress] = [flags["sealing-key"] || undefined, flags["sealing-listen"] || undefined];
+    if (key === undefined && listenAddress !== undefined) throw new LocalError("-sealing-listen needs -sealing-key.");
+    const upstream = { server: serverSettings(context, flags), login: loginSettings(LOGIN_FLAGS, flags) };
     const { runController } = await import("@strongroom/kubernetes/controller");
     await runController({
       ...programOptions(context, flags),
@@ -68,6 +88,7 @@ The address and the login come from each SecretStore, never from this command's 
       watchNamespace: flags["watch-namespace"] || undefined,
       name: flags.name || "strongroom-controller",
       leaseSeconds,
+      sealing: key === undefined ? undefined : { key, listenAddress, ...upstream },
       controllerClass: flags["controller-class"] ?? "",
       allowedAddresses: flags["allowed-address"],
       overlapMs: durationFlagMs("overlap", flags.overlap ?? "2m", { minMs: 0, maxMs: 86_400_000 }),

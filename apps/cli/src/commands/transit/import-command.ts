@@ -89,7 +89,7 @@ async function readKeyText(context: Context, given: string): Promise<string> {
 }
 
 /** An ephemeral AES key under RSA-OAEP, then the key under the AES key (RFC 5649): PKCS #11's `CKM_RSA_AES_KEY_WRAP`. */
-function wrap(key: Uint8Array, wrappingKey: string): string {
+export function wrap(key: Uint8Array, wrappingKey: string): string {
   const ephemeral = randomBytes(32);
   const cipher = createCipheriv("id-aes256-wrap-pad", ephemeral, INITIAL_VALUE);
   const wrapped = Buffer.concat([cipher.update(key), cipher.final()]);

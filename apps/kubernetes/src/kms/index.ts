@@ -1,0 +1,2 @@
+/** The KMS plugin of the API server. */
+export { runKms } from "./kms.ts";

@@ -1,0 +1,95 @@
+/** The Secret that a SealedSecret describes. */
+import { createHmac } from "node:crypto";
+import { asError, Budget } from "@strongroom/runtime";
+import { bytesOf, parseTemplate, renderText, StringMap, textOf, type World } from "@strongroom/template";
+import { SPRIG_FUNCTIONS } from "@strongroom/template/sprig";
+import { SetupError } from "../cluster/errors.ts";
+import { type KubeObject, type KubeSecret, memberOf } from "../cluster/objects.ts";
+import type { WantedSecret } from "../cluster/owned-secrets.ts";
+import { ownerOf, writerOf } from "../cluster/secret-claims.ts";
+import { hasFlag, type Spec } from "./definition.ts";
+import type { Unsealed } from "./unsealer.ts";
+
+interface Inputs {
+  readonly object: KubeObject;
+  readonly spec: Spec;
+  readonly unsealed: Unsealed;
+  readonly existing: KubeSecret | undefined;
+}
+
+type Data = Map<string, Uint8Array>;
+
+/**
+ * Shows that the Secret's data came from the present templates and values. A template may be random, as `htpasswd` is,
+ * and rendering it at each restart would change the Secret.
+ */
+const RECEIPT_ANNOTATION = "strongroom.io/rendered";
+const LIMITS = { steps: 1_000_000, bytes: 32 * 1024 * 1024 };
+
+/** Throws `SetupError`. */
+export function wantedSecret(inputs: Inputs, world: World): WantedSecret {
+  const { object, spec, unsealed, existing } = inputs;
+  const { metadata, type, immutable, data: templates = {} } = spec.template ?? {};
+  const plain: Data = new Map([...unsealed.values].filter(([key]) => memberOf(templates, key) !== null));
+  // A sealed value takes precedence over a template with the same key.
+  const sources = Object.entries(templates).flatMap(([key, text]) =>
+    text === null || unsealed.values.has(key) ? [] : [[key, text] as const],
+  );
+  const rendered = renderedEarlier(inputs, sources) ?? render(sources, unsealed, world);
+  const isManaged = hasFlag(existing?.metadata, "managed");
+  const isPatched = hasFlag(existing?.metadata, "patch");
+  const isOwn = existing === undefined || ownerOf(existing) === writerOf(object);
+  if (!isOwn && !isManaged && !isPatched) {
+    throw new SetupError(
+      `the Secret "${object.metadata.name}" already exists and is not managed by SealedSecret: delete it, or annotate it with sealedsecrets.bitnami.com/managed=true or sealedsecrets.bitnami.com/patch=true`,
+    );
+  }
+  const ownedMode = hasFlag(metadata, "skip-set-owner-references") ? "orphan" : "owned";
+  return {
+    name: object.metadata.name,
+    mode: isOwn || isManaged ? ownedMode : "merged",
+    keepsKeys: isPatched,
+    adopts: (secret) => hasFlag(secret.metadata, "managed"),
+    data: new Map([...plain, ...rendered]),
+    type: type || undefined,
+    immutable,
+    labels: metadata?.labels,
+    annotations: {
+      ...metadata?.annotations,
+      ...(sources.length > 0 && { [RECEIPT_ANNOTATION]: receiptOf(inputs, rendered) }),
+    },
+    finalizers: metadata?.finalizers,
+  };
+}
+
+type Sources = readonly (readonly [key: string, text: string])[];
+
+/** A template sees the values, and the unrendered text of the other templates. */
+function render(sources: Sources, { values }: Unsealed, world: World): Data {
+  const data = new StringMap([...sources, ...[...values].map(([key, value]) => [key, textOf(value)] as const)]);
+  const budget = new Budget(LIMITS, (reason) => new SetupError(reason));
+  const renderOne = ([name, text]: Sources[number]): [string, Uint8Array] => {
+    try {
+      const template = parseTemplate(text, { name, functions: SPRIG_FUNCTIONS });
+      return [name, bytesOf(renderText(template, data, { context: world, budget }))];
+    } catch (cause) {
+      throw new SetupError(`spec.template.data.${name}: ${asError(cause).message}`, { cause });
+    }
+  };
+  return new Map(sources.map(renderOne));
+}
+
+function renderedEarlier(inputs: Inputs, sources: Sources): Data | undefined {
+  const { data, metadata } = inputs.existing ?? {};
+  if (sources.some(([key]) => memberOf(data, key) === undefined)) return undefined;
+  const found: Data = new Map(sources.map(([key]) => [key, Buffer.from(memberOf(data, key) ?? "", "base64")]));
+  return metadata?.annotations?.[RECEIPT_ANNOTATION] === receiptOf(inputs, found) ? found : undefined;
+}
+
+/** Its key is made of the session keys, so that a reader of the annotation cannot test guesses of a value. */
+function receiptOf({ spec, unsealed }: Inputs, rendered: Data): string {
+  const results = [...rendered].map(([key, value]) => [key, Buffer.from(value).toString("base64")]);
+  return createHmac("sha256", Buffer.concat(unsealed.sessionKeys))
+    .update(JSON.stringify([spec.encryptedData, spec.template?.data, results]))
+    .digest("base64url");
+}

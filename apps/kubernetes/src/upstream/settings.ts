@@ -1,0 +1,122 @@
+/** The way to Strongroom, and the login, of the parts that take them from flags. */
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { auth, Delivery, type HttpConnection, type LoginMethod } from "@strongroom/delivery";
+import { parseHttpUrl } from "@strongroom/network/http";
+import { asError, type Logger, unreachable } from "@strongroom/runtime";
+import { SetupError } from "../cluster/errors.ts";
+
+export interface ServerSettings {
+  readonly addresses: readonly string[];
+  readonly namespace?: string | undefined;
+  /** A PEM file, or a folder of them. */
+  readonly caPath?: string | undefined;
+  readonly clientCertFile?: string | undefined;
+  readonly clientKeyFile?: string | undefined;
+  readonly serverName?: string | undefined;
+  readonly skipVerify?: boolean | undefined;
+}
+
+export interface LoginSettings {
+  readonly method: "kubernetes" | "jwt" | "approle" | "cert" | "token";
+  /** Default: the name of the method. */
+  readonly mount?: string | undefined;
+  readonly role?: string | undefined;
+  readonly jwtFile?: string | undefined;
+  readonly roleIdFile?: string | undefined;
+  readonly secretIdFile?: string | undefined;
+  readonly tokenFile?: string | undefined;
+}
+
+export interface UpstreamSettings {
+  readonly server: ServerSettings;
+  readonly login: LoginSettings;
+}
+
+const MAX_PEM_BYTES = 1024 * 1024;
+const MAX_CA_FILES = 256;
+const DEADLINE_MS = 5000;
+
+/** Each request reads the files again, so a renewed certificate needs no restart. Throws `SetupError`. */
+export function connectionOf(server: ServerSettings): HttpConnection {
+  const { addresses, namespace, caPath, clientCertFile, clientKeyFile, serverName, skipVerify } = server;
+  if (addresses.some((address) => parseHttpUrl(address) === undefined)) {
+    throw new SetupError("an address must be a URL such as https://strongroom:8200");
+  }
+  if ((clientCertFile === undefined) !== (clientKeyFile === undefined)) {
+    throw new SetupError("a client certificate and its key must be given together");
+  }
+  const [caCert, clientCert, clientKey] = [caPath, clientCertFile, clientKeyFile].map((path) =>
+    path === undefined ? undefined : () => readPemFiles(path),
+  );
+  for (const read of [caCert, clientCert, clientKey]) read?.();
+  return { addresses, namespace, caCert, clientCert, clientKey, serverName, skipVerify };
+}
+
+/** Starts to log in, and tries until that succeeds. Throws `SetupError`. */
+export function connect({ server, login }: UpstreamSettings, logger: Logger): Delivery {
+  if (server.addresses.length === 0) throw new SetupError("-address must name a node of Strongroom");
+  if (login.method === "cert") required(server.clientCertFile, "client-cert", login);
+  if (server.skipVerify === true) logger.warn("the server's certificate is not verified");
+  let reported = "";
+  return new Delivery({
+    connection: { ...connectionOf(server), deadlineMs: DEADLINE_MS },
+    login: loginOf(login),
+    onError(error) {
+      if (error.message !== reported) logger.warn("the login has a problem", { error });
+      reported = error.message;
+    },
+    onActivity({ kind }) {
+      if (kind !== "login") return;
+      reported = "";
+      logger.info("logged in", { method: login.method });
+    },
+  });
+}
+
+function loginOf(login: LoginSettings): LoginMethod {
+  const { method, mount, role, jwtFile, secretIdFile } = login;
+  const file = (path: string | undefined, flag: string): { file: string } => ({ file: required(path, flag, login) });
+  switch (method) {
+    case "kubernetes":
+      return auth.kubernetes({
+        mount,
+        role: required(role, "role", login),
+        ...(jwtFile && { jwt: { file: jwtFile } }),
+      });
+    case "jwt":
+      return auth.jwt({ mount, ...(role && { role }), jwt: file(jwtFile, "jwt-file") });
+    case "approle": {
+      const secretId = secretIdFile === undefined ? undefined : { file: secretIdFile };
+      return auth.approle({ mount, roleId: file(login.roleIdFile, "role-id-file"), secretId });
+    }
+    case "cert":
+      return auth.cert({ mount, ...(role && { name: role }) });
+    case "token":
+      return auth.token(file(login.tokenFile, "token-file"));
+    default:
+      return unreachable(method);
+  }
+}
+
+function required(value: string | undefined, flag: string, { method }: LoginSettings): string {
+  if (value === undefined) throw new SetupError(`the login with -method=${method} needs -${flag}`);
+  return value;
+}
+
+/** The author of a SecretProviderClass chooses the path, so only regular files of a bounded size are read. */
+function readPemFiles(path: string): string {
+  try {
+    const files = statSync(path).isDirectory() ? readdirSync(path).map((name) => join(path, name)) : [path];
+    if (files.length > MAX_CA_FILES) throw new Error(`it has more than ${MAX_CA_FILES} entries`);
+    const texts = files.flatMap((file) => {
+      const stats = statSync(file);
+      return stats.isFile() && stats.size > 0 && stats.size <= MAX_PEM_BYTES ? readFileSync(file, "latin1") : [];
+    });
+    const pem = texts.filter((text) => text.includes("-----BEGIN ")).join("\n");
+    if (pem === "") throw new Error("it contains no PEM");
+    return pem;
+  } catch (cause) {
+    throw new SetupError(`cannot use ${path}: ${asError(cause).message}`, { cause });
+  }
+}
