@@ -181,6 +181,12 @@ describe("the CSI provider", () => {
     expect(statSync(socket).mode & 0o777).toBe(0o600);
   });
 
+  it("outlives many short connections", async () => {
+    const version = () => grpc(socket, "v1alpha1.CSIDriverProvider/Version");
+    expect(await Promise.all(Array.from({ length: 20 }, version))).toHaveLength(20);
+    expect(await version()).toMatchObject({ runtimeName: "strongroom" });
+  });
+
   it("changes a version only with the bytes, also across a restart, and gives other pods other versions", async () => {
     const [poll, other] = [await newPod("versions"), await newPod("neighbour")];
     const { versions } = await poll(PASSWORD);

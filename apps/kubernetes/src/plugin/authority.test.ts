@@ -3,7 +3,7 @@ import { connect, createServer, type IncomingHttpHeaders, type ServerHttp2Stream
 import { duplexPair, Readable } from "node:stream";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { AuthorityRewriter, withPlainAuthority } from "./authority.ts";
+import { AuthorityRewriter, relay } from "./authority.ts";
 
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 const SOCKET = "/var/run/secrets-store-csi-providers/vault.sock";
@@ -26,7 +26,9 @@ async function received(requests: readonly IncomingHttpHeaders[], { rewrites }: 
     seen.push(headers);
     (stream as ServerHttp2Stream).respond({}, { endStream: true });
   });
-  server.emit("connection", rewrites ? withPlainAuthority(far) : far);
+  const [toServer, atServer] = duplexPair();
+  if (rewrites) relay({ client: far, server: toServer });
+  server.emit("connection", rewrites ? atServer : far);
   const client = connect("http://localhost", { createConnection: () => near });
   try {
     for (const headers of requests) await once(client.request({ ":authority": SOCKET, ...headers }), "response");

@@ -5,7 +5,7 @@
  * HPACK (RFC 7541) needs no decoding for this. The replacement is never longer than the original, so the server's dynamic
  * table keeps every entry that the client's has, at the same index.
  */
-import { Duplex, pipeline, Transform, type TransformCallback } from "node:stream";
+import { type Duplex, pipeline, Transform, type TransformCallback } from "node:stream";
 
 const PREFACE_BYTES = 24;
 const FRAME_HEADER_BYTES = 9;
@@ -19,12 +19,13 @@ const AUTHORITY = 1;
 /** A string literal of one character. */
 const REPLACEMENT = Buffer.from("\x01x");
 
-/** Returns the connection as the server should see it. An error on either side ends both. */
-export function withPlainAuthority(socket: Duplex): Duplex {
-  const readable = pipeline(socket, new AuthorityRewriter(), () => socket.destroy());
-  // Node takes a pair of its own streams, but its types declare only a pair of web streams.
-  const pair = { readable, writable: socket } as unknown as NodeJS.ReadWriteStream;
-  return Duplex.from(pair).on("error", () => socket.destroy());
+/** Joins a client to a connection with the server. An error on either side ends both. */
+export function relay({ client, server }: { readonly client: Duplex; readonly server: Duplex }): void {
+  const endBoth = (error: Error | null): void => {
+    if (error) for (const side of [client, server]) side.destroy();
+  };
+  pipeline(client, new AuthorityRewriter(), server, endBoth);
+  pipeline(server, client, endBoth);
 }
 
 export class AuthorityRewriter extends Transform {

@@ -1,7 +1,7 @@
 /** A gRPC service on a Unix socket that only the process's user may open. The protocols have no other authentication. */
 import { once } from "node:events";
 import { lstat, mkdir, rm } from "node:fs/promises";
-import { connect, createServer, type Socket } from "node:net";
+import { connect, createServer, type Server as Listener, type Socket } from "node:net";
 import { dirname, isAbsolute } from "node:path";
 import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { CallError } from "@strongroom/delivery";
@@ -15,7 +15,7 @@ import {
 } from "@strongroom/proto";
 import { asError } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
-import { withPlainAuthority } from "./authority.ts";
+import { relay } from "./authority.ts";
 
 /** `deadlineMs` is the wall time at which the client stops waiting, or infinite. */
 export type Handlers<Service extends DescService> = {
@@ -25,7 +25,9 @@ export type Handlers<Service extends DescService> = {
   ) => Promise<MessageInitShape<Service["method"][Name]["output"]>>;
 };
 
-const MAX_PATH_BYTES = 107;
+const INNER_SUFFIX = ".h2";
+/** Linux allows 107 bytes. */
+const MAX_PATH_BYTES = 107 - INNER_SUFFIX.length;
 
 /** Returns the path of `/PATH` or `unix:///PATH`. Throws `SetupError`. */
 export function socketPathOf(endpoint: string): string {
@@ -56,25 +58,36 @@ export async function serve<Service extends DescService>(
   grpc.addService(serviceDefinition(service), Object.fromEntries(calls));
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const sockets = new Set<Socket>();
-  const listener = createServer((socket) => {
-    sockets.add(socket.once("close", () => sockets.delete(socket)));
-    injector.injectConnection(withPlainAuthority(socket));
+  // The rewritten bytes pass through a second socket. On a stream in JavaScript, Node's HTTP/2 can fail an assertion.
+  const innerPath = path + INNER_SUFFIX;
+  const inner = createServer((socket) => injector.injectConnection(socket));
+  const outer = createServer((client) => {
+    sockets.add(client.once("close", () => sockets.delete(client)));
+    relay({ client, server: connect(innerPath) });
   });
-  try {
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await removeStale(path);
-    const umask = process.umask(0o177);
-    listener.listen(path);
-    process.umask(umask);
-    await once(listener, "listening");
-  } catch (cause) {
-    throw new SetupError(`cannot listen on ${path}: ${asError(cause).message}`, { cause });
-  }
-  return () => {
-    listener.close();
+  const close = (): void => {
+    outer.close();
+    inner.close();
     grpc.forceShutdown();
     for (const socket of sockets) socket.destroy();
   };
+  try {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    for (const one of [path, innerPath]) await removeStale(one);
+    await listenPrivately(inner, innerPath);
+    await listenPrivately(outer, path);
+  } catch (cause) {
+    close();
+    throw new SetupError(`cannot listen on ${path}: ${asError(cause).message}`, { cause });
+  }
+  return close;
+}
+
+async function listenPrivately(listener: Listener, path: string): Promise<void> {
+  const umask = process.umask(0o177);
+  listener.listen(path);
+  process.umask(umask);
+  await once(listener, "listening");
 }
 
 /** A process that was killed leaves its socket behind. */
