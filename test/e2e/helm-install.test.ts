@@ -1,13 +1,16 @@
 /** Installs the chart on a real control plane, follows its notes, and delivers a password. The tests build on each other. */
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { ControlPlane } from "@strongroom/kubernetes/testing";
-import { freePort } from "@strongroom/network/testing";
+import { freePort, issue } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { NAMESPACE, Release } from "./helm-release.ts";
+import { callPlugin } from "./kubernetes-clients.ts";
 import type { Pod, PodProcess } from "./pod-processes.ts";
+import { podTunnel } from "./pod-tunnel.ts";
 import { portBlock } from "./port-block.ts";
 
 const VALUES = [
@@ -15,7 +18,11 @@ const VALUES = [
   "server.backupStorage.claimName=backups",
   "server.authDelegator.enabled=true",
   "controller.enabled=true",
+  "controller.sealedSecrets.enabled=true",
   "injector.enabled=true",
+  "csi.enabled=true",
+  "csi.namespace=kube-system",
+  "csi.requestTokens=true",
 ];
 const WEBHOOK = "secrets-strongroom-injector";
 const THEIR_CRD = {
@@ -37,6 +44,7 @@ const WEB = {
 };
 
 const basePort = portBlock({ nodes: 3 });
+const tunnel = podTunnel();
 let plane: ControlPlane;
 let release: Release;
 let installed: string;
@@ -48,6 +56,12 @@ const serverCa = () => readFileSync(server(1).path("/etc/strongroom-tls/ca.crt")
 const passes = (pod: PodProcess, probe: Parameters<PodProcess["passes"]>[0]) =>
   until(() => pod.passes(probe), { explain: () => pod.log });
 const logs = (pod: PodProcess, text: string) => until(() => pod.log.includes(text), { explain: () => pod.log });
+
+/** Returns the policy that a page of the manual tells the operator to write. */
+function policyIn(page: string): string {
+  const text = readFileSync(join(import.meta.dirname, "../../docs/kubernetes", page), "utf8");
+  return text.match(/^path ".*$/gm)?.join("\n") ?? "";
+}
 
 /** Returns a pod's template that restricted Pod Security accepts. Annotations are given without their prefix. */
 function template(annotations: object, labels: object = { "strongroom.io/inject": "true" }) {
@@ -74,7 +88,8 @@ function createPod({ metadata, spec }: ReturnType<typeof template>): Promise<Pod
 }
 
 beforeAll(async () => {
-  plane = await ControlPlane.start({ controllers: ["statefulset", "deployment", "replicaset", "job"] });
+  const controllers = ["statefulset", "deployment", "replicaset", "job", "daemonset", "endpoint"];
+  plane = await ControlPlane.start({ controllers, flags: [tunnel.flag] });
   release = new Release(plane, await basePort());
   const labels = {
     "pod-security.kubernetes.io/enforce": "restricted",
@@ -83,8 +98,14 @@ beforeAll(async () => {
   await apply(
     ...[NAMESPACE, "shop"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } })),
     { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "web", namespace: "shop" } },
+    {
+      apiVersion: "v1",
+      kind: "Node",
+      metadata: { name: "node", labels: { "node-role.kubernetes.io/control-plane": "" } },
+    },
     THEIR_CRD,
   );
+  await plane.kubectl(["patch", "node/node", '--patch={"spec":{"taints":null}}']);
   installed = await release.helm("install", VALUES);
 }, 400_000);
 afterAll(async () => {
@@ -261,8 +282,25 @@ describe("the injector", () => {
 });
 
 describe("the controller", () => {
+  let controller: PodProcess;
+
+  beforeAll(async () => {
+    const account = [
+      "bound_service_account_names=strongroom-controller",
+      `bound_service_account_namespaces=${NAMESPACE}`,
+    ];
+    await release.asRoot(["secrets", "enable", "transit"]);
+    await release.asRoot(["write", "transit/keys/sealed-secrets", "type=rsa-2048"]);
+    await release.asRoot(["write", "sys/policies/acl/sealed-secrets", `policy=${policyIn("sealed-secrets.md")}`]);
+    await release.asRoot(["write", "auth/kubernetes/role/sealed-secrets", ...account, "token_policies=sealed-secrets"]);
+    const port = await freePort();
+    tunnel.ports.set(8081, port);
+    const args = ["-jwt-file=/var/run/secrets/kubernetes.io/serviceaccount/token"];
+    controller = await release.startPart("controller", { listen: `127.0.0.1:${port}`, args });
+    await passes(controller, "readinessProbe");
+  });
+
   it("keeps a Secret current and restarts a workload, with the permissions of its service account", async () => {
-    const controller = await release.startPart("controller");
     const metadata = { name: "web", namespace: "shop" };
     const vault = {
       server: release.moveAddresses("https://strongroom.secrets.svc:8200"),
@@ -316,6 +354,51 @@ describe("the controller", () => {
   });
 });
 
+describe("the DaemonSets", () => {
+  it("serve the CSI driver from another namespace, with the copied CA and a requested token", async () => {
+    const csi = await release.startPart("csi");
+    await passes(csi, "readinessProbe");
+    const { metadata } = await createPod(template({}, {}));
+    const attributes = JSON.stringify({
+      roleName: "web",
+      objects: "[{ objectName: a, secretPath: secret/data/shop/late, secretKey: a }]",
+      "csi.storage.k8s.io/pod.name": metadata.name,
+      "csi.storage.k8s.io/pod.namespace": "shop",
+      "csi.storage.k8s.io/pod.uid": metadata.uid,
+      "csi.storage.k8s.io/serviceAccount.name": "web",
+    });
+    const request = { attributes, target_path: "/volume", permission: "420" };
+    const mounted = await callPlugin(csi.path("/provider/vault.sock"), "v1alpha1.CSIDriverProvider/Mount", request);
+    expect(mounted).toMatchObject({ files: [{ path: "a", contents: btoa("c") }] });
+    expect(await csi.end("SIGTERM")).toBe(0);
+  });
+
+  it("serve KMS from a release without a server, with the host's client certificate", async () => {
+    const [folder, { cert, key }] = [join(plane.folder, "kms"), issue("kms")];
+    mkdirSync(folder);
+    const files = { "ca-cert": serverCa(), "client-cert": cert, "client-key": key };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    await release.asRoot(["write", "-f", "transit/keys/kubernetes"]);
+    await release.asRoot(["write", "sys/policies/acl/kms", `policy=${policyIn("kms.md")}`]);
+    await release.asRoot(["auth", "enable", "cert"]);
+    await release.asRoot(["write", "auth/cert/certs/kms", `certificate=${cert}`, "token_policies=kms"]);
+    const flags = Object.keys(files).map((name) => `-${name}=/etc/strongroom-kms/${name}`);
+    const values = [
+      "enabled=true",
+      "namespace=kube-system",
+      `credentialsDir=${folder}`,
+      `extraArgs={-method=cert,${flags.join()}}`,
+    ];
+    const address = "global.externalVaultAddr=https://strongroom.secrets.svc:8200";
+    await release.helm("install", [address, ...values.map((value) => `kms.${value}`)], "outside");
+    const kms = await release.startPart("kms");
+    await passes(kms, "readinessProbe");
+    const status = await callPlugin(kms.path("/run/strongroom/kms.sock"), "v2.KeyManagementService/Status");
+    expect(status).toMatchObject({ healthz: "ok", keyId: expect.stringContaining("transit/kubernetes:v1:") });
+    expect(await kms.end("SIGTERM")).toBe(0);
+  });
+});
+
 describe("server.restore", () => {
   it("brings the secrets back from the backup volume, on hold", async () => {
     const file = "/var/backups/strongroom/one.snap";
@@ -340,7 +423,7 @@ describe("an upgrade and an uninstall", () => {
     const kept = () =>
       Promise.all([field("statefulset/strongroom", ".spec.template"), field("secret/strongroom-tls", ".data")]);
     const [before, crds] = [await kept(), await definitions()];
-    expect(crds.trim().split("\n")).toHaveLength(4);
+    expect(crds.trim().split("\n")).toHaveLength(5);
     await release.stop();
     await release.helm("upgrade", [...VALUES, "server.ha.replicas=5", "server.ha.bootstrap=false"]);
     expect(await kept()).toEqual(before);

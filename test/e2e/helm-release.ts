@@ -9,6 +9,7 @@ import { freePort } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { eventually } from "@strongroom/runtime/testing";
 import { STRONGROOM } from "../guarantees/server-process.ts";
+import { tool } from "./kubernetes-clients.ts";
 import { type Container, type Pod, PodProcess } from "./pod-processes.ts";
 
 export const NAMESPACE = "secrets";
@@ -48,10 +49,14 @@ export class Release {
     return /^Initial Root Token: (.*)$/m.exec(readFileSync(join(this.#folder, "keys"), "utf8"))?.[1] ?? "";
   }
 
-  /** Runs Helm for this release, and returns all that it prints. */
-  async helm(verb: "install" | "upgrade" | "uninstall", values: readonly string[] = []): Promise<string> {
+  /** Runs Helm, and returns all that it prints. */
+  async helm(
+    verb: "install" | "upgrade" | "uninstall",
+    values: readonly string[] = [],
+    name = "strongroom",
+  ): Promise<string> {
     const chart = verb === "uninstall" ? [] : [join(root, "packaging/helm/strongroom")];
-    const args = [verb, "strongroom", ...chart, `--namespace=${NAMESPACE}`, ...values.map((value) => `--set=${value}`)];
+    const args = [verb, name, ...chart, `--namespace=${NAMESPACE}`, ...values.map((value) => `--set=${value}`)];
     const { stdout, stderr } = await run(await tool("helm"), args, { env: this.#environment() });
     return stderr + stdout;
   }
@@ -86,7 +91,7 @@ export class Release {
     return server;
   }
 
-  /** Starts a pod of the controller or the injector. `listen` replaces the webhook's address. */
+  /** Starts a pod of a part. `listen` replaces the address of the webhook, or of the port for kubeseal. */
   async startPart(
     part: string,
     { listen = "", args = [] }: { listen?: string; args?: readonly string[] } = {},
@@ -95,14 +100,17 @@ export class Release {
     let pod: Pod | undefined;
     await eventually(async () => {
       pod = present(
-        (await this.object<{ items: Pod[] }>("pods", "-n", NAMESPACE, selector)).items[0],
+        (await this.object<{ items: Pod[] }>("pods", "--all-namespaces", selector)).items[0],
         `${part} has a pod`,
       );
     });
     const found = present(pod, "it was read");
     const container = present(found.spec.containers[0], "a pod has a container");
     const health = `127.0.0.1:${await freePort()}`;
-    const move = (text: string): string => text.replace(/(?:127\.0\.0\.1)?:8080/, health).replace(":8443", listen);
+    const move = (text: string): string =>
+      this.moveAddresses(
+        text.replace(/(?:127\.0\.0\.1)?:(?:8080|8209)$/, health).replace(/=:(?:8443|8081)$/, `=${listen}`),
+      );
     return this.start(found, { container: { ...container, args: [...(container.args ?? []), ...args] }, move });
   }
 
@@ -162,8 +170,4 @@ export class Release {
   #environment(): NodeJS.ProcessEnv {
     return { PATH: process.env["PATH"], HOME: this.#folder, KUBECONFIG: this.plane.kubeconfig };
   }
-}
-
-async function tool(name: string): Promise<string> {
-  return (await run(join(root, `test/services/${name}.sh`))).stdout.trim();
 }

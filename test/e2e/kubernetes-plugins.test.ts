@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { LocalCluster } from "@strongroom/cli";
@@ -19,9 +19,9 @@ import {
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { mountDatabase } from "../chaos/database-users.ts";
+import { callPlugin, tool } from "./kubernetes-clients.ts";
 import { threeNodes } from "./three-nodes.ts";
 
-const ROOT = resolve(import.meta.dirname, "../..");
 const HIDDEN = "hidden value";
 const KMS_POLICY = `
 path "transit/keys/kubernetes" { capabilities = ["read"] }
@@ -38,7 +38,6 @@ const folder = mkdtempSync(join(tmpdir(), "plugins-"));
 const kmsSocket = join(folder, "kms.sock");
 const postgres = new Postgres();
 const execute = promisify(execFile);
-const tool = async (name: string) => (await execute(join(ROOT, `test/services/${name}.sh`))).stdout.trim();
 const soon = <T>(read: () => T | Promise<T>) => expect.poll(read, { interval: 100, timeout: 90_000 });
 const planeFlags = [`--encryption-provider-config=${join(folder, "encryption.json")}`];
 let cluster: LocalCluster;
@@ -55,17 +54,6 @@ const kmsFlags = (socket = kmsSocket) => [
   ...serverFlags(),
   ...["role-id", "secret-id"].map((name) => `-${name}-file=${join(folder, name)}`),
 ];
-
-/** Calls a method with grpcurl. Like the CSI driver 1.5, it names the path of the socket as the authority. */
-async function grpc<Reply>(socket: string, method: string, request: object = {}): Promise<Reply> {
-  const proto = method.startsWith("v2.") ? "kms.proto" : "csi.proto";
-  const files = ["-import-path", join(ROOT, "proto/kubernetes"), "-proto", proto];
-  const args = ["-plaintext", "-authority", socket, ...files, "-d", "@", `unix://${socket}`, method];
-  const running = execute(await tool("grpcurl"), args);
-  running.child.stdin?.end(JSON.stringify(request));
-  const { stdout } = await running.catch((error: { stderr: string }) => Promise.reject(new Error(error.stderr)));
-  return JSON.parse(stdout) as Reply;
-}
 
 threeNodes(async (up) => {
   [cluster, vault] = [up, vaultOf(up)];
@@ -88,6 +76,14 @@ threeNodes(async (up) => {
   writeFileSync(join(folder, "encryption.json"), JSON.stringify(configuration));
   kms = await ControllerProcess.startJob("kms", kmsFlags());
   plane = await ControlPlane.start({ flags: planeFlags });
+  await vault.write("sys/namespaces/team");
+  await vault.write("team/sys/policies/acl/app", { policy: POD_POLICY + KMS_POLICY });
+  await vault.write("team/sys/auth/jwt", { type: "jwt" });
+  await vault.write("team/auth/jwt/config", { jwt_validation_pubkeys: [plane.identity.cert] });
+  const role = { role_type: "jwt", user_claim: "sub", bound_audiences: "vault", token_policies: "app" };
+  await vault.write("team/auth/jwt/role/app", role);
+  await plane.kubectl(["create", "serviceaccount", "kms"]);
+  writeFileSync(join(folder, "jwt"), await plane.tokenOf({ name: "kms" }, ["vault"]));
 });
 afterAll(async () => {
   await plane?.stop();
@@ -135,7 +131,7 @@ describe("the CSI provider", () => {
     return async (objects: string, parameters: object = {}, volume = "volume") => {
       const attributes = JSON.stringify({ roleName: "app", objects, ...parameters, ...pod });
       const request = { attributes, target_path: `/pods/${uid}/${volume}`, permission: "420" };
-      const { files, objectVersion } = await grpc<Mounted>(socket, "v1alpha1.CSIDriverProvider/Mount", request);
+      const { files, objectVersion } = await callPlugin<Mounted>(socket, "v1alpha1.CSIDriverProvider/Mount", request);
       return {
         texts: Object.fromEntries(files.map(({ path, contents = "" }) => [path, atob(contents)])),
         modes: files.map(({ mode }) => mode),
@@ -177,12 +173,12 @@ describe("the CSI provider", () => {
     expect(new X509Certificate(texts["crt"] ?? "").checkPrivateKey(createPrivateKey(texts["key"] ?? ""))).toBe(true);
     expect(modes.slice(0, 2)).toEqual([0o600, 0o644]);
     expect(await poll(objects)).toEqual(first);
-    expect(await grpc(socket, "v1alpha1.CSIDriverProvider/Version")).toMatchObject({ version: "v1alpha1" });
+    expect(await callPlugin(socket, "v1alpha1.CSIDriverProvider/Version")).toMatchObject({ version: "v1alpha1" });
     expect(statSync(socket).mode & 0o777).toBe(0o600);
   });
 
   it("outlives many short connections", async () => {
-    const version = () => grpc(socket, "v1alpha1.CSIDriverProvider/Version");
+    const version = () => callPlugin(socket, "v1alpha1.CSIDriverProvider/Version");
     expect(await Promise.all(Array.from({ length: 20 }, version))).toHaveLength(20);
     expect(await version()).toMatchObject({ runtimeName: "strongroom" });
   });
@@ -219,9 +215,10 @@ describe("the CSI provider", () => {
     const [poll, other, once] = [await newPod("leased"), await newPod("second"), await newPod("unrotated")];
     await restart(["-idle-timeout=5s"]);
     const objects = USER.replaceAll("ROLE", "brief");
-    const first = await poll(objects);
     const unrotated = (await once(USER.replaceAll("ROLE", "reader"))).texts["user"];
-    expect((await other(objects)).texts["user"]).not.toBe(first.texts["user"]);
+    const neighbour = (await other(objects)).texts["user"];
+    const first = await poll(objects);
+    expect(first.texts["user"]).not.toBe(neighbour);
     expect((await poll(objects, {}, "second-volume")).texts).toEqual(first.texts);
     await soon(async () => {
       expect(await poll(objects)).toEqual(first);
@@ -252,6 +249,14 @@ describe("the CSI provider", () => {
     expect(await users()).toContain(third);
   });
 
+  it("logs in to a jwt auth method in a namespace of Strongroom", async () => {
+    await vault.write("team/sys/mounts/secret", { type: "kv-v2" });
+    await vault.write("team/secret/data/app", { data: { password: "of the team" } });
+    const poll = await newPod("tenant");
+    const { texts } = await poll(PASSWORD, { vaultNamespace: "team", vaultAuthMountPath: "jwt" });
+    expect(texts).toEqual({ password: "of the team" });
+  });
+
   it("asks the API server for the pod's token only with -request-tokens", async () => {
     const poll = await newPod("tokenless", { sendsToken: false });
     await expect(poll(PASSWORD)).rejects.toThrow(/add it to tokenRequests/);
@@ -272,7 +277,7 @@ describe("the KMS plugin", () => {
     plane.api.create(SECRETS, { namespace: "default" }, { metadata: { name }, stringData: { password: HIDDEN } });
   const read = async (name: string, from = plane) =>
     atob(await from.kubectl(["get", "secret", name, "-ojsonpath={.data.password}"]));
-  const status = (socket = kmsSocket) => grpc<{ keyId: string }>(socket, "v2.KeyManagementService/Status");
+  const status = (socket = kmsSocket) => callPlugin<{ keyId: string }>(socket, "v2.KeyManagementService/Status");
 
   it("leaves no plaintext in etcd", async () => {
     await create("first");
@@ -339,6 +344,21 @@ describe("the KMS plugin", () => {
     await vault.write("transit/keys/second");
     expect((await status(socket)).keyId).toMatch(/^transit\/second:v1:/);
     expect((await status(socket)).keyId).not.toBe(keyId);
+  });
+
+  it("logs in with a JWT, and uses a key in a namespace of Strongroom", async () => {
+    await vault.write("team/sys/mounts/transit", { type: "transit" });
+    await vault.write("team/transit/keys/kubernetes");
+    const socket = join(folder, "team.sock");
+    const login = ["-vault-namespace=team", "-method=jwt", "-role=app", `-jwt-file=${join(folder, "jwt")}`];
+    const team = await ControllerProcess.startJob("kms", [`-endpoint=${socket}`, ...serverFlags(), ...login]);
+    onTestFinished(async () => void (await team.stop()));
+    const plaintext = btoa("seed");
+    const encrypted = await callPlugin<object>(socket, "v2.KeyManagementService/Encrypt", { plaintext });
+    expect(await callPlugin(socket, "v2.KeyManagementService/Decrypt", encrypted)).toEqual({ plaintext });
+    await expect(callPlugin(kmsSocket, "v2.KeyManagementService/Decrypt", encrypted)).rejects.toThrow(
+      /InvalidArgument/,
+    );
   });
 
   it.each([

@@ -36,13 +36,19 @@ interface Volume {
   readonly configMap?: { readonly name: string };
   readonly secret?: { readonly secretName: string; readonly items?: readonly { readonly key: string }[] };
   readonly projected?: object;
+  readonly hostPath?: { readonly path: string; readonly type: string };
   readonly downwardAPI?: {
     readonly items: readonly { readonly path: string; readonly fieldRef: { readonly fieldPath: string } }[];
   };
 }
 
 export interface Pod {
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly annotations?: TextMap };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly uid: string;
+    readonly annotations?: TextMap;
+  };
   readonly spec: {
     readonly serviceAccountName: string;
     readonly containers: readonly Container[];
@@ -175,9 +181,17 @@ export class PodProcess {
     return this.#placement.moveAddresses(this.path(text));
   }
 
-  async #filesOf({ configMap, secret, projected, downwardAPI }: Volume): Promise<Map<string, string> | undefined> {
+  async #filesOf({
+    configMap,
+    secret,
+    projected,
+    downwardAPI,
+    hostPath,
+  }: Volume): Promise<Map<string, string> | undefined> {
     const { plane } = this.#placement;
     const { namespace } = this.pod.metadata;
+    if (hostPath?.type === "Directory")
+      return new Map(readdirSync(hostPath.path).map((name) => [name, readFileSync(join(hostPath.path, name), "utf8")]));
     if (projected)
       return new Map([["token", await plane.tokenOf({ namespace, name: this.pod.spec.serviceAccountName })]]);
     const annotation = (fieldPath: string): string =>

@@ -1,12 +1,8 @@
 /** The real kubeseal against the controller, through the proxy of a real API server. */
 import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { connect } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
-import { pipeline } from "node:stream";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
@@ -22,6 +18,8 @@ import {
 } from "@strongroom/kubernetes/testing";
 import { freePort } from "@strongroom/network/testing";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { runKubeseal } from "./kubernetes-clients.ts";
+import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
 import { threeNodes } from "./three-nodes.ts";
 
 const HIDDEN = "hidden value";
@@ -30,8 +28,6 @@ path "transit/keys/sealed-secrets*" { capabilities = ["read"] }
 path "transit/decrypt/sealed-secrets*" { capabilities = ["update"] }
 path "transit/encrypt/sealed-secrets" { capabilities = ["update"] }`;
 const PREFIX = "sealedsecrets.bitnami.com";
-/** An address for documentation. Endpoints cannot be on loopback, so the API server's egress goes through `tunnel`. */
-const POD_ADDRESS = "198.51.100.7";
 
 interface Sealed {
   readonly metadata: Readonly<Record<string, unknown>>;
@@ -41,12 +37,8 @@ interface Sealed {
 const folder = mkdtempSync(join(tmpdir(), "sealed-"));
 const execute = promisify(execFile);
 const soon = <T>(read: () => Promise<T>) => expect.poll(read, { interval: 50, timeout: 60_000 });
-const tunnel = createServer().on("connect", (_request, socket) => {
-  socket.write("HTTP/1.1 200 OK\r\n\r\n");
-  pipeline(socket, connect(port, "127.0.0.1"), socket, () => {});
-});
+const tunnel = podTunnel();
 let port: number;
-let kubesealPath: string;
 let cluster: LocalCluster;
 let vault: Vault;
 let plane: ControlPlane;
@@ -69,18 +61,8 @@ const startController = (listen = port, more: readonly string[] = []) =>
 
 threeNodes(async (up) => {
   [cluster, vault, port] = [up, vaultOf(up), await freePort()];
-  const udsName = join(folder, "tunnel.sock");
-  await once(tunnel.listen(udsName), "listening");
-  const egress = {
-    apiVersion: "apiserver.k8s.io/v1beta1",
-    kind: "EgressSelectorConfiguration",
-    egressSelections: [
-      { name: "cluster", connection: { proxyProtocol: "HTTPConnect", transport: { uds: { udsName } } } },
-    ],
-  };
-  writeFileSync(join(folder, "egress.json"), JSON.stringify(egress));
-  const flags = [`--egress-selector-config-file=${join(folder, "egress.json")}`];
-  plane = await ControlPlane.start({ controllers: ["garbagecollector"], flags });
+  tunnel.ports.set(8080, port);
+  plane = await ControlPlane.start({ controllers: ["garbagecollector"], flags: [tunnel.flag] });
   kubeconfig = await installController(plane);
   await trustCluster(vault, plane, POLICY);
   await vault.write("sys/mounts/transit", { type: "transit" });
@@ -93,7 +75,6 @@ threeNodes(async (up) => {
 afterAll(async () => {
   await controller?.stop();
   await plane?.stop();
-  tunnel.close();
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -115,12 +96,7 @@ async function addService(): Promise<void> {
   await plane.kubectl(["patch", "-nkube-system", "pod", metadata.name, "--subresource=status", "-p", status]);
 }
 
-async function kubeseal(args: readonly string[], input: object | string = ""): Promise<string> {
-  kubesealPath ??= (await execute(resolve(import.meta.dirname, "../services/kubeseal.sh"))).stdout.trim();
-  const running = execute(kubesealPath, [`--kubeconfig=${plane.kubeconfig}`, ...args]);
-  running.child.stdin?.on("error", () => {}).end(typeof input === "string" ? input : JSON.stringify(input));
-  return (await running).stdout;
-}
+const kubeseal = (args: readonly string[], input?: object | string) => runKubeseal(plane.kubeconfig, args, input);
 
 /** Seals a Secret of the shop with the key `password`. */
 async function sealed(
@@ -320,6 +296,23 @@ describe("the sealing keys", () => {
       stringData: OPENED,
     });
     expect((await post("verify", yaml, otherPort)).status).toBe(200);
+  });
+
+  it("can be in a namespace of Strongroom, with a login by jwt", async () => {
+    await vault.write("sys/namespaces/team");
+    await vault.write("team/sys/mounts/transit", { type: "transit" });
+    await vault.write("team/transit/keys/sealed-secrets", { type: "rsa-2048" });
+    await vault.write("team/sys/policies/acl/sealing", { policy: POLICY });
+    await vault.write("team/sys/auth/jwt", { type: "jwt" });
+    await vault.write("team/auth/jwt/config", { jwt_validation_pubkeys: [plane.identity.cert] });
+    const role = { role_type: "jwt", user_claim: "sub", bound_audiences: "https://kubernetes.test" };
+    await vault.write("team/auth/jwt/role/app", { ...role, token_policies: "sealing" });
+    const teamPort = await freePort();
+    const team = await startController(teamPort, ["-vault-namespace=team", "-method=jwt"]);
+    onTestFinished(async () => void (await team.stop()));
+    const object = JSON.stringify(await sealed("team", [`--cert=http://127.0.0.1:${teamPort}/v1/cert.pem`]));
+    expect((await post("verify", object, teamPort)).status).toBe(200);
+    await expect(kubeseal(["--validate"], object)).rejects.toThrow(/unable to decrypt/);
   });
 });
 

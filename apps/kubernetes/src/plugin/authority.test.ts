@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
-import { duplexPair, Readable } from "node:stream";
+import { type AddressInfo, connect as connectSocket, createServer as createListener, type Server } from "node:net";
+import { Readable } from "node:stream";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AuthorityRewriter, relay } from "./authority.ts";
@@ -18,23 +19,30 @@ async function rewrite(bytes: Buffer, chunkSize = bytes.length): Promise<Buffer>
   return Buffer.concat(await Readable.from(chunks).pipe(new AuthorityRewriter()).toArray());
 }
 
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
 /** Sends the requests on one connection, and returns the headers that Node's server has decoded. */
 async function received(requests: readonly IncomingHttpHeaders[], { rewrites }: { rewrites: boolean }) {
-  const [near, far] = duplexPair();
   const seen: IncomingHttpHeaders[] = [];
   const server = createServer().on("stream", (stream, headers) => {
     seen.push(headers);
     (stream as ServerHttp2Stream).respond({}, { endStream: true });
   });
-  const [toServer, atServer] = duplexPair();
-  if (rewrites) relay({ client: far, server: toServer });
-  server.emit("connection", rewrites ? atServer : far);
-  const client = connect("http://localhost", { createConnection: () => near });
+  const port = await listen(server);
+  const front = createListener({ noDelay: true }, (client) =>
+    relay({ client, server: connectSocket({ port, host: "127.0.0.1", noDelay: true }) }),
+  );
+  const client = connect(`http://127.0.0.1:${rewrites ? await listen(front) : port}`);
   try {
     for (const headers of requests) await once(client.request({ ":authority": SOCKET, ...headers }), "response");
     return seen;
   } finally {
     client.destroy();
+    front.close();
+    server.close();
   }
 }
 
