@@ -33,7 +33,9 @@ export const kubernetesImportSealingKeys: Command = defineCommand({
   usage: "[options] (FILE | -)",
   description: `Imports the private keys of a Sealed Secrets controller into transit, so that existing SealedSecrets open. The input is its Secrets in YAML or JSON, or one key in PEM. Keys that are there already are skipped.
 
-  kubectl get secrets -n kube-system -l ${LABEL} -o yaml | strongroom kubernetes import-sealing-keys -
+  kubectl get secrets -n kube-system -o yaml \\
+    -l ${LABEL} |
+    strongroom kubernetes import-sealing-keys -
 
 The keys are encrypted for the engine before they leave this machine. They only decrypt: new values are sealed with the sealing key itself.`,
   flags: {

@@ -11,7 +11,8 @@ export const kubernetesKms: Command = defineCommand({
   usage: "[options]",
   description: `Serves version 2 of the KMS protocol to a Kubernetes API server, which then encrypts what it stores in etcd under a transit key. Runs beside each API server until it gets SIGINT or SIGTERM.
 
-  strongroom kubernetes kms -address=https://strongroom:8200 -role-id-file=role-id -secret-id-file=secret-id
+  strongroom kubernetes kms -address=https://strongroom:8200 \\
+    -role-id-file=role-id -secret-id-file=secret-id
 
 The API server cannot start without the plugin, so neither the login nor Strongroom may depend on that cluster.`,
   flags: {
