@@ -45,7 +45,7 @@ export function createScheduler(services: SchedulerServices): readonly Backgroun
   const upgrade = new JobUpgrade({ rows, owners, logger });
   return [
     new Scheduler({ runner, upgrade, timers, nowMs: () => store.logTimeMs() }),
-    new JobKeeper({ rows, owners, metrics }),
+    new JobKeeper({ rows, owners, runner, metrics }),
   ];
 }
 

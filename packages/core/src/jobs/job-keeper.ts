@@ -7,6 +7,7 @@ import { DUE_JOBS, FAILING_JOBS, failingKey, mountOfJob } from "./job-keys.ts";
 import type { JobMetrics } from "./job-metrics.ts";
 import type { JobOwners } from "./job-owner.ts";
 import type { JobRows } from "./job-rows.ts";
+import type { JobRunner } from "./job-runner.ts";
 
 const LATE_MS = 60_000;
 const COUNT_EVERY_MS = 10_000;
@@ -18,6 +19,7 @@ const MANY = 100_000;
 export interface JobKeeperParts {
   readonly rows: JobRows;
   readonly owners: JobOwners;
+  readonly runner: Pick<JobRunner, "runsLong">;
   readonly metrics: JobMetrics;
 }
 
@@ -51,12 +53,11 @@ export class JobKeeper implements BackgroundTask {
     metrics.parked.set(0);
   }
 
-  /** Leaves out failing jobs. */
+  /** Leaves out failing jobs, and long ones that are running. */
   async #countLate(store: LeaderStore): Promise<number> {
     const late = await store.localRows(DUE_JOBS.until(store.nowMs() - LATE_MS), MOST_LATE);
-    return store.readLocally(
-      (tx) => late.filter(({ key }) => tx.peek(failingKey(DUE_JOBS.idOf(key))) === undefined).length,
-    );
+    const ids = late.map(({ key }) => DUE_JOBS.idOf(key)).filter((id) => !this.#parts.runner.runsLong(id));
+    return store.readLocally((tx) => ids.filter((id) => tx.peek(failingKey(id)) === undefined).length);
   }
 
   async #unpark(store: LeaderStore, { gte, lt }: KeyRange): Promise<void> {

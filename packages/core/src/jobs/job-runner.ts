@@ -52,6 +52,7 @@ interface BegunJob extends FoundJob {
 
 export class JobRunner {
   readonly #parts: JobRunnerParts;
+  readonly #longRuns = new Set<BegunJob>();
 
   constructor(parts: JobRunnerParts) {
     this.#parts = parts;
@@ -89,6 +90,11 @@ export class JobRunner {
       if (thrown instanceof LeadershipLostError || !store.isCurrent()) throw thrown;
       for (const due of jobs) await (jobs.length > 1 ? this.run(store, [due]) : this.#fail(store, due, thrown));
     }
+  }
+
+  /** True while a job runs whose kind may need more than a minute, such as a backup. */
+  runsLong(id: JobId): boolean {
+    return [...this.#longRuns].some((begun) => equalBytes(begun.id, id));
   }
 
   #find(tx: Transaction, due: DueJob): FoundJob | "gone" | "waits" {
@@ -138,9 +144,11 @@ export class JobRunner {
     if (job === undefined || !("run" in job.kind)) return this.#backfill(store, begun);
     const { kind, name } = job;
     metrics.runs.add();
-    const result = await withLimit(timers, kind.limitMs ?? LIMIT_MS, (limit) =>
+    const { limitMs = LIMIT_MS } = kind;
+    if (limitMs > LIMIT_MS) this.#longRuns.add(begun);
+    const result = await withLimit(timers, limitMs, (limit) =>
       kind.run({ store, signal: AbortSignal.any([store.signal, limit]) }, name),
-    );
+    ).finally(() => this.#longRuns.delete(begun));
     const againMs = typeof result === "number" ? result : 0;
     await store.write((tx) => {
       const found = this.#find(tx, { id: due.id, path: pathOf(job) });

@@ -100,6 +100,16 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     expect([runsOf("r"), await metric("strongroom_job_failures")]).toEqual([2, 1]);
   });
 
+  it("with a longer limit, such as a backup, is overdue only after that limit", async () => {
+    world.outside.rotationLimitMs = 100_000;
+    world.outside.rotate = () => new Promise(() => {});
+    await world.write("db/rotations/r", {});
+    await pass(100);
+    expect([runsOf("r"), await metric("strongroom_jobs_overdue")]).toEqual([1, 0]);
+    await pass(80);
+    expect(await metric("strongroom_jobs_overdue")).toBe(1);
+  });
+
   it("waits while its namespace is sealed, and goes on after the unseal", async () => {
     await world.write("a/db/rotations/r", {});
     await seals.seal();

@@ -34,6 +34,8 @@ export class OutsideWorld {
   readonly rotations: string[] = [];
   /** The effect of a rotation. */
   rotate: (name: string) => Promise<void> = () => Promise.resolve();
+  /** The time that a rotation may take. */
+  rotationLimitMs = 60_000;
   #now = 0;
 
   async undo(credential: string): Promise<void> {
@@ -162,6 +164,9 @@ function rotationJobs(world: OutsideWorld): JobKind {
   return {
     rows: "rotations/",
     plan: read,
+    get limitMs() {
+      return world.rotationLimitMs;
+    },
     async run(context, name) {
       world.rotations.push(name);
       await world.rotate(name);
