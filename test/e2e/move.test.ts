@@ -213,6 +213,7 @@ describe("an import of a whole server", () => {
     await here("db/config/main", { password: SECRET });
     await here("db/static-roles/batch", { rotation_period: 5 });
     await expect(here("db/rotate-role/batch")).rejects.toThrow("the role is paused");
+    expect(await imported("-only=db/")).toMatchObject({ code: 2, paused: ["db/static-roles/batch"] });
     // A second role with the same period shows that the first one was due.
     await postgres.query("CREATE ROLE clock LOGIN");
     await here("db/static-roles/clock", { db_name: "main", username: "clock", rotation_period: 5 });
@@ -364,5 +365,17 @@ describe("the comparison of access", () => {
     expect(await importedNamespace("t6", "-replace")).toMatchObject({ code: 0 });
     await bao.ask("DELETE", "t6/auth/people/users/bo");
     expect(await importedNamespace("t6")).toMatchObject({ code: 3, deleted_at_source: ["auth/people/users/bo"] });
+  });
+
+  it("lists the clients whose wildcard reaches the record", async () => {
+    await team("t7");
+    await there("t7/sys/policies/acl/all", rule("*", "read"));
+    await there("t7/sys/policies/acl/no-record", rule("strongroom-import/*", "deny"));
+    await there("t7/auth/people/users/bo", { password: SECRET, token_policies: "all" });
+    await there("t7/auth/people/users/cy", { password: SECRET, token_policies: "all,no-record" });
+    expect(await importedNamespace("t7")).toMatchObject({
+      code: 0,
+      access: { record_readers: ["auth/people/users/bo"] },
+    });
   });
 });
