@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
+import { run } from "@strongroom/cli/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { expect, it } from "vitest";
 import { mountDatabase } from "../chaos/database-users.ts";
@@ -41,6 +42,8 @@ it("refuses to start without the backup or its key, and keeps the directory empt
 
   configure(cluster, 0, { restore: { file: `${file}.missing` } });
   await expect(cluster.startNode(0)).rejects.toThrow(/Cannot restore .*missing: ENOENT/);
+  configure(cluster, 0, { restore: { storage_type: "local", path_prefix: file } });
+  await expect(cluster.startNode(0)).rejects.toThrow(/Cannot restore .*backup.snap/);
   configure(cluster, 0, { restore: { file } }, seal("two", "62"));
   await expect(cluster.startNode(0)).rejects.toThrow(/It needs the key "one" of seal "static"/);
   expect(readdirSync(dataDir()).filter((name) => /^(state|wal|restoring)/.test(name))).toEqual([]);
@@ -61,6 +64,8 @@ it("starts an interrupted restore over, and holds revocations and rotations", as
     });
   expect(await command("operator raft hold status")).toContain(leases[0]?.lease_id);
   expect(await command("status")).toMatch(/Restore Hold +true/);
+  const environment = { VAULT_ADDR: cluster.nodes[0]?.apiAddress ?? "", VAULT_CACERT: cluster.caCertificateFile };
+  expect((await run(["operator", "diagnose"], { environment })).out).toMatch(/\[warning\] +The restored .* on hold/);
   await expect.poll(metric).toContain("strongroom_restore_hold 1");
   expect(await postgres.users()).toHaveLength(2);
   expect(await postgres.query("SELECT 1", { user: "batch", password })).toEqual([1]);

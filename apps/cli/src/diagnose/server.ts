@@ -36,10 +36,21 @@ export async function serverFindings(
     return { findings: [silent(address, asError(error).message, { pid, isLocal })], serves: false };
   }
   const state = stateFinding(health);
-  return {
-    findings: [state, clockFinding(health), ...faults(health)],
-    serves: state.status === "ok",
-  };
+  const serves = state.status === "ok";
+  return { findings: [state, clockFinding(health), ...faults(health), ...(serves ? await hold(api) : [])], serves };
+}
+
+async function hold(api: ServerApi): Promise<readonly Finding[]> {
+  const status = await api.call({ method: "GET", path: "sys/seal-status" }).catch(() => undefined);
+  if (status?.json?.["restore_hold"] !== true) return [];
+  return [
+    finding(
+      "hold",
+      "warning",
+      "The restored cluster is on hold: it revokes, rotates and backs up nothing",
+      "strongroom operator raft hold status; unless this is a test copy, then: strongroom operator raft hold release",
+    ),
+  ];
 }
 
 function silent(

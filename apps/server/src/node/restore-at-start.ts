@@ -71,7 +71,11 @@ async function locate({
 }: RestoreConfig): Promise<{ readonly url: string; readonly open: () => AsyncIterable<Uint8Array> }> {
   if ("file" in source) return { url: source.file, open: () => readLazily(source.file) };
   const store: BackupStore = "folder" in source ? new FolderStore(source.folder) : new BucketStore(source.bucket);
-  const name = backup ?? (await newestBackup(store, filePrefix, NEVER));
+  const name =
+    backup ??
+    (await newestBackup(store, filePrefix, NEVER).catch((cause: unknown) => {
+      throw new RestoreError(`Cannot restore from ${store.url(filePrefix)}: ${asError(cause).message}`, { cause });
+    }));
   if (name === undefined)
     throw new RestoreError(`There is no scheduled backup at ${store.url(filePrefix)}. Check the restore block.`);
   return { url: store.url(name), open: () => store.read(name, NEVER) };
