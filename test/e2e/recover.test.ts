@@ -93,7 +93,7 @@ describe("a drill", { timeout: 120_000 }, () => {
     expect(report.rows_unopened).toBeGreaterThan(0);
     expect(report.mounts).toContainEqual(expect.objectContaining({ path: "team/kv-v2/", secrets: 1 }));
     expect((await drill([backup], cluster.unsealKeys.slice(0, 2).join("\n"))).err).toContain(
-      "needs 3 different key shares",
+      "needs 3 different key shares, and got 2. After a rekey",
     );
   });
 
@@ -170,6 +170,17 @@ describe("a loaded snapshot", { timeout: 120_000 }, () => {
     expect(await command("kv metadata get secret/app/a")).toContain("owner:ada");
     await command(`recover -snapshot-id=${id} -from=secret/app/ secret/copy/`);
     expect([await value("secret/app/deep/b"), await value("secret/copy/a")]).toEqual(["app/deep/b", "app/a"]);
+  });
+
+  it("needs only the capability recover for a secret, and says that a folder also needs list", async () => {
+    const environment = {
+      VAULT_ADDR: cluster.nodes[0]?.apiAddress ?? "",
+      VAULT_CACERT: cluster.caCertificateFile,
+      VAULT_TOKEN: await tokenWith({ "secret/data/app/*": ["recover"] }),
+    };
+    const recover = (path: string) => run(["recover", `-snapshot-id=${id}`, path], { environment });
+    expect(await recover("secret/app/a")).toMatchObject({ code: 0 });
+    expect(await recover("secret/app/")).toMatchObject({ code: 2, out: expect.stringContaining("also needs list") });
   });
 
   it("serves Vault's method and headers, on a mount without versions", async () => {

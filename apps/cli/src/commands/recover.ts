@@ -102,5 +102,6 @@ async function recoverSecret({ api, id, source, target }: Recovery, below: strin
 
 function lineOf({ path, result }: Outcome): string {
   if (result === "recovered") return `Success! Recovered: ${path}\n`;
-  return result === "denied" ? `Permission denied: ${path}\n` : `Skipped, deleted in the snapshot too: ${path}\n`;
+  if (result === "absent") return `Skipped, deleted in the snapshot too: ${path}\n`;
+  return `Permission denied: ${path}${path.endsWith("/") ? " (a folder also needs list)" : ""}\n`;
 }

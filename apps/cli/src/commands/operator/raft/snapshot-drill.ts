@@ -73,5 +73,7 @@ async function readShares(context: Context, given: readonly string[], threshold:
   }
   const distinct = [...new Set(shares)];
   if (distinct.length >= threshold) return distinct.slice(0, threshold);
-  throw new LocalError(`The snapshot needs ${threshold} different key shares, and ${distinct.length} were given.`);
+  throw new LocalError(
+    `The snapshot needs ${threshold} different key shares, and got ${distinct.length}. After a rekey, give the shares that were valid when it was saved.`,
+  );
 }
