@@ -193,19 +193,15 @@ describe("an import of a whole server", () => {
     expect(await read("transit/keys/cards")).toMatchObject({ latest_version: 4 });
   });
 
-  it("keeps a record whose digests differ for equal secrets", async () => {
-    const list = async (path: string) =>
-      (await ours.ask<{ keys: string[] }>("LIST", `strongroom-import/record/${path}`)).keys;
-    const [folder = ""] = await list("");
-    const shards = await Promise.all(
-      (await list(folder)).map((name) => read(`strongroom-import/record/${folder}${name}`)),
+  it("keeps a record without secrets, whose digests differ for equal secrets", async () => {
+    const { parts } = await ours.ask<{ parts: string[] }>("POST", "sys/import-record", {});
+    const contents = await Promise.all(
+      parts.map(async (part) => String((await here("sys/import-record", { part }))["content"])),
     );
-    const digests = shards.flatMap((shard) =>
-      Object.values(shard?.["objects"] as Record<string, Body>).map(({ digest }) => digest),
-    );
+    const digests = contents.flatMap((text) => Object.values<Body>(JSON.parse(text)).map(({ digest }) => digest));
+    expect(contents.join()).toContain("secret/closed");
     expect(new Set(digests).size).toBe(digests.length);
-    expect(JSON.stringify(shards)).not.toContain(SECRET);
-    expect(await read("strongroom-import/key/keys/record")).toMatchObject({ exportable: false });
+    expect(contents.join()).not.toContain(SECRET);
   });
 
   it("rotates no password of a database until the cut-over", async () => {
@@ -366,16 +362,35 @@ describe("the comparison of access", () => {
     await bao.ask("DELETE", "t6/auth/people/users/bo");
     expect(await importedNamespace("t6")).toMatchObject({ code: 3, deleted_at_source: ["auth/people/users/bo"] });
   });
+});
 
-  it("lists the clients whose wildcard reaches the record", async () => {
+describe("the record of imports", () => {
+  it.each([
+    ["without-sudo", ["create", "read", "update", "patch", "delete", "list"]],
+    ["read-only", ["read", "list", "sudo"]],
+  ])("is closed to the policy for * %s", async (id, capabilities) => {
+    await here(`sys/policies/acl/${id}`, { policy: `path "*" { capabilities = ${JSON.stringify(capabilities)} }` });
+    await here("auth/token/create", { id, policies: [id] });
+    const { parts } = await ours.ask<{ parts: string[] }>("POST", "sys/import-record", {});
+    for (const path of ["sys/import-record", `sys/import-record/${parts[0]}`]) {
+      for (const method of ["GET", "LIST", "POST", "DELETE"]) {
+        const { status } = await fetch(`${ours.address}/v1/${path}`, { method, headers: { "X-Vault-Token": id } });
+        expect([403, 405], `${method} ${path}`).toContain(status);
+      }
+    }
+  });
+
+  it("belongs to its namespace, and without it a secret that was deleted here comes back", async () => {
     await team("t7");
-    await there("t7/sys/policies/acl/all", rule("*", "read"));
-    await there("t7/sys/policies/acl/no-record", rule("strongroom-import/*", "deny"));
-    await there("t7/auth/people/users/bo", { password: SECRET, token_policies: "all" });
-    await there("t7/auth/people/users/cy", { password: SECRET, token_policies: "all,no-record" });
-    expect(await importedNamespace("t7")).toMatchObject({
-      code: 0,
-      access: { record_readers: ["auth/people/users/bo"] },
-    });
+    await there("t7/sys/mounts/kv", { type: "kv" });
+    await there("t7/kv/a", { pin: SECRET });
+    expect(await here("t7/sys/import-record")).toEqual({ parts: [] });
+    expect(await importedNamespace("t7")).toMatchObject({ code: 0 });
+    await ours.ask("DELETE", "t7/kv/a");
+    expect(await importedNamespace("t7")).toMatchObject({ code: 2, different: ["kv/a"] });
+    await ours.ask("DELETE", "t7/sys/import-record");
+    expect(await importedNamespace("t7")).toMatchObject({ code: 0 });
+    expect(await read("t7/kv/a")).toEqual({ pin: SECRET });
+    expect(await here("sys/import-record")).not.toEqual({ parts: [] });
   });
 });

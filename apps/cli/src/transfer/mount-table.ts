@@ -11,8 +11,6 @@ export interface MountInfo {
 
 /** The types of the mounts that each server has by itself. */
 export const BUILT_IN: RegExp = /^(?:ns_)?(?:cubbyhole|identity|system|token|agent_registry)$/;
-/** The folder of the mounts in which `import` keeps its record. They are never transferred. */
-export const RECORD_MOUNTS = "strongroom-import/";
 
 export interface MountTable {
   readonly table: readonly (readonly [path: string, info: MountInfo])[];
@@ -32,6 +30,5 @@ export async function mountTable(api: PacedApi, category: "auth" | "secret", nam
   if (typeof table !== "object" || table === null) {
     throw new RemoteError(`The response of ${api.address} to ${path} is not a list of mounts.`, response.status);
   }
-  const mounts = (Object.entries(table) as [string, MountInfo][]).filter(([at]) => !at.startsWith(RECORD_MOUNTS));
-  return { table: mounts, ...(denied && { denied }) };
+  return { table: Object.entries(table), ...(denied && { denied }) };
 }

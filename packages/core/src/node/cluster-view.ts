@@ -71,6 +71,8 @@ export const INHERITED_MFA = 7;
 export const BACKUPS = 8;
 /** The cluster version from which on all members understand a policy that filters lists. */
 export const LIST_FILTERS = 8;
+/** The cluster version from which on all members serve the record of imports. */
+export const IMPORT_RECORD = 8;
 
 export interface ClusterSummary {
   readonly nodeId: number;

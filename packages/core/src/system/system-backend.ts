@@ -108,6 +108,7 @@ import {
 import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
 import { hashByAlgorithmPath, hashPath } from "./tools/hash.ts";
+import { importRecordPaths } from "./tools/import-record.ts";
 import { randomByLengthPath, randomBySourcePath, randomPath } from "./tools/random.ts";
 import { wrappingLookupPath } from "./wrapping/lookup.ts";
 import { rewrapPath } from "./wrapping/rewrap.ts";
@@ -192,6 +193,7 @@ const NAMESPACE_PATHS = [
   batchReadPath,
   hashByAlgorithmPath,
   hashPath,
+  importRecordPaths,
   internalUiMountPath,
   internalUiMountsPath,
   internalUiNamespacesPath,

@@ -1,6 +1,5 @@
 /** Compares what each entity, role and user may do at both ends, on the paths that their policies name. */
 import { Failures } from "../failures.ts";
-import { RECORD_MOUNTS } from "../mount-table.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { type Access, AccessModel, policiesOf, policyPath } from "./access-model.ts";
 import type { Copier, Ends } from "./copier.ts";
@@ -10,7 +9,6 @@ import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts
 
 /** The number of tokens in each namespace that are looked up, to find those that can speak for a subject. */
 const TOKENS_MAX = 200;
-const RECORD_ROW = `${RECORD_MOUNTS}record/source/shard`;
 const NOTHING: Access = { paths: [], on: () => [] };
 
 export interface Difference {
@@ -27,8 +25,6 @@ export interface AccessReport {
   readonly by_evaluator: number;
   readonly gains: readonly Difference[];
   readonly losses: readonly Difference[];
-  /** The subjects whose wildcards reach the record of imports, which names every secret. */
-  readonly record_readers: readonly string[];
 }
 
 /** A login, an entity or external group, or an entity that logs in. */
@@ -43,7 +39,6 @@ export async function compareAccess(ends: Ends, copier: Copier): Promise<AccessR
   const subjects = subjectsOf(source, ends);
   const tokens = await tokensOf(ends.source, new Set(subjects.map(namespaceOf)));
   const [gains, losses]: [Difference[], Difference[]] = [[], []];
-  const readers: string[] = [];
   let bySource = 0;
   for (const subject of subjects) {
     const { login, principal } = subject;
@@ -83,13 +78,12 @@ export async function compareAccess(ends: Ends, copier: Copier): Promise<AccessR
       if (gained.length > 0) gains.push({ ...about, capabilities: gained });
       if (lost.length > 0 && here !== NOTHING) losses.push({ ...about, capabilities: lost });
     }
-    if (here.on(RECORD_ROW).includes("read")) readers.push(labelOf(subject));
     // The root policy names no path.
     if (here.on("").includes("root") && !there.on("").includes("root")) {
       gains.push({ subject: labelOf(subject), path: "*", capabilities: ["root"], judged_by: "evaluator" });
     }
   }
-  return { by_source: bySource, by_evaluator: subjects.length - bySource, gains, losses, record_readers: readers };
+  return { by_source: bySource, by_evaluator: subjects.length - bySource, gains, losses };
 }
 
 /** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */

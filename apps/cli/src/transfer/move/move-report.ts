@@ -1,6 +1,5 @@
 /** The plan and the result of an import from a server, as text and as data. They show names, but never secrets. */
 import type { LeftOut } from "../items.ts";
-import { RECORD_MOUNTS } from "../mount-table.ts";
 import { listed, outcomeReport, planReport, type Report, reasonLines } from "../report.ts";
 import { isComplete, type Plan } from "../transfer.ts";
 import type { Difference } from "./compare-access.ts";
@@ -100,10 +99,6 @@ export function moveReport(
       subjects === 0
         ? ""
         : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${gained ? "" : " None gained access."}\n`,
-      listed(
-        `Can read the names of all imported secrets in ${RECORD_MOUNTS}, until you disable its mounts`,
-        access.record_readers,
-      ),
       listed("Access lost", access.losses.map(line)),
       listed("ERROR: access gained", access.gains.map(line)),
       listed("ERROR: logins that work here without a restriction of the source", reasonLines(usable)),

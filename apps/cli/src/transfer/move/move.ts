@@ -51,7 +51,7 @@ export async function planMove(
     throw new LocalError("The source is also the destination. Set the destination with -address or -namespace.");
   }
   const record = new ImportRecord(target, name);
-  await record.open({ create: false });
+  await record.read();
   const ends = { source, target, from, to, record, replace };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
@@ -67,7 +67,6 @@ export async function planMove(
 /** Throws the error that ended the work early. After that, the same command continues. */
 export async function move({ ends, selection, secrets: plan }: MovePlan, terminal: Terminal): Promise<MoveOutcome> {
   const { record } = ends;
-  await record.open({ create: true });
   const copier = new Copier(ends, { plans: false });
   const bar = new ProgressBar(terminal, "Copying settings", ends.from.items.size - itemsOf(ends, "last").length);
   const run = async (

@@ -1,18 +1,12 @@
-/**
- * What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here.
- * Its digests are keyed by a transit key that never leaves the server, so a reader cannot test guesses of a secret.
- */
-import { createHash, createHmac, randomBytes } from "node:crypto";
+/** What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here. */
+import { createHash } from "node:crypto";
 import { RemoteError } from "../../errors.ts";
 import { canonicalJson } from "../../input/exact-json.ts";
 import { RefusedError } from "../failures.ts";
-import { RECORD_MOUNTS } from "../mount-table.ts";
 import type { PacedApi } from "../paced-api.ts";
-import { get, put, strings } from "./kind.ts";
+import { put, strings } from "./kind.ts";
 
-const ROWS = `${RECORD_MOUNTS}record`;
-const KEYS = `${RECORD_MOUNTS}key`;
-const KEY_INPUT = Buffer.from("strongroom import record 1").toString("base64");
+const RECORD = "sys/import-record";
 
 export interface Imported {
   /** The digest of the object at the destination, when it last equalled what the import wanted. */
@@ -33,42 +27,30 @@ export class ImportRecord {
   /** Why the record cannot be read or kept. `-replace` then keeps what it cannot judge. */
   problem: string | undefined;
   readonly #api: PacedApi;
-  readonly #folder: string;
+  /** The beginning of the names of this source's parts. */
+  readonly #prefix: string;
   readonly #shards = new Map<string, Map<string, Imported>>();
   readonly #changed = new Set<string>();
-  #key: Buffer | string = randomBytes(32);
 
   /** `source` names the source and its namespace. Each source has a record of its own. */
   constructor(api: PacedApi, source: string) {
     this.#api = api;
-    this.#folder = `${ROWS}/${createHash("sha256").update(source).digest("hex").slice(0, 16)}`;
+    this.#prefix = `${createHash("sha256").update(source).digest("hex").slice(0, 16)}-`;
   }
 
-  /** Reads the record. With `create`, it first mounts what is missing. */
-  open({ create }: { readonly create: boolean }): Promise<void> {
+  read(): Promise<void> {
     return this.#attempt(async () => {
-      for (const [path, type] of [
-        [ROWS, "kv"],
-        [KEYS, "transit"],
-      ]) {
-        if ((await get(this.#api, `sys/mounts/${path}`)) !== undefined) continue;
-        if (!create) return;
-        await put(this.#api, `sys/mounts/${path}`, { type, description: "Record of `strongroom import`" });
-      }
-      if ((await get(this.#api, `${KEYS}/keys/record`)) === undefined) {
-        if (!create) return;
-        await put(this.#api, `${KEYS}/keys/record`, {});
-      }
-      this.#key = String((await put(this.#api, `${KEYS}/hmac/record`, { input: KEY_INPUT, key_version: 1 }))["hmac"]);
-      for (const shard of strings((await get(this.#api, this.#folder, "LIST"))?.["keys"])) {
-        const rows = (await get(this.#api, `${this.#folder}/${shard}`))?.["objects"] ?? {};
-        this.#shards.set(shard, new Map(Object.entries(rows)));
+      const parts = strings((await put(this.#api, RECORD, {}))["parts"]);
+      for (const part of parts.filter((name) => name.startsWith(this.#prefix))) {
+        const { content } = await put(this.#api, RECORD, { part });
+        const rows = JSON.parse(String(content) || "{}") as Record<string, Imported>;
+        this.#shards.set(part.slice(this.#prefix.length), new Map(Object.entries(rows)));
       }
     });
   }
 
   digest(path: string, content: unknown): string {
-    return createHmac("sha256", this.#key)
+    return createHash("sha256")
       .update(canonicalJson([path, content]))
       .digest("base64url")
       .slice(0, 22);
@@ -97,7 +79,8 @@ export class ImportRecord {
     return this.#attempt(async () => {
       for (const name of this.#changed) {
         this.#changed.delete(name);
-        await put(this.#api, `${this.#folder}/${name}`, { objects: Object.fromEntries(this.#shards.get(name) ?? []) });
+        const content = JSON.stringify(Object.fromEntries(this.#shards.get(name) ?? []));
+        await put(this.#api, `${RECORD}/${this.#prefix}${name}`, { content });
       }
     });
   }

@@ -1,0 +1,80 @@
+/**
+ * `sys/import-record`: what `strongroom import` has written to a namespace (docs/formats/import-record.md). The record
+ * names every imported secret and has a digest of it. Reading it therefore needs `update` and `sudo`, so that no policy
+ * for `*` that only reads, or that lacks `sudo`, reaches it.
+ */
+import type { BarrierView } from "@strongroom/barrier";
+import { JsonRow, LogicalError, refused } from "@strongroom/logical";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../../common/namespace.ts";
+import { scopesOf } from "../../common/system-scope.ts";
+import { IMPORT_RECORD } from "../../node/cluster-view.ts";
+import type { CoreServices } from "../services.ts";
+import { defineSystemPath, type SystemPath } from "../system-path.ts";
+
+const DIRECTORY = "core/import-record/";
+const ROW = new JsonRow<{ readonly content: string }>("a part of the record of imports", { version: 1 });
+const PART_NAME = /^[\w-]{1,64}$/;
+
+export function importRecordPaths({ namespaceKeys }: CoreServices): readonly SystemPath[] {
+  const rows = (tx: Transaction): BarrierView => namespaceKeys.view(tx, scopesOf(namespaceOf(tx)).system);
+  return [
+    defineSystemPath({
+      pattern: "import-record",
+      access: "sudo",
+      run: "transaction",
+      reply: "envelope",
+      fields: { part: { type: "string", description: "The part to return. Without it, the parts are listed." } },
+      operations: {
+        update: {
+          summary: "List the parts of the record of imports, or return one.",
+          handler: async ({ transaction }, fields) => {
+            const part = fields.get("part");
+            if (!part) return { kind: "data", data: { parts: await rows(transaction).list(DIRECTORY) } };
+            const bytes = rows(transaction).get(pathOf(part));
+            return { kind: "data", data: { content: bytes === undefined ? "" : ROW.decode(bytes).content } };
+          },
+        },
+        delete: {
+          summary: "Delete the record of imports.",
+          handler: async ({ transaction }) => {
+            const view = rows(transaction);
+            for (const part of await view.list(DIRECTORY)) view.delete(pathOf(part));
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Read or delete the record of `strongroom import`.",
+      description: "With the record, a later import tells a change at the source from one made here.",
+    }),
+    defineSystemPath({
+      pattern: "import-record/:part",
+      access: "sudo",
+      run: "transaction",
+      reply: "envelope",
+      fields: {
+        part: { type: "string", description: "The name of the part." },
+        content: { type: "string", size: "body", description: "The text to store.", default: "" },
+      },
+      operations: {
+        update: {
+          summary: "Write a part of the record of imports.",
+          handler: ({ transaction }, fields) => {
+            if (clusterVersionOf(transaction) < IMPORT_RECORD) {
+              throw refused("a member of the cluster runs an older version without this record: upgrade it first");
+            }
+            rows(transaction).put(pathOf(fields.get("part") ?? ""), ROW.encode({ content: fields.get("content") }));
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Write the record of `strongroom import`.",
+      description: "The server stores the content without interpreting it.",
+    }),
+  ];
+}
+
+function pathOf(part: string): string {
+  if (PART_NAME.test(part)) return DIRECTORY + part;
+  throw new LogicalError("invalid_field", 'field "part" must have 1 to 64 letters, digits, underscores or hyphens');
+}
