@@ -215,4 +215,12 @@ describe("strongroom debug", () => {
     expect(JSON.parse(files["node/server_status.json"] ?? "")[0].value.seal.sealed).toBe(false);
     expect(JSON.parse(files["index.json"] ?? "").errors["members/"]).toContain("leader");
   }, 120_000);
+
+  it("says once that a node is sealed", async () => {
+    await cluster.restart(0);
+    const environment = { VAULT_ADDR: node(0).apiAddress, VAULT_CACERT: cluster.caCertificateFile, VAULT_TOKEN: "any" };
+    const { code, err } = await run(["debug", `-output=${join(directory, "sealed")}`, "-duration=1s"], { environment });
+    expect(code).toBe(0);
+    expect(err.match(/^Incomplete.*/gm)).toEqual([expect.stringMatching(/ and \d+ more: .*sealed/)]);
+  }, 120_000);
 });

@@ -73,11 +73,21 @@ export const debug: Command = defineCommand({
     } catch (cause) {
       throw new LocalError(`Cannot write ${output}: ${asError(cause).message}`, { cause });
     }
-    for (const [file, reason] of errors) context.terminal.error(`Incomplete: ${file}: ${reason}\n`);
+    context.terminal.error(incompleteText(errors));
     context.terminal.out(`Success! The bundle is in ${output}\n`);
     return EXIT.ok;
   },
 });
+
+/** Prints each reason once, since a node that is sealed gives the same one for all its files. */
+function incompleteText(errors: Collected["errors"]): string {
+  return [...Map.groupBy(errors, ([, reason]) => reason)]
+    .map(([reason, files]) => {
+      const [first, ...more] = files.map(([file]) => file).sort();
+      return `Incomplete: ${first}${more.length === 0 ? "" : ` and ${more.length} more`}: ${reason}\n`;
+    })
+    .join("");
+}
 
 function targetsOf(given: readonly string[]): readonly Target[] {
   const unknown = given.find((name) => !TARGETS.some((target) => target === name));

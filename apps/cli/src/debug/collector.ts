@@ -3,9 +3,10 @@ import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { clusterFindings } from "../diagnose/cluster.ts";
 import { healthOf, serverFindings } from "../diagnose/server.ts";
+import { RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { streamLines } from "../http/live-stream.ts";
-import { type ApiBody, ServerApi } from "../http/server-api.ts";
+import { type ApiBody, type ApiRequest, type ApiResponse, ServerApi } from "../http/server-api.ts";
 import { pause } from "../wait.ts";
 import { withoutOptions, withoutPaths, withoutTokens } from "./redact.ts";
 
@@ -55,7 +56,7 @@ export class Collector {
 
   /** Resolves soon after the signal aborts. Throws if the given node does not respond. */
   async collect(): Promise<Collected> {
-    const api = new ServerApi(this.#connection);
+    const api = new BriefApi(this.#connection);
     await healthOf(api);
     const own = this.#node("node", this.#connection);
     const others = this.#otherMembers(api).then((members) =>
@@ -102,7 +103,7 @@ export class Collector {
   }
 
   async #node(folder: string, connection: Connection): Promise<void> {
-    const api = new ServerApi(connection);
+    const api = new BriefApi(connection);
     if ((await this.#attempt(`${folder}/`, () => healthOf(api))) === undefined) return;
     const { targets, intervalMs, metricsIntervalMs } = this.#options;
     const status = async (): Promise<unknown> => ({
@@ -114,7 +115,7 @@ export class Collector {
       cluster: () => undefined,
       config: () => this.#once(`${folder}/config.json`, () => read(api, "sys/config/state/sanitized")),
       host: () => this.#sample(`${folder}/host_info.json`, intervalMs, () => read(api, "sys/host-info")),
-      log: () => this.#log(`${folder}/server.log`, new ServerApi({ ...connection, timeoutMs: 0 })),
+      log: () => this.#log(`${folder}/server.log`, new BriefApi({ ...connection, timeoutMs: 0 })),
       metrics: () => this.#sample(`${folder}/metrics.json`, metricsIntervalMs, () => read(api, "sys/metrics")),
       requests: () => this.#sample(`${folder}/requests.json`, intervalMs, requests),
       "server-status": () => this.#sample(`${folder}/server_status.json`, intervalMs, status),
@@ -167,6 +168,15 @@ export class Collector {
 
   #put(file: string, text: string): void {
     this.#files.set(file, `${withoutTokens(text, this.#connection.token)}\n`);
+  }
+}
+
+/** Its errors omit the URL and the request's ID, so that the files with one cause have one reason. */
+class BriefApi extends ServerApi {
+  override failure(request: ApiRequest, response: ApiResponse): RemoteError {
+    const words = [response.json?.errors ?? []].flat().join(" ").trim();
+    if (words === "") return super.failure(request, response);
+    return new RemoteError(`${words} (status ${response.status})`, response.status);
   }
 }
 
