@@ -257,6 +257,13 @@ describe("what import leaves behind", () => {
 
   it("counts only if it was asked for", async () => {
     expect(await run(["import", "-rate=0", "-only=old", "-only=auth/people/", bao.address])).toMatchObject({ code: 0 });
-    expect(await run(["import", "-rate=0", "-only=old", "-only=transit", bao.address])).toMatchObject({ code: 2 });
+    expect(await run(["import", "-rate=0", "-only=old", "-only=policies", bao.address])).toMatchObject({ code: 2 });
+  });
+
+  it("is no failure if the source does not hand it out, and is listed once", async () => {
+    await bao.ask("POST", "pki/keys/generate/internal", { key_type: "ec" });
+    const { code, output } = await run(["import", "-rate=0", "-only=transit", "-only=pki", bao.address]);
+    expect(code, output).toBe(0);
+    expect(output.match(/Left out|keys of transit\/: cards|private keys of pki\//g)).toHaveLength(3);
   });
 });

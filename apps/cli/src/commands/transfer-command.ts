@@ -66,7 +66,7 @@ const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
 
 It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
 
-The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails or differs; -only asks for less.
+The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails or differs; -only asks for less. Keys that the source does not hand out are only listed.
 
 ${REMOTE}
 
@@ -108,7 +108,7 @@ export function transferCommand(kind: Kind): Command {
       if (imports && remote !== undefined) {
         const plan = await planMove({ source: remote, target: own, replace: flags.replace }, new Selection(flags.only));
         if (flags.plan) return print(context, format, movePlanReport(plan));
-        if (format === "table") context.terminal.out(`${movePlanReport(plan).table()}\n`);
+        if (format === "table") context.terminal.out(`${movePlanReport(plan).preview()}\n`);
         const { report, complete, gained } = moveReport(plan, await move(plan, context.terminal));
         await print(context, format, report);
         return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
@@ -125,7 +125,7 @@ export function transferCommand(kind: Kind): Command {
       const plan = await planTransfer(source, target, new Selection(flags.only));
       const planned = planReport(plan);
       if (flags.plan) return print(context, format, planned);
-      if (format === "table") context.terminal.out(`${planned.table()}\n`);
+      if (format === "table") context.terminal.out(`${planned.preview()}\n`);
       const outcome = await transfer(source, target, plan, context.terminal);
       await print(context, format, outcomeReport(plan, outcome));
       // Scheduled exports rely on the exit code, so what an export never contains does not change it.

@@ -61,6 +61,8 @@ export interface LeftOut {
   readonly names: readonly string[];
   /** Sentences, without the last full stop. */
   readonly reason: string;
+  /** The source does not hand it out, so the copy is complete without it. */
+  readonly unexportable?: true;
 }
 
 /** Everything but the secrets' contents. */

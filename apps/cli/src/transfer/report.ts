@@ -10,17 +10,19 @@ export interface Report {
   readonly table: () => string;
 }
 
+export interface PlanReport extends Report {
+  /** The text to show before the work. It lacks the lists that the result repeats. */
+  readonly preview: () => string;
+}
+
 /** `others` counts objects that the plan does not list. */
-export function planReport(plan: Plan, others: readonly Counts[] = []): Report {
+export function planReport(plan: Plan, others: readonly Counts[] = []): PlanReport {
   const counts = [...others, ...countsOf(plan)];
   const failing = new Map([...plan.unread, ...plan.refused]);
   const rows = counts.map((row): Row => [row.what, `${row.new}`, `${row.existing}`]);
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
-  return {
-    body: { data },
-    table: () =>
-      table(["What", "New", "Existing"], rows) + listed("Will fail", reasonLines(failing)) + leftOutText(plan),
-  };
+  const preview = (): string => table(["What", "New", "Existing"], rows) + listed("Will fail", reasonLines(failing));
+  return { body: { data }, table: () => preview() + leftOutText(plan), preview };
 }
 
 /** `reasons` says why a path is different. */

@@ -40,9 +40,9 @@ export interface Outcome {
   readonly warnings: ReadonlyMap<string, string>;
 }
 
-/** True if all that was asked for is at the target. */
+/** True if all that was asked for, and that the source hands out, is at the target. */
 export function isComplete({ leftOut }: Plan, { different, failed }: Outcome): boolean {
-  return leftOut.length + different.length + failed.size === 0;
+  return leftOut.every(({ unexportable }) => unexportable) && different.length + failed.size === 0;
 }
 
 /** Plans the copy of the selection. Throws `LocalError` if a selected part does not exist. */

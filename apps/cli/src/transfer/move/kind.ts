@@ -46,6 +46,8 @@ export interface Kind {
   readonly restricts?: true;
   /** Why the object cannot move. Without `body`, such objects are only listed, and not read. */
   readonly obstacle?: (body: Body, item: Place) => string | undefined;
+  /** The obstacle is that the source does not hand the object out. That is no failure of the import. */
+  readonly unexportable?: true;
   /** What an operator must enter or issue again, with the command. */
   readonly credential?: (body: Body, item: Place) => string | undefined;
   /** Writes what a single request to its path cannot. All settings are passed on. Returns the ID of a new object. */

@@ -1,5 +1,5 @@
 /** The kinds of objects in each type of secrets engine and auth method. */
-import { type Body, type Kind, pick, put, strings, without } from "./kind.ts";
+import { type Body, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
 import { command, isSet, writeCommand } from "./settings.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
@@ -12,6 +12,10 @@ const manual = (what: string, path: string, obstacle: NonNullable<Kind["obstacle
   what,
   path,
   obstacle,
+});
+const unexportable = (what: string, path: string, advice: (item: Place) => string): Kind => ({
+  ...manual(what, path, (_body, item) => `The source does not hand them out. ${advice(item)}`),
+  unexportable: true,
 });
 
 /** The secrets whose public companions are set. */
@@ -135,8 +139,8 @@ const PKI: readonly Kind[] = [
     (_body, { mount }) =>
       `Only an issuer with its key revokes. Then repeat for each: ${writeCommand(`${mount}revoke`, {}, ["certificate"])}`,
   ),
-  manual("private keys", "keys/", () => "The source does not hand them out. Import your copy, or make a new issuer"),
-  manual("keys of ACME accounts", "eab/", () => "The source does not hand them out. Issue new ones"),
+  unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
+  unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),
 ];
 
 /** The kinds of each secrets engine, by type. The secrets of `kv` are transferred separately. */
@@ -169,14 +173,7 @@ export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
   ["ssh", [roles("roles/"), settings("config/zeroaddress")]],
   [
     "totp",
-    [
-      manual(
-        "keys",
-        "keys/",
-        (_body, { mount }) =>
-          `The source does not hand them out. For each: ${writeCommand(`${mount}keys/NAME`, {}, ["url"])}`,
-      ),
-    ],
+    [unexportable("keys", "keys/", ({ mount }) => `For each: ${writeCommand(`${mount}keys/NAME`, {}, ["url"])}`)],
   ],
   ["transit", [TRANSIT_KEYS, settings("cache-config"), settings("config/keys")]],
 ]);

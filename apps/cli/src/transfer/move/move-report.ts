@@ -1,6 +1,6 @@
 /** The plan and the result of an import from a server, as text and as data. They show names, but never secrets. */
 import type { LeftOut } from "../items.ts";
-import { listed, outcomeReport, planReport, type Report, reasonLines } from "../report.ts";
+import { listed, outcomeReport, type PlanReport, planReport, type Report, reasonLines } from "../report.ts";
 import { isComplete, type Plan } from "../transfer.ts";
 import type { Difference } from "./compare-access.ts";
 import type { Copier, Ends, State } from "./copier.ts";
@@ -14,7 +14,7 @@ import { MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 
-export function movePlanReport({ ends, copier, secrets }: MovePlan): Report {
+export function movePlanReport({ ends, copier, secrets }: MovePlan): PlanReport {
   const counted = Map.groupBy(having(ends, copier, "new", "changed", "equal", "different"), ({ kind }) => kind.what);
   const counts = [...counted].map(([what, items]) => {
     const created = items.filter(({ path }) => copier.results.get(path)?.state === "new").length;
@@ -32,7 +32,7 @@ export function movePlanReport({ ends, copier, secrets }: MovePlan): Report {
   };
   const table = (): string =>
     report.table() + listed("Will change", changed) + listed("Different, and will be kept", reasonLines(kept));
-  return { body: { data }, table };
+  return { body: { data }, table, preview: () => report.preview() + listed("Will change", changed) };
 }
 
 export function moveReport(
@@ -136,7 +136,8 @@ function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
     const names = items.map(({ kind, name, body }) =>
       kind.byId && isSet(body["name"]) ? String(body["name"]) : name || kind.path,
     );
-    return { what, names, reason: reason.join(" ") };
+    const unexportable = items.every(({ kind }) => kind.unexportable);
+    return { what, names, reason: reason.join(" "), ...(unexportable && { unexportable }) };
   });
   for (const { path } of having(ends, copier, "equal")) {
     const names = copier.results.get(path)?.lost ?? [];

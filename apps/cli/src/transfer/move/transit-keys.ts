@@ -38,6 +38,7 @@ export const TRANSIT_KEYS: Kind = {
     ]),
     versions: creationTimes(data["keys"]),
   }),
+  unexportable: true,
   obstacle: (body, { mount }) =>
     body["exportable"] === true && (body["allow_plaintext_backup"] === true || isRebuildable(body))
       ? undefined
