@@ -55,7 +55,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       const next =
         restored === undefined
           ? "Nothing was created. Add -data-dir=DIR to make a new cluster of it."
-          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. Start the server with this directory and unseal it. Keep clients away from the old nodes.`;
+          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. Start the server with this directory and unseal it; a generated certificate needs -ca-fingerprint until then. Keep clients away from the old nodes.`;
       const text = () =>
         `${survivorTable(body.survivors)}${problems}\nThe most advanced survivor is ${display(best.source)}.\n${body.loss}\n${next}\n`;
       return await print(context, format, { body, table: text });
