@@ -65,6 +65,7 @@ export { MemoryTable } from "./memory-table.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
 export type { Revision } from "./revision.ts";
 export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts";
+export { localRow } from "./local-row.ts";
 export type { Row } from "./row.ts";
 export { decodeRow, encodeRow, ROW_FORMAT, ROW_HEADER_BYTES } from "./row.ts";
 export type { TransactionOptions, TransactionResult } from "./run-transaction.ts";

@@ -53,7 +53,7 @@ import {
   type SealFilter,
   StateUnprovenError,
 } from "@strongroom/seal";
-import { CLUSTER_KEY, CUSTODIANS_KEY, KEYRING_KEY, SEAL_RECORD_KEY } from "@strongroom/storage";
+import { CLUSTER_KEY, CUSTODIANS_KEY, KEYRING_KEY, localRow, SEAL_RECORD_KEY } from "@strongroom/storage";
 import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { callServed } from "./call-served.ts";
 import { encodeOwnReply, openOwnGiven } from "./operation-messages.ts";
@@ -377,9 +377,7 @@ export class SealHost {
   async #publishKeys(proven?: ProvenState): Promise<void> {
     const { store, cluster, barrier, timers } = this.#parts;
     for (let attempt = 1; !barrier.sealed; attempt++) {
-      const snapshot = store.localSnapshot();
-      const row = snapshot.get(KEYRING_KEY);
-      snapshot.release();
+      const row = localRow(store, KEYRING_KEY);
       if (row === undefined) return;
       await this.#refreshKeyring(row.value);
       try {
@@ -434,12 +432,7 @@ export class SealHost {
 }
 
 function readValue(store: WorkerStore, key: Uint8Array): Uint8Array | undefined {
-  const snapshot = store.localSnapshot();
-  try {
-    return snapshot.get(key)?.value;
-  } finally {
-    snapshot.release();
-  }
+  return localRow(store, key)?.value;
 }
 
 function encodeStatus({ sealed, progress, problem, migration }: OwnCeremonyStatus): Uint8Array {

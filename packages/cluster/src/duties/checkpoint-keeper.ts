@@ -6,7 +6,7 @@
  * next check.
  */
 import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
-import { LeadershipLostError, NotCommittedError, type ReplicatedStore, runTransaction } from "@strongroom/storage";
+import { LeadershipLostError, localRow, NotCommittedError, type ReplicatedStore, runTransaction } from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { CommandSigner } from "../state/authenticator.ts";
@@ -61,10 +61,7 @@ export class CheckpointKeeper extends PeriodicDuty {
 
   /** Members of an older version would treat the row as an ordinary one. */
   #clusterVersion(): number {
-    const snapshot = this.#parts.store.localSnapshot();
-    const row = snapshot.get(CLUSTER_VERSION_KEY);
-    snapshot.release();
-    return decodeClusterVersion(row?.value);
+    return decodeClusterVersion(localRow(this.#parts.store, CLUSTER_VERSION_KEY)?.value);
   }
 
   async #sign(milestone: Milestone): Promise<void> {

@@ -4,7 +4,7 @@
  * from it. Runs in one worker of each node.
  */
 import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
-import { NotCommittedError, runTransaction, UnavailableError } from "@strongroom/storage";
+import { localRow, NotCommittedError, runTransaction, UnavailableError } from "@strongroom/storage";
 import type { WorkerStore } from "../port/worker-store.ts";
 import { decodeNodeRecord, encodeNodeRecord, type NodeRecord, nodeKey } from "../state/node-record.ts";
 
@@ -35,10 +35,7 @@ export class AddressKeeper extends PeriodicDuty {
     const { store, isOpen, addresses, logger } = this.#parts;
     if (!isOpen()) return;
     const key = nodeKey(store.nodeId);
-    const snapshot = store.localSnapshot();
-    const known = changed(snapshot.get(key)?.value, addresses);
-    snapshot.release();
-    if (known === undefined) return;
+    if (changed(localRow(store, key)?.value, addresses) === undefined) return;
     await runTransaction(
       store,
       (tx) => {

@@ -1,5 +1,5 @@
 import { toIndex } from "@strongroom/raft";
-import { MemoryTable, type SnapshotReader, TableOpenError } from "@strongroom/storage";
+import { localRow, MemoryTable, type SnapshotReader, TableOpenError } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { REPLICA_STATE_KEY } from "../state/keys.ts";
 import { encodeReplicaState, initialReplicaState } from "../state/replica-state.ts";
@@ -91,5 +91,19 @@ describe("SnapshotShelf", () => {
     other.image = () => Promise.reject(new TableOpenError("ENOSPC: no space left on device"));
     await expect(shelf.image()).rejects.toThrow(TableOpenError);
     await shelf.close();
+  });
+
+  it("closes its table after reads that failed", async () => {
+    const { table, shelf } = shelfAt(5);
+    const unreadable = Uint8Array.of(1);
+    table.writeSync([{ type: "put", key: unreadable, value: Uint8Array.of(0xff) }]);
+    apply(table, 6);
+    shelf.deliver(6);
+    expect(() => localRow({ localSnapshot: () => shelf.take() }, unreadable)).toThrow();
+    table.writeSync([{ type: "put", key: REPLICA_STATE_KEY, value: Uint8Array.of(0xff) }]);
+    shelf.deliver(7);
+    expect(() => shelf.take()).toThrow();
+    await shelf.close();
+    expect(() => table.snapshot()).toThrow();
   });
 });

@@ -44,10 +44,13 @@ class OpenTable {
 
   snapshot(readAppliedIndex: ReadAppliedIndex): SnapshotReader {
     const snapshot = this.whole();
-    return openSnapshotReader(
-      snapshot,
-      readAppliedIndex((key) => snapshot.getSync(key)),
-    );
+    try {
+      const appliedIndex = readAppliedIndex((key) => snapshot.getSync(key));
+      return openSnapshotReader(snapshot, appliedIndex);
+    } catch (error) {
+      snapshot.close();
+      throw error;
+    }
   }
 
   whole(): TableSnapshot {
