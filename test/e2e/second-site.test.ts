@@ -54,7 +54,8 @@ it("one command compares the survivors, says what may be lost, and makes a new c
   const mistyped = await run(["operator", "raft", "recover", `-data-dir=${path}`, file, `${dataDir(2)}x`]);
   expect([mistyped.code, mistyped.err]).toEqual([1, expect.stringContaining("-skip-unusable")]);
   await commandAt(cluster, 2, `operator raft recover -data-dir=${path} ${file} ${dataDir(2)}`);
-  configure(cluster, 2, { path });
+  // The recovered node keeps the settings with which it joined the old cluster.
+  configure(cluster, 2, { path }, { join_file: join(directory, "no-token") });
   await destroy(cluster, [1]);
   configure(cluster, 1, { retry_join_as_non_voter: false });
   await Promise.all([1, 2].map((index) => cluster.startNode(index).then(() => cluster.waitUntilServing(index))));

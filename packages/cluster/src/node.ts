@@ -6,7 +6,7 @@ export { DEFAULT_DISK, type DiskThresholds, DiskWatch } from "./disk/disk-watch.
 export { writeFileDurably } from "./disk/durable-file.ts";
 export { NodeIdentity } from "./identity/identity.ts";
 export { certificateSource, readNodeCertificate } from "./identity/node-certificates.ts";
-export { refuseUnfinishedRestore } from "./offline/restore-directory.ts";
+export { hasSnapshotState, refuseUnfinishedRestore } from "./offline/restore-directory.ts";
 export { DEFAULT_PACE, type Pace } from "./replica/options.ts";
 export { refuseQuarantined } from "./replica/quarantine.ts";
 export { formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";

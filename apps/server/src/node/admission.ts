@@ -2,13 +2,12 @@
  * Starts a node's threads, and decides what a node without a cluster does first: it restores a backup, founds a cluster,
  * or joins one. A node that must join waits until it is admitted, and meanwhile cannot be initialised.
  */
-import { NodeIdentity } from "@strongroom/cluster/node";
 import { asError, StrongroomError, sleep } from "@strongroom/runtime";
 import { notifyReady } from "@strongroom/runtime/service-manager";
 import type { ServerConfig } from "../config/index.ts";
 import { foundsCluster, joinTokenIn, type NodeSettings } from "../settings/settings.ts";
 import { initialisedPeer } from "./initialised-peer.ts";
-import { RetryJoin, type RetryJoinParts } from "./retry-join.ts";
+import { hasCluster, RetryJoin, type RetryJoinParts } from "./retry-join.ts";
 import { NotAdmittedError, Supervisor, type SupervisorParts } from "./supervisor.ts";
 import { WaitingListener } from "./waiting-listener.ts";
 
@@ -55,7 +54,7 @@ export class Admission {
     try {
       await this.#restore();
       const { joinToken, joinFile } = this.#settings;
-      if (joinToken !== undefined || this.#isMember()) return await startWith(joinToken);
+      if (joinToken !== undefined || this.#hasCluster()) return await startWith(joinToken);
       const mustJoin = this.#isFounder ? (await this.#signOfCluster()) !== undefined : joinFile !== undefined;
       const token = (mustJoin ? joinTokenIn(joinFile) : undefined) ?? (await this.#retryJoin.ask());
       return await (mustJoin || token !== undefined ? this.#untilAdmitted(token, startWith) : startWith(undefined));
@@ -73,7 +72,7 @@ export class Admission {
       // The peers may have been down when this node started. With a key service, one of them admits it soon.
       if (!this.#isFounder || this.#settings.seal.keyServices.length > 0) return;
       const peer = await initialisedPeer(this.#settings).catch(() => undefined);
-      if (peer === undefined || this.#isMember()) return;
+      if (peer === undefined || this.#hasCluster()) return;
       throw new ClusterExistsError(
         `${peer} belongs to a cluster. Start this node again: it then waits for a join token.`,
       );
@@ -93,7 +92,7 @@ export class Admission {
         "not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it",
       );
     }
-    if (!this.#isMember()) await this.#listener.open("this node is restoring a backup");
+    if (!this.#hasCluster()) await this.#listener.open("this node is restoring a backup");
     const { restoreAtStart } = await import("./restore-at-start.ts");
     await restoreAtStart(restore, this.#settings, this.#parts);
   }
@@ -147,7 +146,7 @@ export class Admission {
     for (let ms = 0; ms < pauseMs && joinTokenIn(joinFile) === before; ms += POLL_MS) await sleep(timers, POLL_MS);
   }
 
-  #isMember(): boolean {
-    return NodeIdentity.open(this.#settings.dataDirectory).membership !== undefined;
+  #hasCluster(): boolean {
+    return hasCluster(this.#settings.dataDirectory);
   }
 }

@@ -4,7 +4,7 @@
  * others meanwhile.
  */
 import { readFileSync } from "node:fs";
-import { NodeIdentity } from "@strongroom/cluster/node";
+import { hasSnapshotState, NodeIdentity } from "@strongroom/cluster/node";
 import { asError, type Clock, type Entropy, type Logger, type Timers } from "@strongroom/runtime";
 import { type JoinLeader, requestJoinToken } from "@strongroom/seal";
 import type { PemSource, RetryJoinConfig } from "../config/index.ts";
@@ -36,7 +36,7 @@ export class RetryJoin {
   /** True if this node may join: it has no cluster yet, neither another one nor its own. */
   get isPossible(): boolean {
     const { retryJoin, joinToken, dataDirectory } = this.#settings;
-    return retryJoin.length > 0 && joinToken === undefined && NodeIdentity.open(dataDirectory).membership === undefined;
+    return retryJoin.length > 0 && joinToken === undefined && !hasCluster(dataDirectory);
   }
 
   /** Asks each member once. Without a key service, no member can admit this node. */
@@ -87,6 +87,11 @@ export class RetryJoin {
     this.#reasons.set(address, reason);
     this.#parts.logger.info("a member did not admit this node; trying again", { address, reason });
   }
+}
+
+/** True if the node is a member, or was restored. It then joins no cluster, and waits for no join token. */
+export function hasCluster(dataDirectory: string): boolean {
+  return NodeIdentity.open(dataDirectory).membership !== undefined || hasSnapshotState(dataDirectory);
 }
 
 /** Reads the files each time, since they may appear or change. */

@@ -1,10 +1,10 @@
 /** The certificates of a node's listeners: read from the configured files, or created by the node itself. */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { createSecureContext, getCACertificates } from "node:tls";
-import { certificateSource, isWildcardHost, readNodeCertificate } from "@strongroom/cluster/node";
+import { certificateSource, hasSnapshotState, isWildcardHost, readNodeCertificate } from "@strongroom/cluster/node";
 import { asError, type Clock, type Entropy } from "@strongroom/runtime";
 import { type PemKind, plainPem, type ReadBlock, readPem } from "@strongroom/x509/pem";
 import type { ListenerConfig, ServerConfig, TlsFilesConfig } from "../config/index.ts";
@@ -48,8 +48,7 @@ export function generatedCaFingerprint(config: ServerConfig, world: World): stri
 export function endOfGeneratedCa({ storage }: ServerConfig, hasJoinToken: boolean): string | undefined {
   if (certificateSource(storage.path) !== "founding") return undefined;
   if (hasJoinToken) return "it has joined a cluster";
-  // Only a snapshot brings a state whose index is above 0.
-  if (readdirSync(storage.path).some((name) => /^state-[1-9]/.test(name))) return "it is unsealed";
+  if (hasSnapshotState(storage.path)) return "it is unsealed";
   return storage.retryJoin.length > 0 ? "it has joined a cluster" : undefined;
 }
 

@@ -6,7 +6,13 @@
  * next check.
  */
 import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
-import { LeadershipLostError, localRow, NotCommittedError, type ReplicatedStore, runTransaction } from "@strongroom/storage";
+import {
+  LeadershipLostError,
+  localRow,
+  NotCommittedError,
+  type ReplicatedStore,
+  runTransaction,
+} from "@strongroom/storage";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { CommandSigner } from "../state/authenticator.ts";

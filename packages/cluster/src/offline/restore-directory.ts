@@ -83,6 +83,14 @@ export function endRestore(directory: string): void {
   syncDirectory(directory);
 }
 
+/**
+ * True if a snapshot has brought the directory's state; no other state begins above index 0. A restored node has its
+ * cluster from then on, although it gets its membership only when it is first unsealed.
+ */
+export function hasSnapshotState(directory: string): boolean {
+  return existsSync(directory) && readdirSync(directory).some((name) => /^state-[1-9]\d*-\d+$/.test(name));
+}
+
 /** Guards the start of a node. Throws `RestoreDirectoryError` if a restore into this directory was not completed. */
 export function refuseUnfinishedRestore(directory: string): void {
   if (!existsSync(join(directory, MARKER))) return;
