@@ -24,9 +24,12 @@ chmod +x "$dir/shell"
 mkdir -p "$dir/data"
 own nobody
 cd "$dir"
-become nobody "$bin/weed" server -dir="$dir/data" -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false \
+# After SIGTERM the server takes up to 30 s to end, so this shell stays and kills it. The kernel does so if the shell is killed.
+become nobody setpriv --pdeathsig KILL "$bin/weed" server -dir="$dir/data" -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false \
   -master.port="${ports[0]}" -master.port.grpc="${ports[1]}" -master.volumeSizeLimitMB=1024 \
   -volume.port="${ports[2]}" -volume.port.grpc="${ports[3]}" -volume.max=200 -volume.preStopSeconds=0 \
   -volume.minFreeSpace=0 -filer.port="${ports[4]}" -filer.port.grpc="${ports[5]}" -filer.localSocket="$dir/filer.sock" \
   -s3 -s3.config="$dir/s3.json" -s3.port="$port" -s3.port.grpc="${ports[6]}" -s3.port.iceberg=0 \
-  -s3.localSocket="$dir/s3.sock" "${options[@]}"
+  -s3.localSocket="$dir/s3.sock" "${options[@]}" &
+trap 'kill -KILL $!; wait' TERM INT
+wait $!
