@@ -14,6 +14,11 @@ import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
 const DIRECTORY = "core/import-record/";
 const ROW = new JsonRow<{ readonly content: string }>("a part of the record of imports", { version: 1 });
+/** A transaction cannot delete what it has listed, so one row has the names of the parts. */
+const NAMES_PATH = "core/import-record-parts";
+const NAMES = new JsonRow<{ readonly names: readonly string[] }>("the parts of the record of imports", { version: 1 });
+/** A source has up to 256 parts. */
+const MAX_PARTS = 16_384;
 const PART_NAME = /^[\w-]{1,64}$/;
 
 export function importRecordPaths({ namespaceKeys }: CoreServices): readonly SystemPath[] {
@@ -28,18 +33,19 @@ export function importRecordPaths({ namespaceKeys }: CoreServices): readonly Sys
       operations: {
         update: {
           summary: "List the parts of the record of imports, or return one.",
-          handler: async ({ transaction }, fields) => {
+          handler: ({ transaction }, fields) => {
             const part = fields.get("part");
-            if (!part) return { kind: "data", data: { parts: await rows(transaction).list(DIRECTORY) } };
+            if (!part) return { kind: "data", data: { parts: namesIn(rows(transaction)) } };
             const bytes = rows(transaction).get(pathOf(part));
             return { kind: "data", data: { content: bytes === undefined ? "" : ROW.decode(bytes).content } };
           },
         },
         delete: {
           summary: "Delete the record of imports.",
-          handler: async ({ transaction }) => {
+          handler: ({ transaction }) => {
             const view = rows(transaction);
-            for (const part of await view.list(DIRECTORY)) view.delete(pathOf(part));
+            for (const part of namesIn(view)) view.delete(pathOf(part));
+            view.delete(NAMES_PATH);
             return { kind: "empty" };
           },
         },
@@ -63,7 +69,7 @@ export function importRecordPaths({ namespaceKeys }: CoreServices): readonly Sys
             if (clusterVersionOf(transaction) < IMPORT_RECORD) {
               throw refused("a member of the cluster runs an older version without this record: upgrade it first");
             }
-            rows(transaction).put(pathOf(fields.get("part") ?? ""), ROW.encode({ content: fields.get("content") }));
+            putPart(rows(transaction), { part: fields.get("part") ?? "", content: fields.get("content") });
             return { kind: "empty" };
           },
         },
@@ -72,6 +78,21 @@ export function importRecordPaths({ namespaceKeys }: CoreServices): readonly Sys
       description: "The server stores the content without interpreting it.",
     }),
   ];
+}
+
+function namesIn(view: BarrierView): readonly string[] {
+  const bytes = view.get(NAMES_PATH);
+  return bytes === undefined ? [] : NAMES.decode(bytes).names;
+}
+
+function putPart(view: BarrierView, { part, content }: { readonly part: string; readonly content: string }): void {
+  const path = pathOf(part);
+  const names = namesIn(view);
+  if (!names.includes(part)) {
+    if (names.length >= MAX_PARTS) throw refused(`the record of imports has ${MAX_PARTS} parts: delete it first`);
+    view.put(NAMES_PATH, NAMES.encode({ names: [...names, part] }));
+  }
+  view.put(path, ROW.encode({ content }));
 }
 
 function pathOf(part: string): string {
