@@ -8,9 +8,9 @@ import { present } from "@strongroom/runtime";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { NAMESPACE, Release } from "./helm-release.ts";
-import { callPlugin } from "./kubernetes-clients.ts";
+import { callPlugin, runKubeseal } from "./kubernetes-clients.ts";
 import type { Pod, PodProcess } from "./pod-processes.ts";
-import { podTunnel } from "./pod-tunnel.ts";
+import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
 import { portBlock } from "./port-block.ts";
 
 const VALUES = [
@@ -298,6 +298,43 @@ describe("the controller", () => {
     const args = ["-jwt-file=/var/run/secrets/kubernetes.io/serviceaccount/token"];
     controller = await release.startPart("controller", { listen: `127.0.0.1:${port}`, args });
     await passes(controller, "readinessProbe");
+  });
+
+  it("opens what kubeseal seals through the chart's Service, for an account without roles", async () => {
+    const status = {
+      podIP: POD_ADDRESS,
+      podIPs: [{ ip: POD_ADDRESS }],
+      conditions: [{ type: "Ready", status: "True" }],
+    };
+    const { name } = controller.pod.metadata;
+    // Only a scheduled pod becomes an endpoint.
+    const body = { metadata: { name }, target: { name: "node" } };
+    await plane.api.call({
+      method: "POST",
+      path: ["api", "v1", "namespaces", NAMESPACE, "pods", name, "binding"],
+      body,
+    });
+    await plane.kubectl([
+      "patch",
+      "pod",
+      name,
+      "-n",
+      NAMESPACE,
+      "--subresource=status",
+      "--patch",
+      JSON.stringify({ status }),
+    ]);
+    const kubeconfig = await plane.kubeconfigOf({ namespace: "shop", name: "web" });
+    const flag = /Run kubeseal with (\S+)\./.exec(installed)?.[1] ?? "";
+    const kubeseal = (args: readonly string[], input?: object | string) =>
+      runKubeseal(kubeconfig, [flag, ...args], input);
+    await eventually(() => kubeseal(["--fetch-cert"]));
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "sealed" }, stringData: { a: "b" } };
+    const sealed = await kubeseal(["--re-encrypt"], await kubeseal([], secret));
+    expect(await kubeseal(["--validate"], sealed)).toBe("");
+    await plane.kubectl(["apply", "-n", "shop", "-f", "-"], sealed);
+    await plane.kubectl(["wait", "--for=condition=Synced", "--timeout=60s", "-n", "shop", "sealedsecret/sealed"]);
+    expect(await release.object("secret/sealed", "-n", "shop")).toMatchObject({ data: { a: btoa("b") } });
   });
 
   it("keeps a Secret current and restarts a workload, with the permissions of its service account", async () => {
