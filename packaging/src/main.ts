@@ -4,11 +4,11 @@ import { resolve } from "node:path";
 import { ARCHITECTURES, archive } from "./archive.ts";
 import { bundle } from "./bundle.ts";
 import { writeChecksums } from "./checksums.ts";
-import { clientPackage } from "./client-package.ts";
 import { commandPackage } from "./command-package.ts";
 import { debianPackage } from "./debian.ts";
+import { LIBRARIES, libraryPackage } from "./library-package.ts";
 
-const PARTS = ["bundle", "client", "npm", "x64", "arm64"] as const;
+const PARTS = ["bundle", "client", "audit", "npm", "x64", "arm64"] as const;
 
 const root = resolve(import.meta.dirname, "../..");
 const release = resolve(root, "dist");
@@ -18,8 +18,9 @@ const unknown = given.find((part) => !PARTS.some((known) => known === part));
 if (unknown === undefined) {
   const parts = new Set(given.length === 0 ? PARTS : given);
   mkdirSync(release, { recursive: true });
-  if (parts.has("client")) await clientPackage(root, release);
-  if (parts.size > 1 || !parts.has("client")) await bundle(root);
+  const libraries = LIBRARIES.filter(({ workspace }) => parts.has(workspace));
+  for (const library of libraries) await libraryPackage(root, release, library);
+  if (parts.size > libraries.length) await bundle(root);
   if (parts.has("npm") || ARCHITECTURES.some((each) => parts.has(each))) {
     const files = commandPackage(root, release);
     for (const architecture of ARCHITECTURES) {

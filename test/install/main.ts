@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { tryClient, tryDrivers, trySecrets, tryTour } from "./trials.ts";
+import { tryAuditor, tryClient, tryDrivers, trySecrets, tryTour } from "./trials.ts";
 import { type Installation, WAYS, type Way } from "./ways.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -27,6 +27,7 @@ async function run(name: string, install: Way): Promise<void> {
     await trySecrets(command, home, async (address) => {
       if (name === "tarball") await tryDrivers(command, home, address);
       if (name === "tarball") await tryClient(root, folder, address);
+      if (name === "tarball") await tryAuditor(root, { command, home, address });
     });
     await tryTour(command, home);
     const seconds = [installed - start, performance.now() - installed].map((ms) => (ms / 1000).toFixed(0));

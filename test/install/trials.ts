@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { eventually } from "@strongroom/runtime/testing";
@@ -92,6 +92,28 @@ export async function tryClient(root: string, folder: string, address: string): 
     client.close();`,
   );
   assert.equal(await run("node", [script], { cwd: folder, env: environment(join(folder, "home"), address) }), "alice");
+}
+
+/** Installs the audit package alone, checks the types of the example in its README, and runs it on a device's file. */
+export async function tryAuditor(
+  root: string,
+  { command, home, address }: { readonly command: string; readonly home: string; readonly address: string },
+): Promise<void> {
+  const cwd = join(home, "auditor");
+  const env = environment(home, address);
+  await mkdir(cwd);
+  await writeFile(join(cwd, "package.json"), "{}");
+  await run("npm", ["install", "--offline", await released(root, /^strongroom-audit-.*\.tgz$/)], { cwd });
+  const readme = await readFile(join(cwd, "node_modules/@strongroom/audit/README.md"), "utf8");
+  await writeFile(join(cwd, "check.mjs"), /```js\n(.*?)```/s.exec(readme)?.[1] ?? "");
+  const types = ["--typeRoots", join(root, "node_modules/@types"), "--types", "node", "--module", "nodenext"];
+  await run(join(root, "node_modules/.bin/tsc"), ["--noEmit", "--strict", "--checkJs", ...types, "check.mjs"], { cwd });
+  await run(command, ["audit", "enable", "file", `file_path=${join(cwd, "audit.log")}`], { env });
+  await run(command, ["kv", "get", "secret/app"], { env });
+  await eventually(async () => {
+    await writeFile(join(cwd, "heads.json"), await run(command, ["audit", "heads"], { env }));
+    assert.match(await run("node", ["check.mjs"], { cwd }), /0 problems, [1-9]\d* signatures.*secret\/data\/app/s);
+  });
 }
 
 /** Starts three nodes, kills the leader and checks that no write is lost. */

@@ -2,13 +2,15 @@
  * `npm run check:upgrade -- COMMIT`: starts three nodes of an earlier release from git's history, stores data, and
  * replaces one node after another with this checkout. Every node must serve all data after each step.
  */
-import { match } from "node:assert";
+import { deepEqual, match, ok } from "node:assert";
 import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseHeads, verifyAudit } from "@strongroom/audit/auditor";
 import { LocalCluster } from "@strongroom/cli";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
+import { eventually } from "@strongroom/runtime/testing";
 import { run } from "../install/command.ts";
 import { apiOf } from "./api.ts";
 import { storeData } from "./stored-data.ts";
@@ -58,6 +60,8 @@ try {
   await verify(`cluster version ${SUPPORTED_VERSION}`);
   for (const data of stored) await data.consume(1);
   process.stdout.write("✓ old response unwrapped, old tokens revoked\n");
+  for (const { index } of cluster.nodes) await eventually(() => verifyAuditStreams(index), { timeoutMs: 30_000 });
+  process.stdout.write("✓ audit streams of both releases verified\n");
 } finally {
   await cluster.close();
   await rm(folder, { recursive: true, force: true });
@@ -82,6 +86,16 @@ async function replace(node: number, checkout: string): Promise<void> {
   await launchFrom(checkout);
   await cluster.restart(node);
   await cluster.openNode(node);
+}
+
+/** Fails until the node has signed its stream and committed a head. */
+async function verifyAuditStreams(node: number): Promise<void> {
+  const { json } = await cluster.request(node, { method: "GET", path: "sys/audit-heads" });
+  const heads = parseHeads(JSON.stringify(json?.data));
+  const { id = "", dataDir = "" } = cluster.nodes[node] ?? {};
+  const { problems, signed } = verifyAudit([join(dataDir, "audit")], { heads, nodes: [id] });
+  deepEqual(problems, []);
+  ok((signed?.signatures ?? 0) > 0);
 }
 
 async function clusterVersion(): Promise<number> {

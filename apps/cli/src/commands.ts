@@ -109,6 +109,10 @@ export const COMMANDS: Commands = {
     summary: "Enable an audit device",
     load: async () => (await import("./commands/audit/enable.ts")).auditEnable,
   },
+  "audit heads": {
+    summary: "Export the audit key and stream heads",
+    load: async () => (await import("./commands/audit/heads.ts")).auditHeads,
+  },
   "audit list": {
     summary: "List audit devices",
     load: async () => (await import("./commands/audit/list.ts")).auditList,

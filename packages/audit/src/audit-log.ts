@@ -12,8 +12,9 @@ import { authJson, type EncodedAuth, encodeAuth, requestJson, responseJson } fro
 import { quote } from "./record/quote.ts";
 import type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse } from "./record/types.ts";
 import { RefusalMeter } from "./refusals.ts";
-import type { AuditSalt } from "./salt.ts";
-import type { ControlEvent } from "./stream/control-record.ts";
+import type { AuditSalt, SaltSource } from "./salt.ts";
+import { headSigner } from "./signing/signature.ts";
+import type { ControlEvent, StreamEnd } from "./stream/control-record.ts";
 import type { AuditDisk } from "./stream/disk.ts";
 import { StreamWriter } from "./stream/stream-writer.ts";
 
@@ -29,6 +30,8 @@ export interface AuditLogOptions {
 export interface AuditLogParts {
   readonly disk: AuditDisk;
   readonly salt: AuditSalt;
+  /** The source of the key that signs the stream. Without it the stream is not signed. */
+  readonly keys?: SaltSource | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly entropy: Entropy;
@@ -62,18 +65,20 @@ export interface Refusal {
 const MIB = 1024 * 1024;
 const HOUR_MS = 3_600_000;
 const RETRY_MS = 100;
-const REFUSAL_INTERVAL_MS = 1000;
+/** The interval of the counts of refusals, and of signatures. */
+const TICK_MS = 1000;
 
 export class AuditLog {
   readonly #writer: StreamWriter;
   readonly #salt: AuditSalt;
+  readonly #keys: SaltSource | undefined;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #logger: Logger;
   readonly #fsync: boolean;
   readonly #refusals = new RefusalMeter();
   readonly #metrics: AuditLogMetrics;
-  readonly #stopRefusals: () => void;
+  readonly #stopTicks: () => void;
   #auths = new WeakMap<object, EncodedAuth>();
   #authsSealed = false;
   #clearAccessors = false;
@@ -100,12 +105,40 @@ export class AuditLog {
       parts,
     );
     this.#salt = parts.salt;
+    this.#keys = parts.keys;
     this.#clock = parts.clock;
     this.#timers = timers;
     this.#logger = parts.logger;
     this.#fsync = options.fsync ?? false;
     this.#metrics = auditLogMetrics(metrics);
-    this.#stopRefusals = timers.every(REFUSAL_INTERVAL_MS, () => this.#writeRefusals());
+    this.#stopTicks = timers.every(TICK_MS, () => {
+      this.#writeRefusals();
+      this.sign();
+    });
+  }
+
+  /** The last written record of the stream. */
+  get head(): StreamEnd | undefined {
+    return this.#writer.head;
+  }
+
+  /** Resolves when the written records would survive a power failure. Rejects with the disk's error. */
+  sync(): Promise<void> {
+    return this.#writer.sync();
+  }
+
+  /** Signs the stream if it has grown since its last signature. A sealed node does so after its unseal. */
+  sign(): void {
+    if (this.#keys === undefined || this.#failed !== undefined || !this.#writer.unsigned) return;
+    try {
+      const signer = headSigner(this.#keys);
+      if (signer === undefined) return;
+      this.#writer.add(signer);
+      this.recorded().catch(() => undefined);
+    } catch (error) {
+      // Another thread can seal the node at any moment.
+      if (!this.#keys.sealed) this.#logger.warn("the audit stream could not be signed", { error: asError(error) });
+    }
   }
 
   /** Whether accessors are recorded in clear, because a device requires it. */
@@ -222,8 +255,9 @@ export class AuditLog {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    this.#stopRefusals();
+    this.#stopTicks();
     this.#writeRefusals();
+    this.sign();
     await this.recorded().catch(() => undefined);
     try {
       this.#writer.end();

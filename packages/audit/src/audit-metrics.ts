@@ -55,3 +55,10 @@ export function auditDeviceMetrics(metrics: Metrics): AuditDeviceMetrics {
     ),
   };
 }
+
+export function failedHeadCommits(metrics: Metrics): Counter {
+  return metrics.counter(
+    "strongroom_audit_head_commit_failures",
+    "Failed attempts to commit the heads of audit streams.",
+  );
+}

@@ -6,7 +6,7 @@ import { segmentsOf } from "./stream/names.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 const LINE_BREAK = 0x0a;
-const MAX_LINE_BYTES = 16 * 1024 * 1024;
+export const MAX_LINE_BYTES: number = 16 * 1024 * 1024;
 const RECORD_START = Buffer.from('{"time":"');
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b]);
 
@@ -81,4 +81,14 @@ function firstBytes(file: string): Buffer {
 function refuseCompressed(file: string, start: Buffer): void {
   if (!start.subarray(0, GZIP_MAGIC.length).equals(GZIP_MAGIC)) return;
   throw new CompressedFileError(`${file} is compressed: decompress it first, for example with gunzip`);
+}
+
+/** Returns undefined unless `text` is a JSON object. */
+export function parseRecord(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const record: unknown = JSON.parse(text);
+    return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
+  } catch {
+    return undefined;
+  }
 }

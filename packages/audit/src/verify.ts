@@ -1,52 +1,14 @@
 /**
  * Checks streams without any key: every line is a record, each refers to the previous one by its hash, no number is
  * missing or repeated, and streams ended where later ones say. Accepts a node's own segments and the files of file
- * devices, which mix the streams of several workers. Memory is constant.
+ * devices, which mix the streams of several workers. Memory is constant. `verify-signed.ts` adds the checks
+ * that need the cluster's keys and heads.
  */
 import { lineHash, NO_RECORD, type ParsedLink, parseLink } from "./stream/chain.ts";
 import { addPiece, remember, type StreamPiece } from "./stream-pieces.ts";
-import { auditFilesOf, type LineReader, readLines } from "./verify-files.ts";
-
-export interface VerifiedStream {
-  readonly stream: string;
-  readonly firstSeq: number;
-  readonly lastSeq: number;
-  /** SHA-256 of the last record. */
-  readonly head: string;
-  /** `closed` or `recovered`, as the last record says. `open`: there is no last record, so the tail may be missing. */
-  readonly end: "closed" | "recovered" | "open";
-}
-
-export interface AuditProblem {
-  readonly file: string;
-  /** The number of the line, from 1, or 0 for the file as a whole. */
-  readonly line: number;
-  /**
-   * `unreadable`: not a record. `broken`: the previous record was changed or replaced. `missing`: numbers are skipped.
-   * `order`: a number is repeated. `torn`: an incomplete last line. `truncated`: the stream continued beyond this
-   * point.
-   */
-  readonly kind: "unreadable" | "broken" | "missing" | "order" | "torn" | "truncated";
-  readonly stream: string;
-  readonly seq: number;
-  readonly message: string;
-}
-
-export interface VerifyReport {
-  readonly records: number;
-  /** Identical repeated records, which a device received again after a crash. */
-  readonly repeated: number;
-  /** Records that a device received in another form. Their position is checked, but not their content. */
-  readonly altered: number;
-  /** Records that were deleted before a device had received them, as the stream itself says. */
-  readonly dropped: number;
-  /** Streams that a later one names and that are absent although older ones exist: deleted, or in a missing file. */
-  readonly absent: readonly string[];
-  readonly streams: readonly VerifiedStream[];
-  /** The problems that were found, at most a hundred. `problemCount` has the total. */
-  readonly problems: readonly AuditProblem[];
-  readonly problemCount: number;
-}
+import { auditFilesOf, type LineReader, parseRecord, readLines } from "./verify-files.ts";
+import type { AuditProblem, VerifyOptions, VerifyReport } from "./verify-report.ts";
+import { SignedCheck, type Statement } from "./verify-signed.ts";
 
 const KEPT_PROBLEMS = 100;
 
@@ -55,7 +17,12 @@ const KEPT_PROBLEMS = 100;
  * Throws Node's error for unreadable files.
  */
 export function verifyStream(...paths: readonly string[]): VerifyReport {
-  const verifier = new Verifier();
+  return verifyAudit(paths);
+}
+
+/** Works like `verifyStream`, and with `options.heads` also checks the signatures and that nothing is missing. */
+export function verifyAudit(paths: readonly string[], options: VerifyOptions = {}): VerifyReport {
+  const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
   for (const file of new Set(paths.flatMap(auditFilesOf))) {
     readLines(file, verifier);
     verifier.endFile();
@@ -75,7 +42,7 @@ class Verifier implements LineReader {
   /** Pieces of earlier files. */
   readonly #streams = new Map<string, readonly StreamPiece[]>();
   readonly #gaps: (Range & AuditProblem)[] = [];
-  readonly #drops: Range[] = [];
+  readonly #drops: (Range & Pick<Statement, "by">)[] = [];
   readonly #claims: {
     readonly stream: string;
     readonly seq: number;
@@ -89,6 +56,11 @@ class Verifier implements LineReader {
   #altered = 0;
   readonly #problems: AuditProblem[] = [];
   #problemCount = 0;
+  readonly #signed: SignedCheck | undefined;
+
+  constructor(signed: SignedCheck | undefined) {
+    this.#signed = signed;
+  }
 
   line(file: string, line: number, bytes: Uint8Array): void {
     if (bytes.length === 0) return;
@@ -107,9 +79,11 @@ class Verifier implements LineReader {
     const hash = link.original ?? lineHash(bytes);
     const state = this.#inFile.get(link.stream);
     const at = problem({ file, line, kind: "broken", stream: link.stream, seq: link.seq, message: "" });
+    this.#signed?.record(text, record, link, hash, at);
     if (state === undefined) this.#first(link, hash, at);
     else if (!this.#next(state, link, hash, at)) return;
-    this.#control(record, link.stream, at);
+    // The content of a converted record is not covered by the chain.
+    if (link.original === undefined) this.#control(record, link.stream, at);
   }
 
   torn(file: string, line: number, bytes: number): void {
@@ -147,9 +121,15 @@ class Verifier implements LineReader {
       }
     }
     for (const { stream, seq, hash, at } of this.#claims) this.#checkClaim(stream, seq, hash, at);
+    this.#signed?.confirmEnds(
+      this.#claims
+        .filter(({ stream, seq, hash }) => this.#streams.get(stream)?.at(-1)?.recent.get(seq) === hash)
+        .map(({ stream, seq, at }) => ({ by: at, stream, seq })),
+    );
+    const drops = this.#drops.filter((drop) => this.#signed?.believes(drop) ?? true);
     let dropped = 0;
     for (const gap of this.#gaps) {
-      const explained = this.#drops.some(
+      const explained = drops.some(
         (drop) => drop.stream === gap.stream && drop.fromSeq <= gap.fromSeq && drop.toSeq >= gap.toSeq,
       );
       if (explained) dropped += gap.toSeq - gap.fromSeq + 1;
@@ -160,6 +140,7 @@ class Verifier implements LineReader {
       if (last === undefined) return [];
       return [{ stream, firstSeq: pieces[0]?.firstSeq ?? 0, lastSeq: last.lastSeq, head: last.head, end: last.end }];
     });
+    const signed = this.#signed?.finish((found) => this.#report(found));
     return {
       records: this.#records,
       repeated: this.#repeated,
@@ -169,6 +150,7 @@ class Verifier implements LineReader {
       streams,
       problems: this.#problems,
       problemCount: this.#problemCount,
+      ...(signed && { signed }),
     };
   }
 
@@ -242,8 +224,8 @@ class Verifier implements LineReader {
       state.end = record["reason"] === "recovered" ? "recovered" : "closed";
     }
     if (record["event"] === "dropped") {
-      const { stream: from, from_seq: fromSeq, to_seq: toSeq } = record["dropped"] as Record<string, unknown>;
-      this.#drops.push({ stream: String(from), fromSeq: Number(fromSeq), toSeq: Number(toSeq) });
+      const { stream: from, from_seq: fromSeq, to_seq: toSeq } = (record["dropped"] ?? {}) as Record<string, unknown>;
+      this.#drops.push({ by: at, stream: String(from), fromSeq: Number(fromSeq), toSeq: Number(toSeq) });
     }
     if (record["event"] === "start" && Array.isArray(record["after"])) {
       for (const end of record["after"] as Record<string, unknown>[]) {
@@ -262,7 +244,7 @@ class Verifier implements LineReader {
     if (state.lastSeq < seq) {
       const message = `the stream ends with record ${state.lastSeq}, but according to a later stream it ended with record ${seq}`;
       this.#report({ ...named, kind: "truncated", message });
-    } else if ((state.recent.get(seq) ?? hash) !== hash) {
+    } else if ((state.recent.get(seq) ?? hash) !== hash && this.#signed?.isRecoveredCopy(stream, seq) !== true) {
       this.#report({
         ...named,
         kind: "broken",
@@ -304,13 +286,4 @@ function problem(
   parts: Pick<AuditProblem, "file" | "line" | "kind" | "message"> & Partial<AuditProblem>,
 ): AuditProblem {
   return { stream: "", seq: 0, ...parts };
-}
-
-function parseRecord(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const record: unknown = JSON.parse(text);
-    return typeof record === "object" && record !== null ? (record as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -3,6 +3,7 @@
  * `Core.handle`; `SealGate` and `ClusterView` are core's interfaces to the process around it.
  */
 
+export { AuditHeadWriter } from "./audit/audit-heads.ts";
 export type { IncomingRequest } from "./audit/audit-trail.ts";
 export type { ConfiguredAuditDevice } from "./audit/configured-devices.ts";
 export { Drill, type DrillReport } from "./backup/drill.ts";

@@ -96,7 +96,7 @@ export class WorkerHost {
       logger,
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
-    const audit = openAudit({ ...parts, barrier });
+    const audit = openAudit({ ...parts, barrier, store });
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
     const core: Core = Core.open({

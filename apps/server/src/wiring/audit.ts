@@ -10,12 +10,13 @@ import {
   AuditSalt,
   DEVICE_STATUS_FILE,
   type DeviceStatus,
+  HeadKeeper,
   NodeAuditDisk,
   probeDevice,
   recoverStreams,
 } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
-import type { AuditDevicesView, Core } from "@strongroom/core";
+import { type AuditDevicesView, AuditHeadWriter, type Core } from "@strongroom/core";
 import {
   asError,
   type Clock,
@@ -38,6 +39,7 @@ interface WorkerAuditParts {
   readonly settings: NodeSettings;
   readonly index: number;
   readonly barrier: Barrier;
+  readonly store: ReplicatedStore & { readonly nodeId: number };
   readonly clock: Clock;
   readonly timers: Timers;
   readonly entropy: Entropy;
@@ -116,10 +118,21 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
       segmentAgeMs: audit.segmentAgeMs,
       fsync: audit.fsync,
     },
-    { disk, salt, clock, timers, entropy, logger, metrics },
+    { disk, salt, keys: barrier, clock, timers, entropy, logger, metrics },
   );
   const own = [dataDirectory, audit.directory].map((directory) => realpathSync(directory));
   let devices: AuditDevices | undefined;
+  const writer = new AuditHeadWriter({ id: parts.store.nodeId, name: settings.name }, parts);
+  const heads = new HeadKeeper({
+    log,
+    node: parts.index === 0 ? { disk, deviceMarks: () => devices?.marks() ?? [] } : undefined,
+    canCommit: () => writer.canCommit(),
+    commit: (updates, signal) => writer.commit(updates, signal),
+    timers,
+    logger,
+    metrics,
+  });
+  heads.start();
   return {
     log,
     disk,
@@ -138,6 +151,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
         metrics,
         stdout: writeOut,
         record: (event) => log.control(event),
+        keys: barrier,
       });
       devices = running;
       running.start();
@@ -161,7 +175,9 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
       };
     },
     reopenDevices: () => devices?.reopen(),
-    close: () => log.close(),
+    close: async () => {
+      await Promise.all([heads.close(), log.close()]);
+    },
   };
 }
 

@@ -16,7 +16,8 @@ import { type AuditDeviceMetrics, auditDeviceMetrics } from "../audit-metrics.ts
 import type { DeviceConfig } from "../devices/device.ts";
 import { type DeviceWorld, openDevice } from "../devices/open-device.ts";
 import { parseDevice } from "../devices/options.ts";
-import type { AuditSalt } from "../salt.ts";
+import type { AuditSalt, SaltSource } from "../salt.ts";
+import type { HeadUpdate } from "../signing/head-update.ts";
 import type { ControlEvent } from "../stream/control-record.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { DeviceConsumer, type DeviceStatus } from "./device-consumer.ts";
@@ -40,6 +41,8 @@ export interface AuditDevicesParts {
   readonly stdout: (bytes: Uint8Array) => Promise<void>;
   /** Adds a record to this worker's own stream. */
   readonly record: (event: ControlEvent) => void;
+  /** The source of the key that signs expiry markers. */
+  readonly keys?: SaltSource;
 }
 
 interface Running {
@@ -47,6 +50,8 @@ interface Running {
   /** Undefined for a device that this node cannot have; `error` gives the reason. */
   readonly consumer: DeviceConsumer | undefined;
   readonly error: string;
+  /** True if the device's options make this or other devices receive records in another form. */
+  readonly converts?: boolean;
 }
 
 export const DEVICE_STATUS_FILE = "devices.json";
@@ -107,6 +112,18 @@ export class AuditDevices {
     );
   }
 
+  /** Returns the last record of each stream that each device has received since the node's start. */
+  marks(): readonly HeadUpdate[] {
+    const running = [...this.#running.values()];
+    const converts = running.some((one) => one.converts === true);
+    return running.flatMap(({ config, consumer }) =>
+      (consumer?.received ?? []).map(({ stream, ...mark }) => {
+        const alters = converts || consumer?.hasAltered === true;
+        return { stream, device: { device: config.path, file: config.options["file_path"] ?? "", ...mark, alters } };
+      }),
+    );
+  }
+
   /** Idempotent. */
   async close(): Promise<void> {
     for (const cancel of this.#cancels.splice(0)) cancel();
@@ -138,7 +155,8 @@ export class AuditDevices {
       const rewriter = new Rewriter({ hmacAccessor, elideListResponses, maxLineBytes: device.maxLineBytes }, salt);
       const consumer = new DeviceConsumer({ config, device, rewriter, disk, clock, timers, logger });
       consumer.start();
-      return { config, consumer, error: "" };
+      const converts = elideListResponses || !hmacAccessor || Number.isFinite(device.maxLineBytes);
+      return { config, consumer, error: "", converts };
     } catch (error) {
       logger.warn("an audit device cannot be used on this node", { device: config.path, error: asError(error) });
       return { config, consumer: undefined, error: asError(error).message };
@@ -170,10 +188,10 @@ export class AuditDevices {
 
   #retain(): void {
     if (!this.#configured) return;
-    const { disk, clock, record, logger } = this.#parts;
+    const { disk, clock, record, keys, logger } = this.#parts;
     const consumers = [...this.#running.values()].map(({ consumer, config }) => consumer ?? waiting(config));
     try {
-      const lost = enforceRetention(this.#options, { disk, clock, consumers, record });
+      const lost = enforceRetention(this.#options, { disk, clock, consumers, record, keys });
       if (lost === 0) return;
       this.#metrics.droppedRecords.add(lost);
       logger.error("audit records were deleted before all devices received them", { records: lost });

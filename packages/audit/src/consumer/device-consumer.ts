@@ -5,7 +5,8 @@
  */
 import { asError, type Cancel, type Clock, type Logger, type Timers } from "@strongroom/runtime";
 import type { AuditDevice, DeviceConfig } from "../devices/device.ts";
-import { parseLink } from "../stream/chain.ts";
+import type { DeviceMark, RecordMark } from "../signing/heads.ts";
+import { lineHash, type ParsedLink, parseLink } from "../stream/chain.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentFile } from "../stream/names.ts";
 import { cursorFile, decodeCursor, encodeCursor, type Position } from "./position.ts";
@@ -32,11 +33,21 @@ export interface DeviceConsumerParts {
   readonly logger: Logger;
 }
 
+/** One turn through all streams. Each stream with undelivered records has a batch in it. */
+interface Round {
+  /** The time of the round's oldest record. Once the round has ended, all older ones are known to precede it. */
+  oldest: string | undefined;
+  ended: boolean;
+}
+
+type RoundMark = RecordMark & { readonly round: Round };
+
 const POLL_MS = 50;
 const RETRY_MIN_MS = 200;
 const RETRY_MAX_MS = 10_000;
 const SAVE_MS = 500;
 const CLOSE_MS = 1_000;
+const EPOCH = "1970-01-01T00:00:00.000Z";
 const TIME_AT = '{"time":"'.length;
 const TIME_LENGTH = "2030-01-01T00:00:00.000Z".length;
 
@@ -50,7 +61,15 @@ export class DeviceConsumer {
   #positions: Map<string, Position>;
   /** What the device certainly has, and when it was given the rest. */
   #settled: Map<string, Position>;
-  #unsettled: { readonly atMs: number; readonly stream: string; readonly position: Position }[] = [];
+  #unsettled: {
+    readonly atMs: number;
+    readonly stream: string;
+    readonly position: Position;
+    readonly mark: RoundMark | undefined;
+  }[] = [];
+  readonly #received = new Map<string, RoundMark>();
+  #round: Round = { oldest: undefined, ended: false };
+  #hasAltered = false;
   /** Earlier records do not belong to the device. Undefined once it has a cursor. */
   readonly #since: string;
   #savedMs = 0;
@@ -72,6 +91,18 @@ export class DeviceConsumer {
     this.#positions = new Map(known);
     this.#settled = new Map(known);
     this.#since = new Date(Math.floor(config.enabledMs)).toISOString();
+  }
+
+  /** The last record of each stream that the device has certainly received from this consumer. */
+  get received(): readonly (Pick<DeviceMark, "seq" | "hash" | "time"> & { readonly stream: string })[] {
+    return [...this.#received].map(([stream, { seq, hash, round }]) => {
+      return { stream, seq, hash, time: round.ended ? (round.oldest ?? EPOCH) : EPOCH };
+    });
+  }
+
+  /** True if the device was given a record in another form. */
+  get hasAltered(): boolean {
+    return this.#hasAltered;
   }
 
   start(): void {
@@ -149,14 +180,18 @@ export class DeviceConsumer {
     const batch = await this.#reader.next(this.#positions);
     this.#settle();
     if (batch === undefined) {
+      this.#round.ended = true;
+      this.#round = { oldest: undefined, ended: false };
       this.#forgetGone();
       return false;
     }
     const { lines, seq } = this.#linesFor(batch);
+    const time = lines[0] && timeOf(lines[0]);
+    if (time !== undefined && time <= (this.#round.oldest ?? time)) this.#round.oldest = time;
     if (lines.length > 0) await this.#deliver(lines);
     if (this.#error !== "") this.#recovered();
     this.#delivered += lines.length;
-    this.#given(batch.stream, { ...batch.position, seq });
+    this.#given(batch.stream, { ...batch.position, seq }, markOf(lines.at(-1), this.#round));
     return true;
   }
 
@@ -178,27 +213,33 @@ export class DeviceConsumer {
     for (const line of batch.lines) {
       if (isNew && timeOf(line) < this.#since) continue;
       const rewritten = rewriter.rewrite(line);
+      if (rewritten !== line) this.#hasAltered = true;
       if (rewritten.length > 0) lines.push(rewritten);
     }
     const last = batch.lines.at(-1);
-    if (last !== undefined) seq = seqOf(last) ?? seq;
+    if (last !== undefined) seq = linkOf(last)?.seq ?? seq;
     return { lines, seq };
   }
 
-  #given(stream: string, position: Position): void {
+  #given(stream: string, position: Position, mark: RoundMark | undefined): void {
     this.#positions.set(stream, position);
-    if (this.#parts.device.settleMs === 0) this.#settled.set(stream, position);
-    else this.#unsettled.push({ atMs: this.#parts.clock.monotonicMs(), stream, position });
+    if (this.#parts.device.settleMs === 0) this.#arrived(stream, position, mark);
+    else this.#unsettled.push({ atMs: this.#parts.clock.monotonicMs(), stream, position, mark });
     this.#dirty = true;
     this.#saveInAWhile();
+  }
+
+  #arrived(stream: string, position: Position, mark: RoundMark | undefined): void {
+    this.#settled.set(stream, position);
+    if (mark !== undefined) this.#received.set(stream, mark);
   }
 
   #settle(): void {
     const { clock, device } = this.#parts;
     const before = clock.monotonicMs() - device.settleMs;
     const due = this.#unsettled.findIndex(({ atMs }) => atMs > before);
-    for (const { stream, position } of this.#unsettled.splice(0, due < 0 ? this.#unsettled.length : due)) {
-      this.#settled.set(stream, position);
+    for (const { stream, position, mark } of this.#unsettled.splice(0, due < 0 ? this.#unsettled.length : due)) {
+      this.#arrived(stream, position, mark);
       this.#dirty = true;
     }
     this.#saveInAWhile();
@@ -210,6 +251,8 @@ export class DeviceConsumer {
       logger.warn("an audit device does not accept records; retrying", { device: config.path, error });
     this.#error = error.message;
     this.#unsettled = [];
+    // Records of earlier rounds may be delivered again.
+    this.#round.oldest = EPOCH;
     this.#positions = new Map(this.#settled);
   }
 
@@ -224,6 +267,7 @@ export class DeviceConsumer {
       if (this.#reader.segments.has(stream)) continue;
       this.#positions.delete(stream);
       this.#settled.delete(stream);
+      this.#received.delete(stream);
       this.#dirty = true;
     }
   }
@@ -288,11 +332,17 @@ function timeOf(line: Uint8Array): string {
   );
 }
 
-function seqOf(line: Uint8Array): number | undefined {
+function markOf(line: Uint8Array | undefined, round: Round): RoundMark | undefined {
+  const link = line && linkOf(line);
+  if (line === undefined || link === undefined) return undefined;
+  return { seq: link.seq, hash: link.original ?? lineHash(line.subarray(0, -1)), round };
+}
+
+function linkOf(line: Uint8Array): ParsedLink | undefined {
   const end = Buffer.from(line.buffer, line.byteOffset, line.length).toString(
     "utf8",
     Math.max(0, line.length - 401),
     line.length - 1,
   );
-  return parseLink(end)?.seq;
+  return parseLink(end);
 }

@@ -4,6 +4,8 @@
  * not received.
  */
 import type { Clock } from "@strongroom/runtime";
+import type { SaltSource } from "../salt.ts";
+import { markExpired } from "../signing/expiry-marker.ts";
 import { parseLink } from "../stream/chain.ts";
 import type { ControlEvent } from "../stream/control-record.ts";
 import type { AuditDisk } from "../stream/disk.ts";
@@ -39,6 +41,8 @@ export function enforceRetention(
     readonly clock: Clock;
     readonly consumers: readonly RetentionConsumer[];
     readonly record: (event: ControlEvent) => void;
+    /** The source of the key that signs expiry markers. Without it none are written. */
+    readonly keys?: SaltSource | undefined;
   },
 ): number {
   const { disk, clock, consumers } = parts;
@@ -55,10 +59,26 @@ export function enforceRetention(
     const old = clock.wallMs() - segment.changedMs > options.maxAgeMs;
     if (!tooMuch && !(old && lagging.length === 0)) continue;
     if (lagging.length > 0) lost += recordDropped(parts, segment, lagging);
-    disk.remove(segment.name);
+    removeSegment(disk, segment, parts.keys);
     total -= segment.bytes;
   }
   return lost;
+}
+
+/** The marker comes first, so that a crash leaves no unexplained gap. On a full disk it may have to come second. */
+function removeSegment(disk: AuditDisk, { name, stream }: SegmentName, keys: SaltSource | undefined): void {
+  const toSeq = segmentTail(disk, name).head?.link.seq;
+  const mark = (): void => {
+    if (keys !== undefined && toSeq !== undefined) markExpired(disk, keys, { stream, toSeq });
+  };
+  try {
+    mark();
+    disk.remove(name);
+  } catch (error) {
+    if (keys?.sealed === true) throw error;
+    disk.remove(name);
+    mark();
+  }
 }
 
 /** True if nothing more is written to the segment. */
@@ -81,7 +101,8 @@ function recordDropped(
   return last - from + 1;
 }
 
-function firstSeq(disk: AuditDisk, name: string): number | undefined {
+/** Returns the number of the first record of the segment `name`. */
+export function firstSeq(disk: AuditDisk, name: string): number | undefined {
   const bytes = Buffer.from(disk.read(name, 0, FIRST_LINE_BYTES));
   const end = bytes.indexOf(0x0a);
   return end < 0 ? undefined : parseLink(bytes.toString("utf8", 0, end))?.seq;

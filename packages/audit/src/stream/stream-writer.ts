@@ -4,6 +4,7 @@
  * cutting fails too; the next stream begins with the position of the abandoned one.
  */
 import type { Clock, Entropy } from "@strongroom/runtime";
+import type { SignHead } from "../signing/signature.ts";
 import { closeLine, lineHash, NO_RECORD } from "./chain.ts";
 import { type ControlEvent, controlRecord, type StreamEnd } from "./control-record.ts";
 import type { AuditDisk, AuditFile } from "./disk.ts";
@@ -29,7 +30,11 @@ interface OpenStream {
   /** The last written record. */
   seq: number;
   prev: string;
+  /** The last record that is a signature; 0 for none. */
+  signedSeq: number;
 }
+
+type Pending = string | SignHead;
 
 const BATCH_BYTES = 256 * 1024;
 /** A larger buffer is released after a busy turn. */
@@ -44,7 +49,7 @@ export class StreamWriter {
   readonly #clock: Clock;
   readonly #entropy: Entropy;
   #open: OpenStream | undefined;
-  #pending: string[] = [];
+  #pending: Pending[] = [];
   /** The abandoned stream, until its successor has recorded it. */
   #abandoned: StreamEnd | undefined;
   /** The batch being written: each line is encoded once and hashed in place. */
@@ -56,6 +61,8 @@ export class StreamWriter {
   #syncing: Promise<void> = Promise.resolve();
   /** The next sync, which has not started yet. */
   #nextSync: Promise<void> | undefined;
+  /** The file that the running sync uses. */
+  #inSync: AuditFile | undefined;
   #time = { ms: Number.NaN, text: "" };
 
   constructor(options: StreamWriterOptions, parts: { disk: AuditDisk; clock: Clock; entropy: Entropy }) {
@@ -69,6 +76,18 @@ export class StreamWriter {
     return this.#open?.name;
   }
 
+  /** The last written record of the open stream. */
+  get head(): StreamEnd | undefined {
+    const open = this.#open;
+    return open === undefined || open.seq === 0 ? undefined : { stream: open.name, seq: open.seq, hash: open.prev };
+  }
+
+  /** True if the last record, written or added, is not a signature. */
+  get unsigned(): boolean {
+    const last = this.#pending.at(-1);
+    return last === undefined ? this.#open?.seq !== this.#open?.signedSeq : typeof last === "string";
+  }
+
   get pending(): number {
     return this.#pending.length;
   }
@@ -80,8 +99,8 @@ export class StreamWriter {
     return this.#time.text;
   }
 
-  /** Adds a record, as JSON without the closing brace, to the next write. */
-  add(open: string): void {
+  /** Adds a record to the next write: JSON without the closing brace, or the signature of all records before it. */
+  add(open: Pending): void {
     this.#pending.push(open);
   }
 
@@ -98,11 +117,13 @@ export class StreamWriter {
     if (pending.length === 0) return;
     this.#pending = [];
     const stream = this.#ready(pending);
-    let { seq, prev } = stream;
+    let { seq, prev, signedSeq } = stream;
     let at = 0;
     for (const open of pending) {
       seq++;
-      const line = closeLine(open, { seq, stream: stream.name, prev });
+      const link = { seq, stream: stream.name, prev };
+      if (typeof open !== "string") signedSeq = seq;
+      const line = closeLine(typeof open === "string" ? open : open(this.time(), link), link);
       const end = this.#room(at, line.length) + this.#batch.write(line, at);
       prev = lineHash(this.#batch.subarray(at, end));
       this.#batch[end] = LINE_BREAK;
@@ -119,6 +140,7 @@ export class StreamWriter {
     stream.bytes += bytes.length;
     stream.seq = seq;
     stream.prev = prev;
+    stream.signedSeq = signedSeq;
     this.#abandoned = undefined;
   }
 
@@ -158,6 +180,7 @@ export class StreamWriter {
     const namesChanged = this.#namesChanged;
     this.#replaced = [];
     this.#namesChanged = false;
+    this.#inSync = current;
     try {
       for (const file of replaced) await file.sync();
       if (namesChanged) await this.#disk.syncNames();
@@ -166,13 +189,15 @@ export class StreamWriter {
       this.#namesChanged ||= namesChanged;
       throw error;
     } finally {
+      this.#inSync = undefined;
       for (const file of replaced) file.close();
+      if (this.#options.fsync !== true) for (const file of this.#replaced.splice(0)) file.close();
     }
   }
 
   /** Closes a completed file, after its last sync if there will be one. */
   #retire(file: AuditFile): void {
-    if (this.#options.fsync === true) this.#replaced.push(file);
+    if (this.#options.fsync === true || file === this.#inSync) this.#replaced.push(file);
     else file.close();
   }
 
@@ -183,7 +208,7 @@ export class StreamWriter {
   }
 
   /** The stream to write to: the open one, in a new segment if one is due, or a new one that begins with `pending`. */
-  #ready(pending: string[]): OpenStream {
+  #ready(pending: Pending[]): OpenStream {
     const stream = this.#open;
     if (stream === undefined) {
       const begun = this.#begin();
@@ -217,7 +242,7 @@ export class StreamWriter {
           worker: this.#options.worker,
           after: this.#ends(segments),
         });
-        return { stream: { name, segment: 1, file, bytes: 0, openedMs, seq: 0, prev: NO_RECORD }, first };
+        return { stream: { name, segment: 1, file, bytes: 0, openedMs, seq: 0, prev: NO_RECORD, signedSeq: 0 }, first };
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "EEXIST" || attempt === NAME_ATTEMPTS) throw error;
         number++;

@@ -9,6 +9,8 @@ export interface StreamHead {
   readonly hash: string;
   /** True if the record ends the stream. */
   readonly ended: boolean;
+  /** True if that end was written after a crash. */
+  readonly recovered: boolean;
 }
 
 export interface SegmentTail {
@@ -24,7 +26,7 @@ export interface SegmentTail {
 
 const STEP_BYTES = 64 * 1024;
 const LINE_BREAK = 0x0a;
-const ENDED = /"type":"stream","event":"end"/;
+const ENDED = /"type":"stream","event":"end"(,"reason":"recovered")?/;
 
 /** The end of `segments`, which are one stream's in order; undefined if it has no record. */
 export function streamHead(disk: AuditDisk, segments: readonly SegmentName[]): StreamHead | undefined {
@@ -73,7 +75,8 @@ function headOf(line: Uint8Array): StreamHead | undefined {
   const text = Buffer.from(line.buffer, line.byteOffset, line.length).toString("utf8");
   const link = parseLink(text);
   if (link === undefined || !isJson(text)) return undefined;
-  return { link, hash: lineHash(line), ended: ENDED.test(text.slice(0, 200)) };
+  const end = ENDED.exec(text.slice(0, 200));
+  return { link, hash: lineHash(line), ended: end !== null, recovered: end?.[1] !== undefined };
 }
 
 function isJson(text: string): boolean {

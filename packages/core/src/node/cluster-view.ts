@@ -67,6 +67,8 @@ export const JOB_INDEX = 7;
 export const ALIAS_SPELLINGS = 7;
 /** The cluster version from which on all members apply a login enforcement in the namespaces below its own. */
 export const INHERITED_MFA = 7;
+/** The cluster version from which on the cluster keeps the heads of the audit streams. */
+export const AUDIT_HEADS = 8;
 /** The cluster version from which on all members run scheduled backups and serve loaded snapshots. */
 export const BACKUPS = 8;
 /** The cluster version from which on all members understand a policy that filters lists. */

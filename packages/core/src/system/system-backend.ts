@@ -6,6 +6,7 @@ import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "../mounts/mount-entry
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
 import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
+import { auditHeadsPath } from "./audit/audit-heads.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
@@ -122,6 +123,7 @@ const SYSTEM_PATHS = [
   auditHashPath,
   auditHeaderPath,
   auditHeadersPath,
+  auditHeadsPath,
   auditStatusPath,
   auditTailPath,
   loggersPaths,

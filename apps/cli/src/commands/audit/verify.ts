@@ -1,13 +1,25 @@
-import { type AuditProblem, type VerifyReport, verifyStream } from "@strongroom/audit";
+import { readFileSync } from "node:fs";
+import {
+  type AuditHeads,
+  type AuditProblem,
+  parseHeads,
+  type VerifyOptions,
+  type VerifyReport,
+  verifyAudit,
+} from "@strongroom/audit/auditor";
 import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
+import { fetchHeads } from "./heads.ts";
 
 export const auditVerify: Command = defineCommand({
   usage: "[options] FILE|DIRECTORY…",
   description: `Checks that audit records are unchanged and complete: each record contains the hash of the previous one, none is missing, and no stream ends early. This needs no key and no server.
+
+With -online or -heads it also checks the signatures and the heads that the cluster keeps. This finds a recomputed chain, a cut tail, an older copy of a file and a missing stream, and shows how many records are unsigned.
 
 Files are checked together and may be in any order, so give a device's rotated files with the current one. A directory can be one that contains such files, or the "audit" directory of a node's data.
 
@@ -16,24 +28,52 @@ The last line of a file that a server is writing to can look incomplete: check a
 Exit codes: 0 if no problem was found, 1 if there are problems, which are printed.
 
   strongroom audit verify audit.log.1 audit.log
-  strongroom audit verify /var/log/strongroom
-  strongroom audit verify /var/lib/strongroom/audit`,
-  flags: FORMAT_FLAG,
+  strongroom audit verify -online /var/log/strongroom
+  strongroom audit verify -heads=heads.json /var/lib/strongroom/audit`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    online: { kind: "switch", help: "Get the public keys and the heads from the cluster." },
+    heads: {
+      kind: "string",
+      value: "FILE",
+      help: 'Take the public keys and the heads from the output of "audit heads".',
+    },
+    node: { kind: "list", value: "NAME", help: "Require the records of this node. Repeat it for each node." },
+    device: { kind: "string", value: "PATH", help: "The device that wrote the files, if their names do not show it." },
+    partial: { kind: "switch", help: "The files are an excerpt: do not require all records that the heads name." },
+  },
   positional: { min: 1, max: 1000 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
-    const report = verified(positional);
+    const { online, heads: file, node: nodes, device, partial } = flags;
+    if (online && file !== undefined) throw new LocalError("Give either -online or -heads, not both.");
+    if (!online && file === undefined && (nodes.length > 0 || device !== undefined || partial)) {
+      throw new LocalError("-node, -device and -partial need -online or -heads.");
+    }
+    // The heads come first, so that the files are at least as new.
+    const heads = online ? await fetchHeads(connectionFrom(context, flags)) : headsIn(file);
+    const report = verified(positional, { heads, nodes, device, partial });
     const body = { ...(positional.length === 1 && { path: positional[0] }), paths: positional, ...report };
     const printed = await print(context, format, { body, fields: body, table: () => text(positional, report) });
     return printed === EXIT.ok && report.problemCount > 0 ? EXIT.local : printed;
   },
 });
 
-function verified(paths: readonly string[]): VerifyReport {
+function headsIn(file: string | undefined): AuditHeads | undefined {
+  try {
+    return file === undefined ? undefined : parseHeads(readFileSync(file, "utf8"));
+  } catch (error) {
+    throw new LocalError(`Cannot read the heads in ${file}: ${asError(error).message}`, { cause: error });
+  }
+}
+
+function verified(paths: readonly string[], options: VerifyOptions): VerifyReport {
   let report: VerifyReport;
   try {
-    report = verifyStream(...paths);
+    report = verifyAudit(paths, options);
   } catch (error) {
+    if (error instanceof RangeError) throw new LocalError(`Cannot verify: ${error.message}.`, { cause: error });
     throw new LocalError(`Cannot read the audit records: ${asError(error).message}`, { cause: error });
   }
   if (report.records === 0 && report.problemCount === 0) {
@@ -66,6 +106,7 @@ function text(paths: readonly string[], report: VerifyReport): string {
           `Streams that later ones refer to but that are missing here: ${absent.join(", ")}. They were deleted, or a file was not given.`,
         ]
       : []),
+    ...signatureNotes(report),
   ];
   const what = `${paths.join(", ")}: ${records} records`;
   const shown = problems.length < problemCount ? `, of which ${problems.length} follow` : "";
@@ -76,6 +117,17 @@ function text(paths: readonly string[], report: VerifyReport): string {
   return `${table(["Stream", "First", "Last", "End", "Head"], rows)}\n${[...notes, verdict].join("\n")}\n`;
 }
 
+function signatureNotes({ signed, records }: VerifyReport): readonly string[] {
+  if (signed === undefined) return ["Signatures were not checked: use -online or -heads."];
+  const { signatures, unsigned, expired, uncheckedNodes } = signed;
+  return [
+    `${signatures} valid signatures. ${unsigned} of ${records} records are unsigned.`,
+    ...(expired > 0 ? [`${expired} records have expired.`] : []),
+    ...(uncheckedNodes.length > 0 ? [`The files have no records of these nodes: ${uncheckedNodes.join(", ")}.`] : []),
+  ];
+}
+
 function line({ file, line: number, kind, message }: AuditProblem): string {
+  if (file === "") return `  ${kind}: ${message}`;
   return `  ${file}${number === 0 ? "" : `:${number}`}: ${kind}: ${message}`;
 }
