@@ -22,7 +22,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   storage: ["runtime"],
   proto: ["runtime"],
   barrier: ["runtime", "storage"],
-  seal: ["runtime", "network", "storage"],
+  seal: ["runtime", "network", "storage", "cloud"],
   logical: ["runtime", "x509", "network", "storage"],
   cloud: ["runtime", "x509", "network", "logical"],
   backup: ["runtime", "network", "cloud"],

@@ -2,6 +2,9 @@
  * Controls who can open the barrier: custodians hold shares of an unseal key, and in a ceremony enough of them unseal
  * the whole cluster at once.
  */
+
+export type { Environment } from "@strongroom/cloud/key-service";
+export { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
 export type { CeremonySelector, CeremonyStep } from "./ceremony/ceremony-journal.ts";
 export type {
   CeremonyCounts,
@@ -50,8 +53,6 @@ export {
 } from "./errors.ts";
 export type { EncryptedBytes, KeyService, LocalKey } from "./key-services/key-service.ts";
 export { KEY_SERVICE_KINDS } from "./key-services/key-service-kinds.ts";
-export type { Environment } from "./key-services/key-service-settings.ts";
-export { KeyServiceSettings, withEnvironment } from "./key-services/key-service-settings.ts";
 export type { ConfiguredKeyService, OpenedSeal, SealFilter } from "./key-services/key-services.ts";
 export { isStaticSeal, KeyServices } from "./key-services/key-services.ts";
 export { servePkcs11 } from "./key-services/pkcs11/pkcs11-process.ts";

@@ -3,13 +3,13 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
+import { KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { issue, serve, temporaryDirectory } from "@strongroom/network/testing";
 import { silentLogger } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { awskmsKind } from "./awskms/awskms-kind.ts";
 import type { KeyServiceKind } from "./key-service.ts";
-import { KeyServiceSettings } from "./key-service-settings.ts";
 import { transitKind } from "./transit/transit-kind.ts";
 
 const TRANSIT = { token: "t", key_name: "k", disable_renewal: "true" };

@@ -3,9 +3,9 @@
  * folder of this package; `testing/key-service-contract.ts` has the tests that all of them pass.
  */
 import type { ChildProcess } from "node:child_process";
+import type { KeyServiceSettings, SettingSources } from "@strongroom/cloud/key-service";
 import type { Clock, Entropy, Logger, Timers } from "@strongroom/runtime";
 import type { SealedUnsealKey } from "../seal-record.ts";
-import type { KeyServiceSettings, SettingSources } from "./key-service-settings.ts";
 
 export type EncryptedBytes = Pick<SealedUnsealKey, "keyId" | "ciphertext">;
 

@@ -1,6 +1,6 @@
 /** Test helpers for other packages. */
 
-export { startApi, type TestRequest, type TestResponse } from "./api-server.ts";
+export { startApi, type TestRequest, type TestResponse } from "@strongroom/cloud/testing";
 export { Gpg } from "./gpg.ts";
 export {
   KEY_SERVICE_CONTRACT,

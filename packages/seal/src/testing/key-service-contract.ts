@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { type Environment, KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { present, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { KeyServiceError, type KeyServiceProblem } from "../errors.ts";
 import type { KeyService } from "../key-services/key-service.ts";
 import { KEY_SERVICE_KINDS } from "../key-services/key-service-kinds.ts";
-import { type Environment, KeyServiceSettings } from "../key-services/key-service-settings.ts";
 
 type Settings = Readonly<Record<string, string>>;
 

@@ -1,9 +1,9 @@
 /** The joining node's side: asks the members that its configuration names for a join token. */
 import { timingSafeEqual } from "node:crypto";
+import { JsonClient } from "@strongroom/cloud/tokens";
 import { asError, type Entropy, fromUtf8, type Timers } from "@strongroom/runtime";
 import { createEphemeralKey, openSealed } from "../ceremony/sealed-message.ts";
 import { KeyServiceError } from "../errors.ts";
-import { JsonClient } from "../key-services/common/json-client.ts";
 import type { KeyServices } from "../key-services/key-services.ts";
 import { admissionContext, admissionMac, answerMac, type JoinChallenge } from "./join-messages.ts";
 

@@ -1,10 +1,10 @@
 import { createHmac } from "node:crypto";
+import { startApi, type TestResponse } from "@strongroom/cloud/testing";
 import { SecretBytes, utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CeremonyRefusedError, KeyServiceError } from "../errors.ts";
 import { KeyServices } from "../key-services/key-services.ts";
-import { startApi, type TestResponse } from "../testing/api-server.ts";
 import { testKeyServices } from "../testing/test-key-services.ts";
 import { createTestKeyWrap } from "../testing/test-key-wrap.ts";
 import { requestJoinToken } from "./join-client.ts";

@@ -2,9 +2,9 @@
 import type { KMSClientConfig } from "@aws-sdk/client-kms";
 import { AssumeRoleCommand, AssumeRoleWithWebIdentityCommand, type Credentials, STSClient } from "@aws-sdk/client-sts";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
+import type { KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { present } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
 
 type CredentialOptions = Pick<KMSClientConfig, "credentials">;
 type Transport = Pick<KMSClientConfig, "maxAttempts" | "region" | "requestHandler">;

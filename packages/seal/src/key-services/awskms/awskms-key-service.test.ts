@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { withEnvironment } from "@strongroom/cloud/key-service";
+import { startApi, type TestRequest, type TestResponse } from "@strongroom/cloud/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { startApi, type TestRequest, type TestResponse } from "../../testing/api-server.ts";
 import { withKeyService } from "../../testing/key-service-contract.ts";
-import { withEnvironment } from "../key-service-settings.ts";
 import { awskmsKind } from "./awskms-kind.ts";
 
 const KEY = Uint8Array.of(1, 2, 3);

@@ -1,13 +1,13 @@
 /** Encrypts with a symmetric key of AWS KMS. Credentials come from the configuration, or as the AWS SDK finds them. */
 
 import { DecryptCommand, EncryptCommand, KMSClient, KMSServiceException } from "@aws-sdk/client-kms";
+import type { KeyServiceSettings } from "@strongroom/cloud/key-service";
+import { problemOf } from "@strongroom/cloud/tokens";
 import { awsRequestHandler } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { asError, copyBytes, present } from "@strongroom/runtime";
 import { KeyServiceError, type KeyServiceProblem } from "../../errors.ts";
-import { problemOf } from "../common/json-client.ts";
 import type { EncryptedBytes, KeyService } from "../key-service.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
 import { awsCredentials } from "./aws-credentials.ts";
 
 const ATTEMPTS = 2;

@@ -1,11 +1,9 @@
 /** Encrypts with an RSA key of Azure Key Vault or of its managed HSM, over the REST API. */
+
+import { AccessTokens, azureCloud, JsonClient, problemOf, requestAzureToken } from "@strongroom/cloud/tokens";
 import { copyBytes, trimEnd } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
-import { AccessTokens } from "../common/access-token.ts";
-import { JsonClient, problemOf } from "../common/json-client.ts";
 import type { EncryptedBytes, KeyService, KeyServiceParts } from "../key-service.ts";
-import { azureCloud } from "./azure-clouds.ts";
-import { requestAzureToken } from "./azure-credentials.ts";
 
 const API_VERSION = "7.4";
 const ALGORITHM = "RSA-OAEP-256";

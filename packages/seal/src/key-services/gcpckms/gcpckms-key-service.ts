@@ -1,10 +1,9 @@
 /** Encrypts with a symmetric key of Google Cloud KMS, over its REST API. */
+
+import { AccessTokens, JsonClient, problemOf, requestGoogleToken } from "@strongroom/cloud/tokens";
 import { copyBytes, trimEnd } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
-import { AccessTokens } from "../common/access-token.ts";
-import { JsonClient, problemOf } from "../common/json-client.ts";
 import type { EncryptedBytes, KeyService, KeyServiceParts } from "../key-service.ts";
-import { requestGoogleToken } from "./google-credentials.ts";
 
 const ENDPOINT = "https://cloudkms.googleapis.com";
 

@@ -1,6 +1,7 @@
 /** Reads the settings of a `pkcs11` seal, in the spellings of Vault's and OpenBao's configurations. */
+
+import type { KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { KeyServiceError } from "../../errors.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
 import { OAEP_HASHES, PKCS11_MECHANISMS, type Pkcs11Mechanism, type Pkcs11Settings } from "./pkcs11-messages.ts";
 
 /** Reads the settings of an HSM. Throws `KeyServiceError` for a missing or invalid one. */

@@ -1,6 +1,6 @@
+import type { KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { KeyServiceError } from "../../errors.ts";
 import type { KeyServiceKind } from "../key-service.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
 import { type StaticKey, StaticKeyService, type StaticKeys } from "./static-key-service.ts";
 
 export const staticKind: KeyServiceKind = {

@@ -1,9 +1,9 @@
+import { KeyServiceSettings } from "@strongroom/cloud/key-service";
+import { startApi, type TestRequest } from "@strongroom/cloud/testing";
 import { silentLogger } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { startApi, type TestRequest } from "../../testing/api-server.ts";
 import { withKeyService } from "../../testing/key-service-contract.ts";
-import { KeyServiceSettings } from "../key-service-settings.ts";
 import { TransitKeyService } from "./transit-key-service.ts";
 
 const requests: TestRequest[] = [];

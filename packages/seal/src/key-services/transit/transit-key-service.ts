@@ -2,10 +2,11 @@
  * Encrypts with a key of the transit engine of a Vault, an OpenBao or another Strongroom. Renews its token, so that one
  * with a period lasts for as long as this node runs.
  */
+
+import { JsonClient, type JsonResponse, problemOf } from "@strongroom/cloud/tokens";
 import type { ClientTls } from "@strongroom/network/tls";
 import { asError, type Cancel, fromUtf8, trimAround, trimEnd, utf8 } from "@strongroom/runtime";
 import { KeyServiceError } from "../../errors.ts";
-import { JsonClient, type JsonResponse, problemOf } from "../common/json-client.ts";
 import type { EncryptedBytes, KeyService, KeyServiceParts } from "../key-service.ts";
 
 const RENEWAL_TIMEOUT_MS = 10_000;

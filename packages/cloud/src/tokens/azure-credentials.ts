@@ -5,11 +5,11 @@
 
 import type { Clock } from "@strongroom/runtime";
 import { trimEnd } from "@strongroom/runtime";
-import { KeyServiceError } from "../../errors.ts";
-import { type AccessToken, readTokenResponse } from "../common/access-token.ts";
-import type { JsonClient } from "../common/json-client.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
+import { type AccessToken, readTokenResponse } from "./access-token.ts";
 import { certificateAssertion } from "./certificate-assertion.ts";
+import { KeyServiceError } from "./errors.ts";
+import type { JsonClient } from "./json-client.ts";
+import type { KeyServiceSettings } from "./key-service-settings.ts";
 import { requestManagedToken } from "./managed-identity.ts";
 
 const METHODS = ["client_secret", "certificate", "workload_identity", "managed_identity"] as const;

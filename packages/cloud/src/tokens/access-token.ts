@@ -1,6 +1,6 @@
 /** A bearer token of a cloud, kept until shortly before it expires. */
 import type { Clock } from "@strongroom/runtime";
-import { KeyServiceError } from "../../errors.ts";
+import { KeyServiceError } from "./errors.ts";
 import type { JsonResponse } from "./json-client.ts";
 import { problemOf } from "./json-client.ts";
 

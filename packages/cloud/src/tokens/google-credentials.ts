@@ -5,10 +5,10 @@
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { KeyServiceError } from "../../errors.ts";
-import type { AccessToken } from "../common/access-token.ts";
-import { requestMetadataToken } from "../common/metadata.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
+import type { AccessToken } from "./access-token.ts";
+import { KeyServiceError } from "./errors.ts";
+import type { KeyServiceSettings } from "./key-service-settings.ts";
+import { requestMetadataToken } from "./metadata.ts";
 
 const GCLOUD_FILE = "application_default_credentials.json";
 const METADATA_PATH = "computeMetadata/v1/instance/service-accounts/default/token";

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeClock } from "@strongroom/runtime/node";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { startApi, type TestRequest } from "../../testing/api-server.ts";
-import { JsonClient } from "../common/json-client.ts";
-import { type Environment, KeyServiceSettings } from "../key-service-settings.ts";
+import { startApi, type TestRequest } from "../testing/api-server.ts";
 import { azureCloud } from "./azure-clouds.ts";
 import { requestAzureToken } from "./azure-credentials.ts";
+import { JsonClient } from "./json-client.ts";
+import { type Environment, KeyServiceSettings } from "./key-service-settings.ts";
 import { requestManagedToken } from "./managed-identity.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "strongroom-azure-"));

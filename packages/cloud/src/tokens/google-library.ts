@@ -14,9 +14,9 @@ import {
   PluggableAuthClient,
   UserRefreshClient,
 } from "google-auth-library";
-import { KeyServiceError } from "../../errors.ts";
-import { type AccessToken, tokenRefusal } from "../common/access-token.ts";
-import { parseObject } from "../common/json-client.ts";
+import { type AccessToken, tokenRefusal } from "./access-token.ts";
+import { KeyServiceError } from "./errors.ts";
+import { parseObject } from "./json-client.ts";
 
 /** The fields of Google's files that are read here. The library checks the others. */
 interface CredentialsFile {
@@ -34,10 +34,12 @@ const TOKEN_URL = "https://oauth2.googleapis.com/token";
 const SAFE_MESSAGES =
   /^(?:The incoming JSON|The file at |Pluggable Auth executables need|No valid |Unable to parse the subject_token)/;
 
-const http = new HttpClient({ keepsConnections: false });
-
 /** Exchanges a credentials file for an access token. Throws `KeyServiceError` if that fails. */
-export async function tokenFromFile(file: CredentialsFile, signal: AbortSignal): Promise<AccessToken> {
+export async function tokenFromFile(
+  file: CredentialsFile,
+  signal: AbortSignal,
+  http: HttpClient = new HttpClient({ keepsConnections: false }),
+): Promise<AccessToken> {
   /** The failure of the last request, which says more than the library's error. */
   let failure: KeyServiceError | undefined;
   const send = async (address: string, { method = "GET", headers, body }: RequestInit): Promise<Response> => {

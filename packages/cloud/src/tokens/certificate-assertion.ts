@@ -1,7 +1,7 @@
 /** The signed JWT with which an application proves to Entra ID that it has a certificate's key (RFC 7523 §2.2). */
 import { createHash, createPrivateKey, type KeyObject, randomUUID, sign, X509Certificate } from "node:crypto";
-import { KeyServiceError } from "../../errors.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
+import { KeyServiceError } from "./errors.ts";
+import type { KeyServiceSettings } from "./key-service-settings.ts";
 
 const LIFETIME_SECONDS = 600;
 

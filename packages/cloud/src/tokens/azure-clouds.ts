@@ -1,5 +1,5 @@
 /** The clouds of Azure, by the names that its tools and libraries use. */
-import { KeyServiceError } from "../../errors.ts";
+import { KeyServiceError } from "./errors.ts";
 
 export interface AzureCloud {
   /** Issues access tokens. */

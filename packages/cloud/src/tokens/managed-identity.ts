@@ -1,9 +1,9 @@
 /** Access tokens of a managed identity: that of a virtual machine, of App Service and Container Apps, or of Azure Arc. */
 import { dirname, extname } from "node:path";
-import { KeyServiceError } from "../../errors.ts";
-import { type AccessToken, readTokenResponse } from "../common/access-token.ts";
-import { requestMetadata, requestMetadataToken } from "../common/metadata.ts";
-import type { KeyServiceSettings } from "../key-service-settings.ts";
+import { type AccessToken, readTokenResponse } from "./access-token.ts";
+import { KeyServiceError } from "./errors.ts";
+import type { KeyServiceSettings } from "./key-service-settings.ts";
+import { requestMetadata, requestMetadataToken } from "./metadata.ts";
 
 const METADATA_HOST = "http://169.254.169.254";
 const ARC_KEY_DIRECTORY = "/var/opt/azcmagent/tokens";
@@ -21,7 +21,7 @@ export async function requestManagedToken(parts: ManagedIdentityParts, signal: A
   const { settings, resource } = parts;
   const { IDENTITY_ENDPOINT: endpoint, IDENTITY_HEADER: secret, IDENTITY_SERVER_THUMBPRINT } = settings.environment;
   const url = (base: string, version: string, identity: Readonly<Record<string, string>>): string =>
-    `${base}?${new URLSearchParams({ "api-version": version, resource: `https://${resource}`, ...identity })}`;
+    `${base}?${new URLSearchParams({ "api-version": version, resource: `https://${resource}`, ...identity }).toString()}`;
   if (!endpoint) {
     const host = settings.environment["AZURE_POD_IDENTITY_AUTHORITY_HOST"] || METADATA_HOST;
     const base = new URL("/metadata/identity/oauth2/token", host).href;

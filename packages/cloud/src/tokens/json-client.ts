@@ -2,7 +2,7 @@
 import { HttpClient } from "@strongroom/network/http";
 import type { ClientTls } from "@strongroom/network/tls";
 import { asError } from "@strongroom/runtime";
-import { KeyServiceError, type KeyServiceProblem } from "../../errors.ts";
+import { KeyServiceError, type KeyServiceProblem } from "./errors.ts";
 
 export interface JsonRequest {
   readonly method: "GET" | "POST" | "PUT";
@@ -24,7 +24,11 @@ export interface JsonResponse {
 }
 
 export class JsonClient {
-  readonly #client = new HttpClient();
+  readonly #client: HttpClient;
+
+  constructor(client: HttpClient = new HttpClient()) {
+    this.#client = client;
+  }
 
   /**
    * Sends a request. Throws `KeyServiceError` if there is no response. Every call to a key service can be repeated

@@ -1,7 +1,7 @@
 /** The settings of one key service, from its `seal` in the configuration and from the environment. */
 import { readFileSync } from "node:fs";
 import { asError } from "@strongroom/runtime";
-import { KeyServiceError } from "../errors.ts";
+import { KeyServiceError } from "./errors.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

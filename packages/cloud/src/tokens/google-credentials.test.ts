@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { serve } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { startApi, type TestRequest } from "../../testing/api-server.ts";
-import { type Environment, KeyServiceSettings } from "../key-service-settings.ts";
+import { startApi, type TestRequest } from "../testing/api-server.ts";
 import { requestGoogleToken } from "./google-credentials.ts";
+import { type Environment, KeyServiceSettings } from "./key-service-settings.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "strongroom-google-"));
 const requests: TestRequest[] = [];

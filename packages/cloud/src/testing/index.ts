@@ -1,0 +1,1 @@
+export { startApi, type TestRequest, type TestResponse } from "./api-server.ts";

@@ -1,0 +1,18 @@
+import { StrongroomError } from "@strongroom/runtime";
+
+/**
+ * Why a key service did not serve: it did not answer, it rejected this node, its key does not exist, is disabled or did
+ * not encrypt the bytes, or this node's configuration is incomplete.
+ */
+export type KeyServiceProblem = "unreachable" | "denied" | "wrong_key" | "misconfigured";
+
+/** A key service did not encrypt or decrypt. The message names the service and its own reason, never a key. */
+export class KeyServiceError extends StrongroomError {
+  readonly code = "key_service";
+  readonly problem: KeyServiceProblem;
+
+  constructor(problem: KeyServiceProblem, message: string, options?: { readonly cause?: unknown }) {
+    super(message, options);
+    this.problem = problem;
+  }
+}
