@@ -1,6 +1,7 @@
 /** Connects the scheduler to the mounts and identity stores whose jobs it does. */
 
 import type { JobContext, JobKind } from "@strongroom/logical";
+import { auditStep } from "./audit/job-audit.ts";
 import type { BackgroundTask } from "./background/background-work.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { enterNamespace, isBehindSeal, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
@@ -16,6 +17,7 @@ import { Scheduler } from "./jobs/scheduler.ts";
 import { EngineWork } from "./mounts/engine-work.ts";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import type { Mount } from "./mounts/mount-table.ts";
+import { delegatedPermissions } from "./policies/delegation.ts";
 import type { CoreServices } from "./system/services.ts";
 
 export interface SchedulerServices
@@ -26,6 +28,7 @@ export interface SchedulerServices
     | "namespaceKeys"
     | "mounts"
     | "identities"
+    | "policies"
     | "passwordPolicies"
     | "leases"
     | "schedules"
@@ -100,15 +103,16 @@ function mountOwner(services: SchedulerServices, namespace: Namespace, mount: Mo
     namespace,
     path: mount.entry.path,
     scope: mount.scope,
-    kinds: (mount.backend.jobs ?? []).map((kind) => inCore(services, mount, kind)),
+    kinds: (mount.backend.jobs ?? []).map((kind) => inCore(services, namespace, mount, kind)),
     view: (tx) => services.mounts.storage(tx, mount),
   };
 }
 
 /** Gives an engine's job the context that engines know. */
 function inCore(
-  { dependencies, mounts, passwordPolicies, leases }: SchedulerServices,
-  { info }: Mount,
+  { dependencies, mounts, policies, passwordPolicies, leases }: SchedulerServices,
+  namespace: Namespace,
+  { info, entry }: Mount,
   kind: JobKind,
 ): CoreJobKind {
   if ("apply" in kind) return kind;
@@ -117,7 +121,19 @@ function inCore(
     run: ({ store, signal }, name) => {
       const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, commands: store });
       const someLease: JobContext["someLease"] = (test) => leases.revoker.someLease(store, info.uuid, test);
-      return kind.run({ ...work.withLease(undefined), someLease }, name);
+      const delegated =
+        (mode: "read" | "write"): JobContext["readAs"] =>
+        (delegation, body) =>
+          store[mode]((tx) => body(work.storage(tx), delegatedPermissions(policies, tx, delegation, mode)));
+      const context: JobContext = {
+        ...work.withLease(undefined),
+        metrics: dependencies.metrics,
+        audited: (step, perform) => auditStep(dependencies, { namespace, mount: entry }, step, perform),
+        readAs: delegated("read"),
+        writeAs: delegated("write"),
+        someLease,
+      };
+      return kind.run(context, name);
     },
   };
 }

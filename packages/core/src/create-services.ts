@@ -112,6 +112,7 @@ export function createServices(
     namespaceKeys: keys,
     mounts,
     identities,
+    policies,
     passwordPolicies,
     leases,
     schedules,

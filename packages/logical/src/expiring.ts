@@ -7,6 +7,8 @@ interface Reported {
 
 /** The object that a job works on. It is listed while the job fails or is late. */
 export interface JobSubject extends Reported {
+  /** The kind of entry for a failure (default: `failed_rotation`). */
+  readonly kind?: "failed_link";
   /** The reason why the last attempt failed, if the engine keeps it. The job must then be due within a day. */
   readonly error?: string | undefined;
   /** Set if a person must replace the object by this time. Its job must then be due by that time or within a day. */

@@ -34,7 +34,7 @@ export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
-export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
+export type { AuditedStep, JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export type { JsonKind, JsonMember } from "./json/document.ts";
 export { JsonDocument, JsonNode, parseInteger } from "./json/document.ts";
@@ -59,6 +59,7 @@ export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { PreparedStaleError } from "./prepare.ts";
 export type {
   Caller,
+  Delegation,
   JsonObject,
   LogicalRequest,
   MountConfig,

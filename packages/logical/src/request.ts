@@ -54,6 +54,14 @@ export interface OtherPaths {
   recordRead(path: string): void;
 }
 
+/** Permissions that a token has handed to work without a request. The engine stores this value as JSON. */
+export interface Delegation {
+  /** Names of policies in the mount's namespace. */
+  readonly policies: readonly string[];
+  /** The token's own policies and identity. They apply too, so that leaving out a policy with a deny gains nothing. */
+  readonly grantor: { readonly namespaceId?: string; readonly policies: readonly string[]; readonly entityId: string };
+}
+
 export interface RequestContext {
   readonly storage: LogicalStorage;
   /**
@@ -80,6 +88,8 @@ export interface RequestContext {
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */
   readonly others?: OtherPaths;
+  /** Delegates policies of the request's token to a job. Throws `LogicalError` for one that the token does not hold. */
+  readonly delegate?: (policies: readonly string[]) => Delegation;
 }
 
 /** The owner of the request's token. Never contains the token itself. */

@@ -2,7 +2,14 @@
 import type { Transaction } from "@strongroom/storage";
 import { isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
 
-export type EntryKind = "due_secret" | "failed_rotation" | "ca" | "listener_certificate" | "token" | "permanent_token";
+export type EntryKind =
+  | "due_secret"
+  | "failed_rotation"
+  | "failed_link"
+  | "ca"
+  | "listener_certificate"
+  | "token"
+  | "permanent_token";
 
 export interface Entry {
   readonly kind: EntryKind;

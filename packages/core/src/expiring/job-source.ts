@@ -26,7 +26,7 @@ export function jobSource(rows: JobRows, owners: JobOwners): Source {
       : undefined;
   };
   return {
-    kinds: ["due_secret", "failed_rotation"],
+    kinds: ["due_secret", "failed_rotation", "failed_link"],
     countEveryMs: 10_000,
     async search(survey) {
       const { tx, nowMs, untilMs } = survey;
@@ -55,12 +55,12 @@ function entryOf(survey: Survey, rows: JobRows, { owner, path }: Reached, id: Jo
     return job?.kind.subject?.(owner.view(tx), job.name, nowMs);
   });
   if (subject === undefined) return undefined;
-  const { paths, dueMs, error } = subject;
+  const { paths, dueMs, error, kind = "failed_rotation" } = subject;
   const hasFailed = state.failures > 0 || error !== undefined;
   const isWanted = dueMs === undefined ? hasFailed || state.dueMs < nowMs - LATE_MS : dueMs <= untilMs;
   if (!isWanted || !paths.some((each) => viewer.may("read", path + each))) return undefined;
   const name = path + paths[0];
   if (dueMs !== undefined) return { kind: "due_secret", name, timeMs: dueMs, detail: "needs a new version" };
   const detail = hasFailed ? (error ?? "the leader's log has the reason") : "is late and has not begun";
-  return { kind: "failed_rotation", name, timeMs: Math.min(nowMs, state.plannedMs || nowMs), detail };
+  return { kind, name, timeMs: Math.min(nowMs, state.plannedMs || nowMs), detail };
 }

@@ -64,11 +64,11 @@ export class EngineWork implements EngineTransactions {
   }
 
   read<T>(body: (storage: LogicalStorage) => Promise<T> | T): Promise<T> {
-    return this.#parts.commands.read((tx) => body(this.#storage(tx)));
+    return this.#parts.commands.read((tx) => body(this.storage(tx)));
   }
 
   write<T>(body: (storage: LogicalStorage) => Promise<T> | T): Promise<T> {
-    return this.#parts.commands.write((tx) => body(this.#storage(tx)));
+    return this.#parts.commands.write((tx) => body(this.storage(tx)));
   }
 
   /** The same transactions, for an effect with this lease. */
@@ -88,7 +88,7 @@ export class EngineWork implements EngineTransactions {
   }
 
   /** Throws `LogicalError` if the mount is gone. */
-  #storage(tx: Transaction): LogicalStorage {
+  storage(tx: Transaction): LogicalStorage {
     const { mounts, mount } = this.#parts;
     const table = mounts.table(tx, "read");
     const current = table.uuids.has(mount.uuid) ? table.byUuid.get(mount.uuid) : undefined;

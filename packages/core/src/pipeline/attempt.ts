@@ -24,6 +24,7 @@ import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
 import { renderFor } from "../identity/identities.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import { delegate } from "../policies/delegation.ts";
 import type { CoreResult, ExpectedEngine } from "../request/request.ts";
 import { engineResult, systemResult } from "../request/result.ts";
 import type { CoreServices } from "../system/services.ts";
@@ -336,6 +337,8 @@ export class Attempt {
       renderIdentity,
       others,
       client: entry && { displayName: entry.displayName, entityId: entry.entityId },
+      delegate: (names: readonly string[]) =>
+        delegate(policies, tx, present(this.#bearer, "a login delegates nothing").entry, names),
       clusterVersion: () => clusterVersionOf(tx),
     };
     return prepared === undefined ? context : { ...context, prepared: prepared.value };

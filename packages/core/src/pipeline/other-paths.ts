@@ -4,6 +4,7 @@ import type { Acl } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount, type Mounts } from "../mounts/mounts.ts";
+import { permissionIn } from "../policies/delegation.ts";
 import type { Mode } from "../token/token-store.ts";
 
 /** `loadAcl` returns the token's policies. */
@@ -21,14 +22,7 @@ export function otherPaths(
   };
   return {
     recordRead,
-    permission(path, capability) {
-      const granted = acl().capabilities(path);
-      if (granted.includes("root")) return "always";
-      if (!granted.includes(capability)) return "never";
-      return capability === "sudo" || acl().check({ path, operation: capability }).outcome === "allowed"
-        ? "always"
-        : "sometimes";
-    },
+    permission: (path, capability) => permissionIn(acl(), path, capability),
     mountAt(path) {
       const mount = findMount(mounts.table(tx, mode), path);
       if (mount === undefined || mount.entry.type === CUBBYHOLE_MOUNT.type) return undefined;

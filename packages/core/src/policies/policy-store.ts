@@ -105,6 +105,11 @@ export class PolicyStore {
     return this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
   }
 
+  /** The permissions that policies of the transaction's namespace give, with the token's identity in their templates. */
+  aclFor(tx: Transaction, names: readonly string[], token: PolicyHolder, mode: "read" | "write"): CompiledAcl {
+    return this.acl(tx, names, this.#identities.ofToken(tx, token)?.templates ?? NO_IDENTITY, mode);
+  }
+
   /** The names of the policies that `aclOf` combines. */
   namesOf(tx: Transaction, token: PolicyHolder): readonly string[] {
     const identity = this.#identities.ofToken(tx, token);

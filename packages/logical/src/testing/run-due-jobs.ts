@@ -1,4 +1,6 @@
+import { MetricsRegistry } from "@strongroom/runtime";
 import type { Backend } from "../backend.ts";
+import type { EngineTransactions } from "../effect.ts";
 import { type JobContext, jobAt } from "../job.ts";
 import type { MemoryLogicalStorage } from "./memory-logical-storage.ts";
 
@@ -6,8 +8,16 @@ import type { MemoryLogicalStorage } from "./memory-logical-storage.ts";
 export async function runDueJobs(
   { jobs = [] }: Pick<Backend, "jobs">,
   storage: MemoryLogicalStorage,
-  context: JobContext,
+  work: EngineTransactions & Pick<JobContext, "someLease">,
 ): Promise<void> {
+  const withoutPolicies = () => Promise.reject(new Error("a job with a delegation needs a whole core"));
+  const context: JobContext = {
+    ...work,
+    metrics: new MetricsRegistry(),
+    audited: (_step, perform) => perform(),
+    readAs: withoutPolicies,
+    writeAs: withoutPolicies,
+  };
   const failures: unknown[] = [];
   const singles = jobs.map(({ rows }) => rows).filter((rows) => !rows.endsWith("/"));
   for (const path of new Set([...singles, ...storage.rows.keys()])) {

@@ -65,7 +65,9 @@ export const ROTATION_JOB: JobKind = {
     const dueMs = await work.read((storage) => nextAttemptMs(storage, name, row));
     if (dueMs > work.nowMs()) return Math.min(dueMs, work.nowMs() + OVERDUE_CHECK_MS);
     if (isDeleted && !row.pending) return work.nowMs() + Math.min(DELETED_CHECK_MS, row.periodSeconds * 1000);
-    await rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs());
+    await work.audited({ actor: SCHEDULER.displayName, operation: "patch", path: `data/${name}` }, () =>
+      rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs()),
+    );
     return undefined;
   },
 };
