@@ -173,6 +173,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} items of the kind {{ $labels.kind }} need attention: strongroom expiring -within=0s"
+      - alert: StrongroomLinkFailing
+        expr: max by (job) (strongroom_expiring{kind="failed_link",within="0h"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} links to cloud vaults fail: strongroom expiring -within=0s names them"
       - alert: StrongroomExpiresSoon
         expr: max by (job, kind) (strongroom_expiring{kind=~"ca|token",within="168h"}) > 0
         for: 1h

@@ -6,8 +6,8 @@ import { awsRequestHandler, NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type AwsConnection, endpointUrl } from "./connection.ts";
-import type { IAM, STS } from "./sdk.ts";
+import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl } from "./connection.ts";
+import type { IAM, SignatureV4, STS } from "./sdk.ts";
 
 export type Iam = IAM;
 export type Sts = STS;
@@ -89,7 +89,7 @@ export function keysOf(
 }
 
 /** The region, credentials and endpoint of a client. Throws `AwsError` if the connection may use no credentials. */
-export function clientSettings(Client: typeof STS, connection: AwsConnection, endpoint: string): ClientSettings {
+function clientSettings(Client: typeof STS, connection: AwsConnection, endpoint: string): ClientSettings {
   const { accessKey, secretKey, sessionToken, maxRetries } = connection;
   const region = connection.region || process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || "us-east-1";
   if (accessKey === "" && connection.mayUseLocalCredentials !== true) {
@@ -105,6 +105,14 @@ export function clientSettings(Client: typeof STS, connection: AwsConnection, en
     ...(endpoint !== "" && { endpoint: endpointUrl(endpoint).href }),
     ...(maxRetries >= 0 && { maxAttempts: maxRetries + 1 }),
   };
+}
+
+/** Returns the signer of requests that are sent without a client of the SDK. Throws as `clientSettings`. */
+export async function signerFor(service: string, connection: Partial<AwsConnection>): Promise<SignatureV4> {
+  const sdk = await import("./sdk.ts");
+  const settings = clientSettings(sdk.STS, { ...DEFAULT_CONNECTION, ...connection }, "");
+  const { sha256 } = new sdk.STS(settings).config;
+  return new sdk.SignatureV4({ ...settings, sha256, service, uriEscapePath: service !== "s3" });
 }
 
 function credentialsOfNode(Client: typeof STS, region: string): Provider {

@@ -134,7 +134,7 @@ export function stsUrl(region: string): URL {
 }
 
 /** The public address of a service in a region. */
-export function serviceUrl(service: "s3" | "sts", region: string): URL {
+export function serviceUrl(service: "s3" | "secretsmanager" | "sts", region: string): URL {
   const domain = PARTITION_DOMAINS.find(([prefix]) => region.startsWith(prefix))?.[1] ?? "amazonaws.com";
   return new URL(`https://${service}.${region}.${domain}`);
 }

@@ -10,8 +10,8 @@ import { describeNetworkFailure, isLinkLocal, NetworkError } from "@strongroom/n
 import { HttpClient } from "@strongroom/network/http";
 import { asError, sleep } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
-import { AwsError, clientSettings } from "./clients.ts";
-import { DEFAULT_CONNECTION, endpointUrl, isRegion, serviceUrl } from "./connection.ts";
+import { AwsError, signerFor } from "./clients.ts";
+import { endpointUrl, isRegion, serviceUrl } from "./connection.ts";
 import type { SignatureV4 } from "./sdk.ts";
 
 /** An empty text stands for the default. */
@@ -130,7 +130,7 @@ export class S3Client {
   }
 
   async #signedHeaders(url: URL, { method, query = {}, headers, body }: S3Call): Promise<Record<string, string>> {
-    this.#signer ??= signerFor(this.#bucket);
+    this.#signer ??= bucketSigner(this.#bucket);
     const signer = await this.#signer;
     const hash = createHash("sha256").update(body ?? "");
     const request = { method, protocol: url.protocol, hostname: url.hostname, path: url.pathname, query };
@@ -185,13 +185,13 @@ export class S3Client {
   }
 }
 
-async function signerFor(bucket: S3Bucket): Promise<SignatureV4> {
-  const sdk = await import("./sdk.ts");
-  const { region = "", accessKey = "", secretKey = "", sessionToken = "" } = bucket;
-  const connection = { ...DEFAULT_CONNECTION, region, accessKey, secretKey, sessionToken };
-  const settings = clientSettings(sdk.STS, { ...connection, mayUseLocalCredentials: true }, "");
-  const { sha256 } = new sdk.STS(settings).config;
-  return new sdk.SignatureV4({ ...settings, sha256, service: "s3", uriEscapePath: false });
+function bucketSigner({
+  region = "",
+  accessKey = "",
+  secretKey = "",
+  sessionToken = "",
+}: S3Bucket): Promise<SignatureV4> {
+  return signerFor("s3", { region, accessKey, secretKey, sessionToken, mayUseLocalCredentials: true });
 }
 
 /** The address of a bucket, with a final slash. Throws `LogicalError` for settings that give none. */

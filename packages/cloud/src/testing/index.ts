@@ -1,1 +1,4 @@
 export { startApi, type TestRequest, type TestResponse } from "./api-server.ts";
+export { AzureServer } from "./azure-server.ts";
+export { GoogleServer } from "./google-server.ts";
+export type { VaultServer } from "./vault-server.ts";

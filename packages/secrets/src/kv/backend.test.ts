@@ -78,7 +78,9 @@ describe("a kv mount", () => {
       for (const [request, body] of [PUT_ONE, PUT_TWO]) await mount.ask(request, body);
       for (const request of ["GET data/foo", "GET metadata/foo", "GET subkeys/foo", "GET foo", "DELETE data/foo"])
         await mount.ask(request);
-      expect([...mount.storage.decodedPaths]).toEqual(version === "2" ? ["metadata/foo", "config"] : []);
+      expect([...mount.storage.decodedPaths]).toEqual(
+        version === "2" ? ["metadata/foo", "config", "link-folders"] : [],
+      );
     },
   );
 });

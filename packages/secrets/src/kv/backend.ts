@@ -1,11 +1,13 @@
 /**
  * The key-value store, with versions (Vault's kv version 2) and without (version 1). Tuning converts a mount from
  * version 1 to 2 without rewriting rows. Every handler is a function of its transaction, the request and the log's
- * time. A write reads two rows (the mount's settings, the secret's metadata) and writes two.
+ * time. A write reads three rows (the mount's settings and links, the secret's metadata) and writes two.
  */
 import { type Backend, type BackendFactory, defineBackend, LogicalError } from "@strongroom/logical";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { UPGRADED } from "./kv-rows.ts";
+import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
+import { LINK_PATHS } from "./links/path-links.ts";
 import { pathConfig } from "./path-config.ts";
 import { COPY_PATHS } from "./path-copy.ts";
 import { pathData } from "./path-data.ts";
@@ -58,10 +60,12 @@ const versioned: Backend = defineBackend({
     pathRestore,
     pathRotation,
     pathRotate,
+    ...LINK_PATHS,
     pathUnversioned,
   ],
   watchable: WATCH_VERSIONED,
-  jobs: [ROTATION_JOB],
+  jobs: [ROTATION_JOB, ...LINK_JOBS],
+  release: forgetClients,
 });
 
 const plain: Backend = defineBackend({

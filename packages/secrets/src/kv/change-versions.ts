@@ -16,7 +16,7 @@ interface NamedVersions {
  * secret or version is no error. Returns the changed versions.
  */
 export function changeVersions(
-  context: RequestContext,
+  context: Pick<RequestContext, "storage" | "mount" | "nowMs">,
   { operation, key, numbers }: NamedVersions,
   change: (version: VersionMetadata, metadata: KeyMetadata) => VersionMetadata | undefined,
 ): readonly number[] {

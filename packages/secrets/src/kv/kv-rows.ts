@@ -14,6 +14,7 @@ import {
 import { assert, compareBytes, present, utf8 } from "@strongroom/runtime";
 import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./config.ts";
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
+import { queueForPushes } from "./links/link-rows.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { checkSize } from "./size.ts";
@@ -61,11 +62,13 @@ export class KvRows {
 
   putMetadata(key: string, metadata: KeyMetadata): void {
     this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));
+    queueForPushes(this.#storage, key);
   }
 
   /** Deletes the secret's rotation too, so that a later secret with this name has none. */
   deleteMetadata(key: string): void {
     this.#storage.delete(`metadata/${key}`);
+    queueForPushes(this.#storage, key);
     if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
   }
 

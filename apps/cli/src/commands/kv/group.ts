@@ -23,6 +23,26 @@ export const KV_COMMANDS: Commands = {
     load: async () => (await import("./enable-versioning.ts")).kvEnableVersioning,
   },
   "kv get": { summary: "Read a secret", load: async () => (await import("./get.ts")).kvGet },
+  "kv link create": {
+    summary: "Link a folder to a cloud vault",
+    load: async () => (await import("./link.ts")).kvLinkCreate,
+  },
+  "kv link delete": {
+    summary: "Delete a link",
+    load: async () => (await import("./link.ts")).kvLinkDelete,
+  },
+  "kv link list": {
+    summary: "List the links of a mount",
+    load: async () => (await import("./link.ts")).kvLinkList,
+  },
+  "kv link status": {
+    summary: "Show a link's settings and status",
+    load: async () => (await import("./link.ts")).kvLinkStatus,
+  },
+  "kv link sync": {
+    summary: "Sync a link now",
+    load: async () => (await import("./link.ts")).kvLinkSync,
+  },
   "kv list": {
     summary: "List the secrets in a folder",
     load: async () => (await import("./list.ts")).kvList,

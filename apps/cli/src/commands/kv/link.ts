@@ -1,0 +1,237 @@
+/** `kv link create`, `status`, `list`, `sync` and `delete`. */
+import { sleep } from "@strongroom/runtime";
+import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError, RemoteError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import type { Context } from "../../input/context.ts";
+import { durationFlagMs } from "../../input/duration-flag.ts";
+import { readInputText, readText } from "../../input/text-input.ts";
+import { FIELD_FLAG, FORMAT_FLAG, type Format, formatFrom } from "../../output/format.ts";
+import { notFound } from "../../output/not-found.ts";
+import { printDone, printKeys, table } from "../../output/output.ts";
+import { printSecret } from "../../output/secret-output.ts";
+
+type Status = Readonly<Record<string, unknown>>;
+
+const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+const POLL_MS = 250;
+const BOOLEAN = { kind: "string", value: "BOOL", values: ["true", "false"] } as const;
+
+/** Each has the name of its field. */
+const SETTING_FLAGS = {
+  direction: {
+    kind: "string",
+    value: "WAY",
+    values: ["mirror", "push"],
+    help: "mirror copies the vault into the folder, push the reverse.",
+  },
+  service: {
+    kind: "string",
+    value: "NAME",
+    values: ["aws", "gcp", "azure"],
+    help: "The vault's cloud: aws, gcp or azure.",
+  },
+  folder: { kind: "string", value: "PATH", help: "Folder below the mount, or / for all of it." },
+  prefix: { kind: "string", value: "TEXT", help: "Start of the secrets' names in the vault." },
+  policies: {
+    kind: "string",
+    value: "NAMES",
+    help: "Policies that each secret is checked against, separated by commas.",
+  },
+  interval: {
+    kind: "string",
+    value: "DURATION",
+    help: "Time between two full syncs (default: 1m for a mirror, 1h for a push).",
+  },
+  values: {
+    kind: "string",
+    value: "FORM",
+    values: ["auto", "text", "json"],
+    help: "auto; text for a mirror that parses no JSON; json for a push that always sends JSON.",
+  },
+  overwrite: { ...BOOLEAN, help: "Replace the values of secrets that exist at the target already." },
+  delete: { ...BOOLEAN, help: "Delete softly what the link has written, once it is gone at the source." },
+  endpoint: { kind: "string", value: "URL", help: "Address of the vault. Required for Azure." },
+  region: { kind: "string", value: "NAME", help: "AWS: the region." },
+  "access-key": { kind: "string", value: "ID", help: "AWS: the ID of an access key." },
+  project: { kind: "string", value: "ID", help: "Google: the project." },
+  "tenant-id": { kind: "string", value: "ID", help: "Azure: the tenant." },
+  "client-id": {
+    kind: "string",
+    value: "ID",
+    help: "Azure: the application, or a user-assigned identity of the nodes.",
+  },
+  environment: { kind: "string", value: "NAME", help: "Azure: the cloud (default: AzurePublicCloud)." },
+  "authority-host": {
+    kind: "string",
+    value: "URL",
+    help: "Azure: the address that issues tokens, if not that of the cloud.",
+  },
+} as const;
+
+export const kvLinkCreate: Command = defineCommand({
+  usage: "[options] MOUNT/NAME",
+  description: `Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault, in one direction. If the link exists, the given settings change and the others stay. The token needs sudo on MOUNT/links/NAME.
+
+  strongroom kv link create -direction=mirror -service=aws -region=eu-west-1 \\
+    -prefix=prod/ -folder=aws -policies=aws-mirror -use-node-credentials \\
+    secret/from-aws
+  strongroom kv link create -direction=push -service=gcp -project=shop \\
+    -folder=shop -policies=shop-read -credentials-file=key.json secret/to-gcp`,
+  flags: {
+    ...FLAGS,
+    ...SETTING_FLAGS,
+    "use-node-credentials": { kind: "switch", help: "Use the nodes' own cloud identity. Only in the root namespace." },
+    "secret-key-file": {
+      kind: "string",
+      value: "FILE",
+      help: "AWS: file with the secret of the access key, or - for standard input.",
+    },
+    "credentials-file": {
+      kind: "string",
+      value: "FILE",
+      help: "Google: key file of a service account, or - for standard input.",
+    },
+    "client-secret-file": {
+      kind: "string",
+      value: "FILE",
+      help: "Azure: file with the application's secret, or - for standard input.",
+    },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const names = Object.keys(SETTING_FLAGS) as (keyof typeof SETTING_FLAGS)[];
+    const body = JSON.stringify({
+      ...Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), flags[name]])),
+      use_node_credentials: flags["use-node-credentials"] || undefined,
+      secret_key: await credentialIn(context, flags["secret-key-file"]),
+      credentials: await credentialIn(context, flags["credentials-file"]),
+      client_secret: await credentialIn(context, flags["client-secret-file"]),
+    });
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = await linkPath(api, positional[0], flags.mount);
+    return printSecret(context, format, (await api.call({ method: "PUT", path, body })).json ?? {});
+  },
+});
+
+export const kvLinkStatus: Command = defineCommand({
+  usage: "[options] MOUNT/NAME",
+  description: `Shows a link's settings, the result of its last sync, and the secrets that have failed.
+
+  strongroom kv link status secret/from-aws`,
+  flags: { ...FLAGS, ...FIELD_FLAG },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    return printStatus(
+      context,
+      format,
+      await statusOf(api, await linkPath(api, positional[0], flags.mount)),
+      flags.field,
+    );
+  },
+});
+
+export const kvLinkList: Command = defineCommand({
+  usage: "[options] MOUNT",
+  description: `Lists the links of a mount.
+
+  strongroom kv link list secret`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = `${(await kvPath(api, positional[0] ?? "", undefined, "versions")).mount}links`;
+    const response = await api.call({ method: "GET", path, query: { list: "true" } }, [404]);
+    if (response.status === 404) throw notFound(path, response);
+    return printKeys(context, format, response.json ?? {});
+  },
+});
+
+export const kvLinkSync: Command = defineCommand({
+  usage: "[options] MOUNT/NAME",
+  description: `Compares every secret of a link now, waits for the result and prints it. Exits with 2 if the link is failing.
+
+  strongroom kv link sync secret/from-aws`,
+  flags: {
+    ...FLAGS,
+    wait: {
+      kind: "string",
+      value: "DURATION",
+      default: "5m",
+      help: "Longest wait for the result; 0s only begins the sync.",
+    },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const waitMs = durationFlagMs("wait", flags.wait ?? "5m", { minMs: 0, maxMs: 86_400_000 });
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = await linkPath(api, positional[0], flags.mount);
+    await api.call({ method: "PUT", path: `${path}/sync` });
+    if (waitMs === 0) return printDone(context, format, `Success! Requested a sync of: ${path}`);
+    const untilMs = nodeClock.monotonicMs() + waitMs;
+    let body = await statusOf(api, path);
+    while (body.data?.["syncing"] === true) {
+      if (nodeClock.monotonicMs() > untilMs) {
+        throw new RemoteError(
+          "The sync has not ended yet. It goes on, unless the cluster is on hold after a restore.",
+          504,
+        );
+      }
+      await sleep(nodeTimers, POLL_MS);
+      body = await statusOf(api, path);
+    }
+    const code = await printStatus(context, format, body);
+    return body.data?.["state"] === "failing" ? 2 : code;
+  },
+});
+
+export const kvLinkDelete: Command = defineCommand({
+  usage: "[options] MOUNT/NAME",
+  description: `Deletes a link and its credentials. The secrets stay at both ends.
+
+  strongroom kv link delete secret/from-aws`,
+  flags: FLAGS,
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = await linkPath(api, positional[0], flags.mount);
+    await api.call({ method: "DELETE", path });
+    return printDone(context, format, `Success! Data deleted (if it existed) at: ${path}`);
+  },
+});
+
+async function linkPath(api: ServerApi, given: string | undefined, mountFlag: string | undefined): Promise<string> {
+  const path = await kvPath(api, given ?? "", mountFlag, "versions");
+  if (!/^[^/]+$/.test(path.name)) throw new LocalError(`Name the link after its mount, such as ${path.mount}from-aws.`);
+  return endpoint(path, "links");
+}
+
+async function statusOf(api: ServerApi, path: string): Promise<ApiBody> {
+  const response = await api.call({ method: "GET", path }, [404]);
+  if (response.status === 404) throw notFound(path, response);
+  return response.json ?? {};
+}
+
+/** Tables show the failed secrets below the settings. */
+async function printStatus(context: Context, format: Format, body: ApiBody, field?: string): Promise<number> {
+  if (format !== "table" || field !== undefined) return printSecret(context, format, body, field);
+  const { problems, ...data } = body.data ?? {};
+  const code = await printSecret(context, format, { ...body, data });
+  const rows = (problems as readonly Status[]).map(({ name, reason }) => [String(name), String(reason)]);
+  if (rows.length > 0) context.terminal.out(`\n${table(["Failed secret", "Reason"], rows)}\n`);
+  return code;
+}
+
+async function credentialIn(context: Context, file: string | undefined): Promise<string | undefined> {
+  if (file === undefined) return undefined;
+  return file === "-" ? await readInputText(context, "the credentials") : readText(file, "the credentials");
+}

@@ -1,0 +1,72 @@
+/** The secrets of Azure Key Vault and the token endpoint of Entra ID, as their REST references describe them. */
+import assert from "node:assert";
+import type { TestRequest, TestResponse } from "./api-server.ts";
+import { TOKEN, VaultServer } from "./vault-server.ts";
+
+const CLIENT_SECRET = "test-client-secret";
+const ROUTE = /^\/secrets(?:\/([\da-z-]{1,127})(?:\/(\w*))?)?$/i;
+const CREATED_SECONDS = 1_700_000_000;
+
+export class AzureServer extends VaultServer {
+  fields(): Record<string, string> {
+    const login = { tenant_id: "shop", client_id: "link", client_secret: CLIENT_SECRET };
+    return { service: "azure", endpoint: this.url, authority_host: this.url, ...login };
+  }
+
+  protected answer({ method, url, headers, body }: TestRequest): TestResponse {
+    if (url.pathname === "/shop/oauth2/v2.0/token") return token(new URLSearchParams(body));
+    if (headers.authorization !== `Bearer ${TOKEN}`) {
+      const challenge = `Bearer authorization="${this.url}/shop", resource="https://vault.azure.net"`;
+      return { ...failure(401, "Unauthorized"), headers: { "WWW-Authenticate": challenge } };
+    }
+    const [route, given, id] = ROUTE.exec(url.pathname) ?? [];
+    assert(route !== undefined && url.searchParams.has("api-version"));
+    if (given === undefined) return this.#list(url);
+    const name = [...this.secrets.keys()].find((each) => each.toLowerCase() === given.toLowerCase()) ?? given;
+    if (method === "PUT") this.put(name, JSON.parse(body).value, JSON.parse(body).tags);
+    const versions = this.secrets.get(name) ?? [];
+    const number = id && id !== "versions" ? Number(id) : versions.length;
+    const version = versions[number - 1];
+    if (version === undefined) return failure(404, "SecretNotFound");
+    if (id === "versions")
+      return { status: 200, json: { value: versions.map((_, i) => this.#item(name, i + 1)), nextLink: null } };
+    if (method === "PATCH") {
+      version.enabled = JSON.parse(body).attributes.enabled;
+      return { status: 200, json: this.#item(name, number) };
+    }
+    if (!version.enabled) return failure(403, "Forbidden", { code: "SecretDisabled" });
+    return { status: 200, json: { ...this.#item(name, number), value: version.bytes.toString() } };
+  }
+
+  #list({ searchParams }: URL): TestResponse {
+    assert(Number(searchParams.get("maxresults")) <= 25);
+    const { names, next } = this.page(searchParams.get("$skiptoken"));
+    const value = names.map((name) => ({
+      ...this.#item(name, this.secrets.get(name)?.length ?? 0),
+      id: `${this.url}/secrets/${name}`,
+    }));
+    return {
+      status: 200,
+      json: { value, nextLink: next ? `${this.url}/secrets?api-version=7.4&$skiptoken=${next}` : null },
+    };
+  }
+
+  #item(name: string, number: number): object {
+    const { enabled, tags } = this.secrets.get(name)?.[number - 1] ?? {};
+    const created = CREATED_SECONDS + number;
+    return { id: `${this.url}/secrets/${name}/${number}`, attributes: { enabled, created, updated: created }, tags };
+  }
+}
+
+function token(form: URLSearchParams): TestResponse {
+  assert.deepEqual(
+    [form.get("grant_type"), form.get("scope")],
+    ["client_credentials", "https://vault.azure.net/.default"],
+  );
+  if (form.get("client_secret") !== CLIENT_SECRET) return { status: 401, json: { error: "invalid_client" } };
+  return { status: 200, json: { access_token: TOKEN, expires_in: 3600, token_type: "Bearer" } };
+}
+
+function failure(status: number, code: string, innererror?: object): TestResponse {
+  return { status, json: { error: { code, message: code, innererror } } };
+}

@@ -1,0 +1,99 @@
+/** Google Secret Manager, over version 1 of its REST API. */
+import { trimEnd } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import { serverUrl } from "../server-url.ts";
+import { AccessTokens } from "../tokens/access-token.ts";
+import { requestGoogleToken } from "../tokens/google-credentials.ts";
+import { KeyServiceSettings, withEnvironment } from "../tokens/key-service-settings.ts";
+import {
+  type CloudVault,
+  type Described,
+  type Listed,
+  OWNER_TAG,
+  type SecretChange,
+  type SecretValue,
+} from "./cloud-vault.ts";
+import { serviceAccountOf, type VaultAccess } from "./vault-access.ts";
+import { allPages, bearer, type Call, objectOf, objectsOf, textOf, VaultApi, vaultHttp } from "./vault-http.ts";
+
+const ENDPOINT = "https://secretmanager.googleapis.com";
+
+export class GoogleVault implements CloudVault {
+  /** The URL of the project's secrets. */
+  readonly #secrets: string;
+  readonly #api: VaultApi;
+
+  constructor({ endpoint, project, secret, usesNode }: VaultAccess) {
+    const base = trimEnd(serverUrl(endpoint || ENDPOINT, { field: "endpoint" }).href, "/");
+    this.#secrets = `${base}/v1/projects/${project}/secrets`;
+    const tokens = new AccessTokens(nodeClock, async (signal) => {
+      if (usesNode) return requestGoogleToken(nodeSettings(), signal);
+      return (await import("../tokens/google-library.ts")).tokenFromFile(serviceAccountOf(secret), signal, vaultHttp);
+    });
+    this.#api = new VaultApi({
+      name: "Google Secret Manager",
+      ...bearer(tokens),
+      codeOf: (json) => objectOf(json["error"])["status"],
+    });
+  }
+
+  /** Nothing in a listing changes with a new version, so no secret has a stamp. */
+  list(prefix: string, signal: AbortSignal): Promise<readonly Listed[]> {
+    return allPages(async (position) => {
+      const query = new URLSearchParams({ pageSize: "250", ...(position !== "" && { pageToken: position }) });
+      const page = await this.#api.require(this.#call("GET", `?${query.toString()}`), signal);
+      const names = objectsOf(page["secrets"]).map((secret) => this.#idOf(secret["name"]));
+      const items = names.filter((name) => name.startsWith(prefix)).map((name) => ({ name, stamp: undefined }));
+      return { items, next: page["nextPageToken"] };
+    });
+  }
+
+  async read(name: string, signal: AbortSignal): Promise<SecretValue | undefined> {
+    const latest = `/${encodeURIComponent(name)}/versions/latest`;
+    const answer = await this.#api.send(this.#call("GET", `${latest}:access`), signal);
+    if (answer.code === "NOT_FOUND") return undefined;
+    // A disabled encryption key gives the same error as a disabled version.
+    if (answer.code === "FAILED_PRECONDITION") {
+      const { state } = await this.#api.require(this.#call("GET", latest), signal);
+      if (state === "DISABLED" || state === "DESTROYED") return undefined;
+    }
+    const { name: version, payload } = this.#api.bodyOf(answer);
+    return { version: this.#idOf(version), bytes: Buffer.from(this.#api.text(objectOf(payload)["data"]), "base64") };
+  }
+
+  async describe(name: string, signal: AbortSignal): Promise<Described | undefined> {
+    const answer = await this.#api.send(this.#call("GET", `/${encodeURIComponent(name)}`), signal);
+    if (answer.code === "NOT_FOUND") return undefined;
+    return { owner: textOf(objectOf(this.#api.bodyOf(answer)["labels"])[OWNER_TAG]) || undefined };
+  }
+
+  async write(name: string, { bytes, owner, existing }: SecretChange, signal: AbortSignal): Promise<string> {
+    const id = encodeURIComponent(name);
+    if (existing === undefined) {
+      const secret = { replication: { automatic: {} }, labels: { [OWNER_TAG]: owner } };
+      await this.#api.require(this.#call("POST", `?secretId=${id}`, secret), signal);
+    }
+    const payload = { data: Buffer.from(bytes).toString("base64") };
+    return this.#idOf((await this.#api.require(this.#call("POST", `/${id}:addVersion`, { payload }), signal))["name"]);
+  }
+
+  /** Google cannot undo the deletion of a secret, so its version is disabled. */
+  async retire(name: string, version: string, signal: AbortSignal): Promise<void> {
+    const path = `/${encodeURIComponent(name)}/versions/${encodeURIComponent(version)}:disable`;
+    await this.#api.require(this.#call("POST", path, {}), signal);
+  }
+
+  #call(method: Call["method"], rest: string, body?: object): Call {
+    return { method, url: new URL(this.#secrets + rest), body: body && JSON.stringify(body) };
+  }
+
+  #idOf(resource: unknown): string {
+    return this.#api.text(resource).split("/").at(-1) ?? "";
+  }
+}
+
+function nodeSettings(): KeyServiceSettings {
+  const environment = process.env;
+  const sources = { credentials: { shared: ["GOOGLE_CREDENTIALS"] } };
+  return new KeyServiceSettings(withEnvironment({}, sources, { environment, sole: true }), environment);
+}

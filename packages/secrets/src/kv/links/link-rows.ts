@@ -1,0 +1,118 @@
+/** The rows of links to cloud vaults; see docs/formats/kv.md. */
+import { createHash } from "node:crypto";
+import type { VaultAccess } from "@strongroom/cloud/vaults";
+import { type Delegation, type LogicalStorage, NamedRows, SingleRow } from "@strongroom/logical";
+
+export interface Link {
+  /** Random. It names the folders of the link's other rows. */
+  readonly id: string;
+  /** Grows with each change of the settings. */
+  readonly revision: number;
+  readonly direction: "mirror" | "push";
+  /** Empty, or with a slash at the end. */
+  readonly folder: string;
+  readonly prefix: string;
+  readonly values: "auto" | "json" | "text";
+  readonly overwrites: boolean;
+  readonly deletes: boolean;
+  readonly intervalSeconds: number;
+  readonly delegation: Delegation;
+  readonly access: VaultAccess;
+}
+
+export type Outcome = "written" | "deleted" | "unchanged" | "denied" | "failed";
+
+interface Problem {
+  readonly name: string;
+  readonly reason: string;
+}
+
+export interface Report {
+  readonly counts: Readonly<Record<Outcome, number>>;
+  /** The first of the failed secrets. */
+  readonly problems: readonly Problem[];
+}
+
+/** A full sync that has begun. */
+export interface Progress extends Report {
+  /** The value of `requested` at its start. */
+  readonly request: number;
+  /** A client has asked for it, so it compares every value. */
+  readonly isThorough: boolean;
+  /** The last key that is done. */
+  readonly after?: string | undefined;
+}
+
+export interface LinkState {
+  readonly dueMs: number;
+  /** The queue has received a secret since the job last began. */
+  readonly isWoken: boolean;
+  readonly nextFullMs: number;
+  /** The number of the last request for a sync, and that of the last one which has ended or failed. */
+  readonly requested: number;
+  readonly answered: number;
+  readonly progress?: Progress | undefined;
+  readonly report?: Report;
+  readonly syncedMs?: number;
+  readonly succeededMs?: number;
+  /** The reason why the last run stopped. */
+  readonly error?: string | undefined;
+}
+
+/** One secret as the link has last seen it at both ends. */
+export interface LinkedSecret {
+  readonly key: string;
+  readonly remoteName: string;
+  /** Identifies the vault. A link deletes nothing on the word of another one. */
+  readonly vault: string;
+  /** The local version and its time. Absent before the first sync and after a deletion. */
+  readonly local?: string | undefined;
+  /** The stamp of the vault's listing. */
+  readonly stamp?: string | undefined;
+  /** The version at the target, if the link has written it. Only that one may be deleted. */
+  readonly written?: string | undefined;
+}
+
+type LinkedFolder = Pick<Link, "id" | "direction" | "folder"> & { readonly name: string };
+
+export const LINKS: NamedRows<Link> = new NamedRows({ folder: "links/", noun: "link", format: 1 });
+export const STATES: NamedRows<LinkState> = new NamedRows({ folder: "link-states/", noun: "link", format: 1 });
+export const SECRETS: NamedRows<LinkedSecret> = new NamedRows({ folder: "link-secrets/", noun: "secret", format: 1 });
+/** The secrets that a push has to look at. `changes` tells a sync whether one was written again meanwhile. */
+export const QUEUE: NamedRows<{ readonly key: string; readonly changes: number }> = new NamedRows({
+  folder: "link-queue/",
+  noun: "secret",
+  format: 1,
+});
+/** The ids of deleted links whose rows are still to be removed. */
+export const LEFTOVERS: NamedRows<object> = new NamedRows({ folder: "link-leftovers/", noun: "link", format: 1 });
+/** All links of the mount. Every write of a secret reads this row. */
+export const FOLDERS: SingleRow<{ readonly links: readonly LinkedFolder[] }> = new SingleRow({
+  path: "link-folders",
+  format: 1,
+  cached: true,
+});
+
+/** Queues a changed secret for each push of its folder, in the transaction of the change. */
+export function queueForPushes(storage: LogicalStorage, key: string): void {
+  for (const { id, name, direction, folder } of FOLDERS.read(storage)?.links ?? []) {
+    if (direction !== "push" || !key.startsWith(folder)) continue;
+    const row = `${id}/${digestOf(key)}`;
+    QUEUE.write(storage, row, { key, changes: (QUEUE.read(storage, row)?.changes ?? 0) + 1 });
+    const state = STATES.require(storage, name);
+    if (!state.isWoken) STATES.write(storage, name, { ...state, isWoken: true, dueMs: 0 });
+  }
+}
+
+/** Says why a link is failing; undefined if it is not. */
+export function failureOf({ error, report }: LinkState): string | undefined {
+  if (error !== undefined || report === undefined) return error;
+  const { failed, denied, written, deleted, unchanged } = report.counts;
+  if (failed > 0) return `${failed} ${failed === 1 ? "secret has" : "secrets have"} failed`;
+  return denied > 0 && written + deleted + unchanged === 0 ? "the link's policies deny every secret" : undefined;
+}
+
+/** A short name for a text of any length. */
+export function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
+}

@@ -1,0 +1,136 @@
+/** `links/<name>`: the links between folders of the mount and cloud vaults, with their status. */
+import {
+  definePath,
+  formatTimestamp,
+  invalidField,
+  type JsonValue,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { hasVersion8 } from "../../common/version.ts";
+import { requireCapability } from "../capabilities.ts";
+import { FOLDERS, failureOf, LEFTOVERS, LINKS, type Link, type LinkState, STATES } from "./link-rows.ts";
+import { changedLink, type Given, LINK_FIELDS, shownSettings } from "./link-settings.ts";
+
+const MAX_LINKS = 100;
+const UNENCRYPTED = "The endpoint does not use https, so secrets cross the network unencrypted.";
+const NEW_STATE: LinkState = { dueMs: 0, isWoken: false, nextFullMs: 0, requested: 0, answered: 0 };
+
+const pathLink: PathDefinition = definePath({
+  pattern: "links/:name",
+  fields: LINK_FIELDS,
+  operations: {
+    read: { summary: "Show a link's settings and status.", handler: (c, _r, f) => read(c, nameOf(f)) },
+    update: { summary: "Create a link, or change what is given.", handler: (c, _r, f) => write(c, f) },
+    delete: { summary: "Delete a link. The secrets stay at both ends.", handler: (c, _r, f) => remove(c, nameOf(f)) },
+  },
+  synopsis: "Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault.",
+  description:
+    "A change needs sudo on this path. The link may then do what both its policies and those of that token allow, " +
+    "and each secret is checked at each sync.",
+});
+
+const pathSync: PathDefinition = definePath({
+  pattern: "links/:name/sync",
+  fields: { name: LINK_FIELDS.name },
+  operations: {
+    update: {
+      summary: "Begin a sync that compares every secret.",
+      handler(context, _request, given) {
+        const name = nameOf(given);
+        requestSync(context, name, STATES.require(context.storage, name));
+        return read(context, name);
+      },
+    },
+  },
+  synopsis: "Syncs a link without waiting for its interval.",
+  description: "The leader does the sync after the response. The link shows syncing until it has ended or failed.",
+});
+
+export const LINK_PATHS: readonly PathDefinition[] = [LINKS.listPath("links"), pathLink, pathSync];
+
+function read({ storage }: RequestContext, name: string): Extract<LogicalResponse, { kind: "data" | "not-found" }> {
+  const link = LINKS.read(storage, name);
+  if (link === undefined) return { kind: "not-found" };
+  return { kind: "data", data: { ...shownSettings(link), ...shownStatus(STATES.require(storage, name)) } };
+}
+
+function write(context: RequestContext, given: Given): LogicalResponse {
+  const { storage } = context;
+  const name = nameOf(given);
+  requireSudo(context, name);
+  if (!hasVersion8(context)) throw refused("links need cluster version 8: upgrade all members first");
+  const before = LINKS.read(storage, name);
+  const link = changedLink(context, before, given);
+  if (before === undefined) addFolder(context, name, link);
+  LINKS.write(storage, name, link);
+  requestSync(context, name, STATES.read(storage, name) ?? NEW_STATE);
+  return { ...read(context, name), ...(/^http:/i.test(link.access.endpoint) && { warnings: [UNENCRYPTED] }) };
+}
+
+function remove(context: RequestContext, name: string): LogicalResponse {
+  const { storage } = context;
+  requireSudo(context, name);
+  const link = LINKS.read(storage, name);
+  if (link === undefined) return { kind: "empty" };
+  LINKS.delete(storage, name);
+  STATES.delete(storage, name);
+  LEFTOVERS.write(storage, link.id, {});
+  FOLDERS.write(storage, { links: FOLDERS.require(storage).links.filter(({ id }) => id !== link.id) });
+  return { kind: "empty" };
+}
+
+/** No mirrored secret is ever pushed, so links cannot form a circle, not even through other mounts or clusters. */
+function addFolder({ storage }: RequestContext, name: string, { id, direction, folder }: Link): void {
+  const links = FOLDERS.read(storage)?.links ?? [];
+  if (links.length >= MAX_LINKS) throw refused(`a mount may have at most ${MAX_LINKS} links`);
+  for (const other of links) {
+    const overlaps = other.folder.startsWith(folder) || folder.startsWith(other.folder);
+    if (overlaps && [direction, other.direction].includes("mirror")) {
+      throw refused(
+        `the folder overlaps that of the link ${other.name}, and a mirror shares its folder with no other link`,
+      );
+    }
+  }
+  FOLDERS.write(storage, { links: [...links, { name, id, direction, folder }] });
+}
+
+/** A new time also ends the pause after a failure. */
+function requestSync({ storage, nowMs }: RequestContext, name: string, state: LinkState): void {
+  const now = Math.floor(nowMs);
+  STATES.write(storage, name, { ...state, requested: state.requested + 1, dueMs: state.dueMs === now ? now - 1 : now });
+}
+
+function requireSudo({ others, mount }: RequestContext, name: string): void {
+  requireCapability(present(others, "a request changes a link"), "sudo", {
+    folder: `${mount.path}links/`,
+    name,
+    shownAs: name,
+  });
+}
+
+function shownStatus(state: LinkState): { readonly [name: string]: JsonValue } {
+  const { report, syncedMs, succeededMs } = state;
+  const failure = failureOf(state);
+  const time = (ms: number | undefined): string => (ms === undefined ? "" : formatTimestamp(ms));
+  return {
+    last_error: failure ?? "",
+    last_success_time: time(succeededMs),
+    last_sync_time: time(syncedMs),
+    next_sync_time: time(syncedMs && state.nextFullMs),
+    problems: (report?.problems ?? []).map(({ name, reason }) => ({ name, reason })),
+    secrets: { ...report?.counts },
+    state: failure === undefined ? (syncedMs === undefined ? "pending" : "synced") : "failing",
+    syncing: state.requested > state.answered,
+  };
+}
+
+function nameOf(given: { get(field: "name"): string | undefined }): string {
+  const name = given.get("name") ?? "";
+  if (!/^\w[\w.-]{0,127}$/.test(name))
+    throw invalidField("a link's name has up to 128 letters, digits, dots, hyphens and underscores");
+  return name;
+}

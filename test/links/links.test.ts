@@ -1,0 +1,373 @@
+/** Links in a whole core, against servers that answer as Google and Azure document it. */
+import { AzureServer, GoogleServer, type VaultServer } from "@strongroom/cloud/testing";
+import { authOf } from "@strongroom/core/testing";
+import { encodeJson } from "@strongroom/logical";
+import { fromUtf8, metricsText } from "@strongroom/runtime";
+import { HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { ALL_DATA, type Body, LinkWorld, rule } from "./link-world.ts";
+
+let world: LinkWorld;
+let vault: VaultServer;
+
+const mirror = (fields: Body = {}, options = {}) =>
+  world.link({ ...vault.fields(), direction: "mirror", ...fields }, options);
+const push = (fields: Body = {}, options = {}) =>
+  world.link({ ...vault.fields(), direction: "push", ...fields }, options);
+const steps = () =>
+  world.records().map(({ request, error }) => `${request.operation} ${request.path} ${error ?? ""}`.trim());
+const isListing = (url: URL) => url.pathname.endsWith("/secrets");
+
+function use(Server: new () => VaultServer): void {
+  beforeEach(async () => {
+    world = await LinkWorld.start();
+    vault = new Server();
+    await vault.listen();
+  });
+  afterEach(async () => {
+    vi.unstubAllEnvs();
+    await vault.close();
+  });
+}
+
+describe.each([
+  { Server: GoogleServer, nested: "p-db__main" },
+  { Server: AzureServer, nested: "p-db--main" },
+])("a link to $Server.name", ({ Server, nested }) => {
+  use(Server);
+
+  it("mirrors all pages below its prefix, and adds a version only for a new value", async () => {
+    const json = '{"id": 12345678901234567890, "rate": 1.10}';
+    for (const name of ["other", "p-a", "p-b", "p-c"]) vault.put(name, name);
+    vault.put("p-json", json);
+    expect(await mirror({ prefix: "p-" })).toMatchObject({ state: "synced", secrets: { written: 4 }, syncing: false });
+    const read = await world.node.call("read", "secret/data/app/json");
+    expect(read.kind === "data" && read.data && fromUtf8(encodeJson(read.data))).toContain(json);
+    vault.put("p-a", "p-a");
+    vault.put("p-b", "rotated");
+    expect(await world.pass()).toMatchObject({ secrets: { written: 1, unchanged: 3 } });
+    expect([await world.version("app/a"), await world.secret("app/b")]).toEqual([1, { value: "rotated" }]);
+    expect(await world.call("read", "secret/metadata/app/b")).toMatchObject({
+      versions: { 2: { created_by: { actor: "link-cloud", operation: "update" } } },
+    });
+  });
+
+  it("deletes nothing after an error, an empty page or a missing page", async () => {
+    for (const name of ["a", "b", "c", "d", "e"]) vault.put(name, name);
+    await mirror({ delete: true });
+    const faults: VaultServer["fault"][] = [
+      () => ({ status: 500, json: {} }),
+      () => ({ status: 404, text: "no such route" }),
+      ({ url }) => (isListing(url) ? { status: 200, json: {} } : { status: 404, text: "no such route" }),
+      ({ url }) => (isListing(url) ? { status: 200, json: {} } : undefined),
+      ({ url }) => (/pageToken|skiptoken/.test(url.search) ? { status: 200, json: {} } : undefined),
+      ({ url }) => (/pageToken|skiptoken/.test(url.search) ? { status: 403, json: {} } : undefined),
+    ];
+    for (const fault of faults) {
+      vault.fault = fault;
+      await world.pass();
+    }
+    vault.fault = () => undefined;
+    vault.secrets.clear();
+    expect(await world.pass()).toMatchObject({ state: "failing", secrets: { failed: 5, deleted: 0 } });
+    for (const name of ["a", "e"])
+      expect([await world.secret(`app/${name}`), await world.version(`app/${name}`)]).toEqual([{ value: name }, 1]);
+  });
+
+  it("deletes softly, on request, and only the versions that it has mirrored", async () => {
+    for (const name of ["gone", "edited", "stays"]) vault.put(name, name);
+    await mirror();
+    await world.put("app/edited", { by: "hand" });
+    await world.put("app/local", { by: "hand" });
+    for (const name of ["gone", "edited"]) vault.secrets.delete(name);
+    await world.pass();
+    expect(await world.secret("app/gone")).toBeDefined();
+    expect(await mirror({ delete: true })).toMatchObject({ state: "synced", secrets: { deleted: 1 } });
+    expect(await Promise.all(["gone", "edited", "local"].map((name) => world.secret(`app/${name}`)))).toEqual([
+      undefined,
+      { by: "hand" },
+      { by: "hand" },
+    ]);
+    await world.write("secret/undelete/app/gone", { versions: [1] });
+    await world.pass();
+    expect(await world.secret("app/gone")).toEqual({ value: "gone" });
+  });
+
+  it("pushes a write without waiting for its interval, and repairs a change in the vault", async () => {
+    await world.put("app/db/main", { user: "app", password: "first" });
+    await world.put("apple", { value: "outside" });
+    await push({ prefix: "p-" });
+    await world.put("app/db/main", { user: "app", password: "first" });
+    await world.put("app/plain", { value: "text" });
+    await world.pass(2);
+    expect([...vault.secrets].map(([name, versions]) => [name, versions.length])).toEqual([
+      [nested, 1],
+      ["p-plain", 1],
+    ]);
+    vault.put("p-plain", "drifted", vault.secrets.get("p-plain")?.[0]?.tags);
+    expect(await world.pass(3600)).toMatchObject({ state: "synced", secrets: { written: 1, unchanged: 1 } });
+    expect([vault.value(nested), vault.value("p-plain")]).toEqual(['{"user":"app","password":"first"}', "text"]);
+  });
+
+  it("retires only what it has pushed, and brings it back", async () => {
+    vault.put("theirs", "old");
+    for (const name of ["ours", "theirs", "changed"]) await world.put(`app/${name}`, { value: "new" });
+    const problems = [{ name: "theirs", reason: expect.stringContaining("overwrite") }];
+    expect(await push({ delete: true })).toMatchObject({ state: "failing", problems });
+    expect(vault.value("theirs")).toBe("old");
+    expect(await push({ overwrite: true })).toMatchObject({ state: "synced" });
+    vault.put("changed", "by hand", vault.secrets.get("changed")?.[0]?.tags);
+    for (const name of ["ours", "theirs", "changed"]) await world.call("delete", `secret/data/app/${name}`);
+    await world.pass(2);
+    expect(["ours", "theirs", "changed"].map((name) => vault.value(name))).toEqual([undefined, "new", "by hand"]);
+    await world.write("secret/undelete/app/ours", { versions: [1] });
+    await world.pass(2);
+    expect(vault.value("ours")).toBe("new");
+  });
+
+  it("gives a name that two secrets would share to the first, until that is gone", async () => {
+    await world.put("app/a.b", { value: "first" });
+    await push({ delete: true });
+    await world.put("app/a b", { value: "second" });
+    expect(await world.pass(2)).toMatchObject({ state: "failing", problems: [{ name: "a b" }] });
+    expect(vault.value("a-b")).toBe("first");
+    await world.call("delete", "secret/metadata/app/a.b");
+    expect([await world.pass(), vault.value("a-b")]).toMatchObject([{ state: "synced" }, "second"]);
+  });
+
+  it("shows no credential, and sends none to a new endpoint", async () => {
+    expect(JSON.stringify([await mirror(), world.node.auditRecords()])).not.toMatch(/PRIVATE KEY|test-client-secret/);
+    await world.write("secret/links/cloud", { interval: "10m" });
+    expect(await world.pass()).toMatchObject({ state: "synced", interval: "10m0s" });
+    await expect(world.write("secret/links/cloud", { endpoint: `${vault.url}/other` })).rejects.toThrow("new endpoint");
+  });
+});
+
+describe("a link", () => {
+  use(GoogleServer);
+
+  it("carries binary values both ways, and text that looks like JSON if asked to", async () => {
+    vault.put("in-key", Buffer.of(0xff, 0));
+    vault.put("in-json", '{"a":1}');
+    await mirror({ prefix: "in-", values: "text" });
+    expect([await world.secret("app/key"), await world.secret("app/json")]).toEqual([
+      { value_base64: "/wA=" },
+      { value: '{"a":1}' },
+    ]);
+    await world.put("out/key", { value_base64: "/wA=" });
+    await world.write("secret/links/out", { ...vault.fields(), direction: "push", folder: "out", policies: "link" });
+    await world.pass(2);
+    expect(vault.secrets.get("key")?.[0]?.bytes).toEqual(Buffer.of(0xff, 0));
+  });
+
+  it("leaves a secret that was there first, and replaces a later local write", async () => {
+    await world.put("app/first", { by: "hand" });
+    for (const name of ["first", "later"]) vault.put(name, "cloud");
+    await mirror();
+    await world.put("app/later", { by: "hand" });
+    expect(await world.pass()).toMatchObject({ problems: [{ name: "first" }] });
+    expect([await world.secret("app/first"), await world.secret("app/later")]).toEqual([
+      { by: "hand" },
+      { value: "cloud" },
+    ]);
+  });
+
+  it("needs sudo, and policies that its creator holds", async () => {
+    await world.policy("plain", rule("secret/links/*", "read", "update", "delete"));
+    await world.policy("admin", rule("secret/links/*", "update", "sudo"));
+    const plain = await world.token(["plain", "link"]);
+    await expect(push({}, plain)).rejects.toThrow('"sudo"');
+    await expect(push({}, await world.token(["admin"]))).rejects.toThrow('does not hold the policy "link"');
+    await expect(push({ policies: "root" })).rejects.toThrow("root policy");
+    await push({}, await world.token(["admin", "link"]));
+    await expect(world.write("secret/links/cloud", { delete: true }, plain)).rejects.toThrow('"sudo"');
+    await expect(world.call("delete", "secret/links/cloud", plain)).rejects.toThrow('"sudo"');
+  });
+
+  it("obeys the denies of its own policies and of its creator's, as they are at each sync", async () => {
+    await world.policy("admin", rule("secret/links/*", "update", "sudo") + rule("secret/data/app/hidden", "deny"));
+    for (const name of ["hidden", "open"]) await world.put(`app/${name}`, { value: "first" });
+    expect(await push({}, await world.token(["admin", "link"]))).toMatchObject({
+      state: "synced",
+      secrets: { denied: 1, written: 1 },
+    });
+    await world.policy("link", ALL_DATA + rule("secret/data/app/open", "deny"));
+    await world.put("app/open", { value: "second" });
+    expect(await world.pass(3600)).toMatchObject({ state: "failing", secrets: { denied: 2 } });
+    expect([vault.value("hidden"), vault.value("open")]).toEqual([undefined, "first"]);
+    expect(steps()).toContain("read secret/data/app/hidden permission denied");
+  });
+
+  it("stops when the entity of its creator is disabled", async () => {
+    await world.policy("admin", rule("secret/links/*", "update", "sudo"));
+    await world.write("auth/token/roles/people", { allowed_entity_aliases: "ada" });
+    const body = { policies: ["admin", "link"], entity_alias: "ada" };
+    const { token, entityId } = authOf(await world.node.call("update", "auth/token/create/people", { body }));
+    await world.put("app/a", { value: "first" });
+    await push({}, { token });
+    await world.write(`identity/entity/id/${entityId}`, { disabled: true });
+    await world.put("app/a", { value: "second" });
+    expect([await world.pass(3600), vault.value("a")]).toMatchObject([{ state: "failing" }, "first"]);
+  });
+
+  it("mirrors nothing into a denied path, and deletes only with that capability", async () => {
+    await world.policy("link", rule("secret/data/*", "create", "update") + rule("secret/data/app/hidden", "deny"));
+    for (const name of ["hidden", "open"]) vault.put(name, name);
+    await mirror({ delete: true });
+    vault.secrets.delete("open");
+    await world.pass();
+    expect([await world.secret("app/hidden"), await world.secret("app/open")]).toEqual([undefined, { value: "open" }]);
+    expect(vault.requests.filter(({ url }) => url.pathname.includes("hidden"))).toEqual([]);
+  });
+
+  it("works in a namespace with that namespace's policies, but not with the node's credentials", async () => {
+    const team = { namespace: "team" };
+    await world.write("sys/namespaces/team");
+    await world.write("sys/mounts/secret", { type: "kv-v2" }, team);
+    await world.policy(
+      "link",
+      rule("secret/data/app/a", "create", "update") + rule("secret/links/*", "update", "sudo"),
+      team,
+    );
+    for (const name of ["a", "b"]) vault.put(name, name);
+    await expect(mirror({ credentials: "", use_node_credentials: true }, team)).rejects.toThrow("root namespace");
+    for (const creator of [await world.token(["link"], team), team]) {
+      await mirror({}, creator);
+      expect(await world.call("read", "secret/links/cloud", team)).toMatchObject({
+        state: "synced",
+        secrets: { denied: 1 },
+      });
+    }
+    expect(await world.call("list", "secret/metadata/app/", team)).toEqual({ keys: ["a"] });
+    expect(world.records()[0]?.request.namespace).toMatchObject({ path: "team/" });
+  });
+
+  it("uses the node's credentials in the root namespace, when asked to", async () => {
+    vi.stubEnv("GOOGLE_CREDENTIALS", vault.fields()["credentials"]);
+    await expect(mirror({ credentials: "" })).rejects.toThrow("is required");
+    expect(await mirror({ credentials: "", use_node_credentials: true })).toMatchObject({ state: "synced" });
+    await expect(world.write("secret/links/cloud", { endpoint: `${vault.url}/other` })).rejects.toThrow("new endpoint");
+  });
+
+  it("audits each sync and each secret, and moves nothing while the audit log fails", async () => {
+    vault.put("a", "first");
+    await mirror();
+    expect(steps()).toEqual(["read secret/data/app/a", "create secret/data/app/a", "update secret/links/cloud/sync"]);
+    vault.put("a", "second");
+    vault.requests.length = 0;
+    world.node.auditDisk.freeBytes = 0;
+    await expect(world.pass()).rejects.toThrow(/audit/);
+    expect(vault.requests).toEqual([]);
+    world.node.auditDisk.freeBytes = Number.POSITIVE_INFINITY;
+    vault.fault = ({ url }) => {
+      if (url.pathname.endsWith(":access")) world.node.auditDisk.freeBytes = 0;
+      return undefined;
+    };
+    await expect(world.pass()).rejects.toThrow(/audit/);
+    world.node.auditDisk.freeBytes = Number.POSITIVE_INFINITY;
+    world.time.advance(1000);
+    expect(await world.version("app/a")).toBe(1);
+  });
+
+  it("waits when it is throttled, reports a failure, and goes on where it has stopped", async () => {
+    const names = Array.from({ length: 100 }, (_, i) => `s${100 + i}`);
+    for (const name of names) vault.put(name, name);
+    const throttled = (seconds: string) => ({ status: 429, json: {}, headers: { "Retry-After": seconds } });
+    let isFirst = true;
+    vault.fault = ({ url }) => {
+      if (url.pathname.includes("s190")) return throttled("60");
+      if (!url.pathname.includes("s101") || !isFirst) return undefined;
+      isFirst = false;
+      return throttled("0.01");
+    };
+    expect(await mirror()).toMatchObject({ state: "failing", last_error: "Google Secret Manager answered 429" });
+    expect(await world.call("read", "sys/expiring")).toMatchObject({
+      items: expect.arrayContaining([expect.objectContaining({ kind: "failed_link", name: "secret/links/cloud" })]),
+    });
+    expect(metricsText(await world.node.dependencies.allMetrics())).toMatch(
+      /strongroom_link_syncs\{.*result="failed".*\} 1/,
+    );
+    vault.fault = () => undefined;
+    vault.requests.length = 0;
+    expect(await world.pass(10)).toMatchObject({ state: "synced", secrets: { failed: 0 } });
+    expect(vault.requests.filter(({ url }) => url.pathname.endsWith(":access"))).toHaveLength(100 - 64);
+    expect(new Set(await Promise.all(names.map((name) => world.version(`app/${name}`))))).toEqual(new Set([1]));
+  });
+
+  it("adds no second version if the answer to a write is lost", async () => {
+    await world.put("app/a", { value: "once" });
+    vault.fault = ({ url }) => {
+      if (!url.pathname.endsWith(":addVersion")) return undefined;
+      vault.put("a", "once");
+      return { status: 503, json: {} };
+    };
+    expect(await push()).toMatchObject({ state: "failing" });
+    expect([await world.pass(), vault.secrets.get("a")?.length]).toMatchObject([{ state: "synced" }, 1]);
+  });
+
+  it("does nothing while a restored cluster is on hold, or after its deletion", async () => {
+    const { store } = world.node;
+    const wait = { mode: "write", deadlineMs: store.clock.monotonicMs() + 10_000 } as const;
+    await runTransaction(store, (tx) => tx.put(HOLD_KEY, 0, Uint8Array.of(1)), wait);
+    await world.put("app/a", { value: "first" });
+    expect([await push(), vault.requests]).toMatchObject([{ state: "pending" }, []]);
+    await runTransaction(store, (tx) => tx.delete(HOLD_KEY), wait);
+    await world.pass(2);
+    await world.call("delete", "secret/links/cloud");
+    await world.put("app/a", { value: "second" });
+    expect([await world.pass(), vault.value("a")]).toEqual([undefined, "first"]);
+    expect([await push(), vault.value("a")]).toMatchObject([{ state: "synced" }, "second"]);
+  });
+
+  it("refuses settings that cannot work, and folders that could form a circle", async () => {
+    const program = JSON.stringify({
+      type: "external_account",
+      credential_source: { executable: { command: "true" } },
+    });
+    await expect(push({ credentials: program })).rejects.toThrow("service account");
+    await expect(push({ endpoint: vault.url.replace("127.0.0.1", "0.0.0.0") })).rejects.toThrow("link-local");
+    await expect(push({ prefix: "a/" })).rejects.toThrow("prefix");
+    await expect(push({ region: "eu-west-1" })).rejects.toThrow("a setting of aws");
+    await expect(push({ policies: "absent" })).rejects.toThrow("no policy");
+    await push();
+    await expect(mirror()).rejects.toThrow("direction cannot be changed");
+    const other = { ...vault.fields(), folder: "app/in", policies: "link" };
+    await expect(world.write("secret/links/other", { ...other, direction: "mirror" })).rejects.toThrow("overlaps");
+    await world.write("secret/links/other", { ...other, direction: "push" });
+    expect(await world.call("list", "secret/links/")).toEqual({ keys: ["cloud", "other"] });
+    await world.pass(2);
+    world = await LinkWorld.start(7);
+    await expect(push()).rejects.toThrow("cluster version 8");
+  });
+});
+
+describe("a link to Azure", () => {
+  use(AzureServer);
+
+  it("takes a client secret as text, never as the name of a variable of the node", async () => {
+    vi.stubEnv("LINK_SECRET", vault.fields()["client_secret"]);
+    expect(await mirror({ client_secret: "env://LINK_SECRET" })).toMatchObject({
+      last_error: expect.stringContaining("invalid_client"),
+    });
+  });
+
+  it("does not follow a listing to another server", async () => {
+    const other = new AzureServer();
+    await other.listen();
+    vault.fault = ({ url }) =>
+      isListing(url) ? { status: 200, json: { value: [], nextLink: `${other.url}/secrets` } } : undefined;
+    expect([await mirror(), other.requests]).toMatchObject([{ state: "failing" }, []]);
+    await other.close();
+  });
+});
+
+describe("a scheduled rotation", () => {
+  it("is audited under the secret's path", async () => {
+    world = await LinkWorld.start();
+    await world.put("app", { password: "first" });
+    await world.write("secret/rotation/app", { period: "1m", key: "password" });
+    await world.pass();
+    expect(world.records("rotation")).toMatchObject([{ request: { operation: "patch", path: "secret/data/app" } }]);
+    expect(await world.version("app")).toBe(2);
+  });
+});
