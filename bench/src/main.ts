@@ -2,6 +2,7 @@
 
 import { agentBench } from "./agent.ts";
 import { auditBench } from "./audit-bench.ts";
+import { auditSearchBench } from "./audit-search.ts";
 import { auditSigningBench } from "./audit-signing.ts";
 import { backupBench } from "./backup.ts";
 import { clientBench } from "./client-bench.ts";
@@ -34,6 +35,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   cluster: clusterBench,
   command: commandBench,
   audit: auditBench,
+  "audit-search": auditSearchBench,
   "audit-signing": auditSigningBench,
   identity: identityBench,
   kubernetes: kubernetesBench,

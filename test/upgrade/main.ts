@@ -18,6 +18,7 @@ import { storeTenantData } from "./tenant-data.ts";
 
 const BASE_PORT = 24_800;
 const TENANTS_VERSION = 6;
+const AUDIT_SEARCH_VERSION = 8;
 const VERSION_TIMEOUT_SECONDS = 120;
 
 const commit = process.argv[2];
@@ -46,6 +47,8 @@ try {
   };
   await replace(0, current);
   await verify("one node upgraded");
+  const search = await cluster.request(0, { method: "GET", path: "sys/audit-search", query: { limit: "1" } });
+  if ((await clusterVersion()) < AUDIT_SEARCH_VERSION) match(JSON.stringify(search.json), /"kind":"old_release"/);
   if (!hasTenants) {
     const refusal = await api.send(0, "sys/mounts/transit", { type: "transit" });
     match(JSON.stringify(refusal), /upgrade all members first/);

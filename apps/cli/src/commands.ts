@@ -117,6 +117,10 @@ export const COMMANDS: Commands = {
     summary: "List audit devices",
     load: async () => (await import("./commands/audit/list.ts")).auditList,
   },
+  "audit search": {
+    summary: "Search the audit records of the cluster",
+    load: async () => (await import("./commands/audit/search.ts")).auditSearch,
+  },
   "audit tail": {
     summary: "Show or follow the audit records",
     load: async () => (await import("./commands/audit/tail.ts")).auditTail,

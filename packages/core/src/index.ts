@@ -12,6 +12,7 @@ export type { Ttl, TtlQuestion } from "./common/ttl.ts";
 export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS } from "./common/ttl.ts";
 export { Core } from "./core.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
+export type { AuditMembers } from "./node/audit-members.ts";
 export type { AutopilotSettings } from "./node/autopilot-settings.ts";
 export { currentAutopilotSettings } from "./node/autopilot-settings.ts";
 export type { BackupHost, SnapshotPlace, VerifiedSnapshot } from "./node/backup-host.ts";

@@ -54,10 +54,14 @@ export class StreamOutput {
 
   /** Resolves when the reader has the line. Escapes control characters, since other clients chose the text. */
   line(text: string): Promise<void> {
-    const escaped = text.replaceAll(
-      /\p{Cc}/gu,
-      (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
-    );
-    return this.#terminal.outBytes(utf8(`${escaped}\n`));
+    return this.#terminal.outBytes(utf8(`${text.replaceAll(/\p{Cc}/gu, withoutControls)}\n`));
   }
+}
+
+/** Escapes the characters that command a terminal, break a line or change the direction of text, as JSON would. */
+export function withoutControls(text: string): string {
+  return text.replaceAll(
+    /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu,
+    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }

@@ -24,6 +24,7 @@ import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { openAudit, type WorkerAudit } from "../wiring/audit.ts";
 import { hostInfo } from "../wiring/host-info.ts";
+import { NodeAuditMembers } from "../wiring/node-audit-members.ts";
 import { NodeBackupHost } from "../wiring/node-backup-host.ts";
 import { NodeClusterView } from "../wiring/node-cluster-view.ts";
 import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
@@ -99,6 +100,7 @@ export class WorkerHost {
     const audit = openAudit({ ...parts, barrier, store });
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
+    const auditMembers = new NodeAuditMembers({ ...parts, cluster, nodeId: store.nodeId, disk: audit.disk, barrier });
     const core: Core = Core.open({
       store,
       barrier,
@@ -121,6 +123,7 @@ export class WorkerHost {
       audit: audit.log,
       auditDevices: audit.devices,
       auditDisk: audit.disk,
+      auditMembers: () => auditMembers.list(),
       logs: parts.logs,
       logger,
       metrics,
@@ -155,6 +158,7 @@ export class WorkerHost {
       () => keyServices.close(),
       () => core.close(),
       () => backups.close(),
+      () => auditMembers.close(),
       () => census.close(),
       () => passwords.close(),
       () => audit.close(),

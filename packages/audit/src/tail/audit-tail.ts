@@ -78,7 +78,7 @@ export class AuditTail {
 
   /** Moves the positions from the ends of the streams back to the cursor. */
   *#rewind(streams: Streams, cursor: TailCursor): Generator<AuditTailEvent, void> {
-    const oldest = Math.min(...[...cursor.keys()].map(numberOf));
+    const oldest = cursor.size === 0 ? 0 : Math.min(...[...cursor.keys()].map(numberOf));
     for (const [stream, seq] of cursor) {
       if (seq <= (this.#positions.get(stream)?.seq ?? -1)) continue;
       yield { type: "resync", reason: `this node does not have record ${seq} of the stream ${stream}` };

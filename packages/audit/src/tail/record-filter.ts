@@ -11,6 +11,8 @@ export interface RecordFilter {
   readonly client: string;
   /** If true, only records with an error pass. */
   readonly errors: boolean;
+  /** If present, only requests to the namespaces with these ids pass. */
+  readonly namespaceIds?: readonly string[] | undefined;
 }
 
 /** The members of a record that filters and positions need. */
@@ -21,7 +23,11 @@ export interface RecordSummary {
   readonly event?: string;
   readonly error?: string;
   readonly auth?: { readonly entity_id?: string; readonly display_name?: string };
-  readonly request?: { readonly path?: string; readonly operation?: string };
+  readonly request?: {
+    readonly path?: string;
+    readonly operation?: string;
+    readonly namespace?: { readonly id?: string; readonly path?: string };
+  };
 }
 
 /** Undefined for a line that a crash left incomplete. */
@@ -35,8 +41,9 @@ export function summaryOf(line: Uint8Array): RecordSummary | undefined {
 }
 
 export function selects(filter: RecordFilter, { type, error = "", auth, request }: RecordSummary): boolean {
-  const { path, types, operations, client, errors } = filter;
+  const { path, types, operations, client, errors, namespaceIds } = filter;
   return (
+    (namespaceIds?.includes(request?.namespace?.id ?? "") ?? true) &&
     (request?.path ?? "").startsWith(path) &&
     (types.length === 0 || types.includes(type)) &&
     (operations.length === 0 || operations.includes(request?.operation ?? "")) &&

@@ -7,6 +7,7 @@ import type { Clock, Entropy, Logger, Metrics, MetricsSnapshot, Timers } from "@
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
+import type { AuditMembers } from "../node/audit-members.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
 import type { NodeLogs } from "../node/node-logs.ts";
@@ -39,6 +40,7 @@ export interface CoreDependencies {
   readonly auditDevices: AuditDevicesView;
   /** The streams of all workers. */
   readonly auditDisk: AuditDisk;
+  readonly auditMembers: AuditMembers;
   readonly logger: Logger;
   readonly logs: NodeLogs;
   readonly metrics: Metrics;

@@ -7,6 +7,7 @@ import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
 import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditHeadsPath } from "./audit/audit-heads.ts";
+import { auditSearchPath } from "./audit/audit-search.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
@@ -125,7 +126,6 @@ const SYSTEM_PATHS = [
   auditHeadersPath,
   auditHeadsPath,
   auditStatusPath,
-  auditTailPath,
   loggersPaths,
   monitorPath,
   ceremoniesPath,
@@ -188,6 +188,8 @@ const SYSTEM_PATHS = [
 
 /** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
 const NAMESPACE_PATHS = [
+  auditSearchPath,
+  auditTailPath,
   counterPaths,
   authMountPath,
   authMountsPath,

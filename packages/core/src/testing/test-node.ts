@@ -1,6 +1,7 @@
 /** A whole core in memory: real barrier, real seal, a single-node store, and a cluster view that the test controls. */
 
-import { AuditLog, AuditSalt } from "@strongroom/audit";
+import { AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
+import { searchStreams } from "@strongroom/audit/search";
 import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
 import {
@@ -217,6 +218,15 @@ export class TestNode {
       logger: silentLogger,
       metrics,
       auditDisk: this.auditDisk,
+      auditMembers: async () => [
+        {
+          nodeId: 1,
+          name: "node-1",
+          search: async (query) => searchStreams(this.auditDisk, query),
+          tail: (question) =>
+            tailBatch(question, { disk: this.auditDisk, salt: new AuditSalt(this.barrier), clock, timers }),
+        },
+      ],
       logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
       version: "0.1.0",

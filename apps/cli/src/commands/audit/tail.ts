@@ -1,10 +1,11 @@
-import { formatTailCursor, parseTailCursor } from "@strongroom/audit";
+import { formatTailCursor, parseTailCursor, type SearchGap } from "@strongroom/audit";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
+import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
 
 interface AuditRecord {
   readonly time: string;
@@ -18,24 +19,27 @@ interface AuditRecord {
 }
 
 type Message =
-  | { readonly type: "record"; readonly record: AuditRecord }
+  | { readonly type: "record"; readonly node?: string; readonly record: AuditRecord }
+  | ({ readonly type: "unavailable" } & SearchGap)
+  | { readonly type: "available"; readonly node: string }
   | { readonly type: "bookmark"; readonly cursor: string }
   | { readonly type: "resync"; readonly reason: string };
 
 /** The record is printed in its own bytes, which the hash chain covers. */
-const BEFORE_RECORD = '{"type":"record","record":';
+const BEFORE_RECORD = ',"record":';
 
 export const auditTail: Command = defineCommand({
   usage: "[options]",
-  description: `Prints the newest audit records of one node. With -follow it prints new ones as they are written, and continues where it stopped when the node restarts. The token needs read and sudo on sys/audit-tail.
+  description: `Prints the newest audit records of one node, or with -cluster of all nodes. With -follow it prints new ones as they are written, and continues where it stopped when the node restarts. The token needs read and sudo on sys/audit-tail. With -cluster the exit code is 3 if records are missing.
 
   strongroom audit tail -lines=50
-  strongroom audit tail -follow -type=response -path=secret/ -errors
+  strongroom audit tail -cluster -follow -type=response -path=secret/ -errors
   strongroom audit tail -after=000001-9f2c41d0:120 -format=json`,
   flags: {
     ...CONNECTION_FLAGS,
     ...STREAM_FORMAT_FLAG,
     follow: { kind: "switch", alias: "f", help: "Wait for new records." },
+    cluster: { kind: "switch", help: "Show the records of all nodes." },
     lines: {
       kind: "integer",
       alias: "n",
@@ -55,46 +59,71 @@ export const auditTail: Command = defineCommand({
     const json = printsJson(context, flags.format);
     const connection = connectionFrom(context, flags);
     const output = new StreamOutput(context.terminal);
-    const { follow, path, client, errors } = flags;
-    let cursor: Map<string, number> | undefined;
+    const { follow, cluster, path, client, errors } = flags;
+    const position = new Position(cluster === true);
     const request = (): ApiRequest => {
-      const after = cursor === undefined ? flags.after : formatTailCursor(cursor);
+      const selection = { path, types: flags.type, operations: flags.operation, client, errors };
       const query = queryOf({
-        after,
+        after: position.cursor ?? flags.after,
         last: flags.lines,
         follow,
-        path,
-        types: flags.type,
-        operations: flags.operation,
-        client,
-        errors,
+        cluster,
+        ...selection,
       });
       return { method: "GET", path: "sys/audit-tail", query };
     };
     const lines = follow
       ? reconnectingLines(connection, request, output.progress)
       : streamLines(new ServerApi(connection), request());
+    let isComplete = true;
     for await (const line of lines) {
       const message = parseMessage<Message>(line);
-      if (message.type === "bookmark") cursor = new Map(parseTailCursor(message.cursor));
-      else if (message.type === "resync") context.terminal.error(`WARNING! Records are missing: ${message.reason}.\n`);
-      else {
-        cursor?.set(message.record.stream, message.record.seq);
-        await output.line(json ? line.slice(BEFORE_RECORD.length, -1) : recordLine(message.record));
+      if (message.type === "bookmark") position.bookmark(message.cursor);
+      else if (message.type === "record") {
+        if (!position.pass(message.record)) continue;
+        const text = [message.node, recordLine(message.record)].filter(Boolean).join("  ");
+        await output.line(json ? line.slice(line.indexOf(BEFORE_RECORD) + BEFORE_RECORD.length, -1) : text);
+      } else {
+        context.terminal.error(noticeOf(message));
+        isComplete = false;
       }
     }
-    return EXIT.ok;
+    return isComplete || !cluster ? EXIT.ok : EXIT_INCOMPLETE;
   },
 });
 
-/** Leaves out flags that were not given, which a policy may not allow as parameters. */
-function queryOf(
-  flags: Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>,
-): Record<string, string> {
-  const given = Object.entries(flags).filter(
-    ([, value]) => value !== undefined && value !== false && String(value) !== "",
-  );
-  return Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
+/** The place from which the command continues after it has lost its connection. */
+class Position {
+  readonly #isCluster: boolean;
+  #bookmark: string | undefined;
+  /** The last printed record of each stream. */
+  #printed = new Map<string, number>();
+
+  constructor(isCluster: boolean) {
+    this.#isCluster = isCluster;
+  }
+
+  get cursor(): string | undefined {
+    return this.#isCluster || this.#bookmark === undefined ? this.#bookmark : formatTailCursor(this.#printed);
+  }
+
+  bookmark(cursor: string): void {
+    this.#bookmark = cursor;
+    if (!this.#isCluster) this.#printed = new Map(parseTailCursor(cursor));
+  }
+
+  /** Returns false for a record that was printed before: a cluster continues at the last bookmark. */
+  pass({ stream, seq }: AuditRecord): boolean {
+    if (this.#isCluster && seq <= (this.#printed.get(stream) ?? 0)) return false;
+    this.#printed.set(stream, seq);
+    return true;
+  }
+}
+
+function noticeOf(message: Exclude<Message, { readonly type: "record" | "bookmark" }>): string {
+  if (message.type === "unavailable") return gapWarning(message);
+  if (message.type === "available") return `Node ${message.node} answers again.\n`;
+  return `WARNING! Records are missing: ${message.reason}.\n`;
 }
 
 function recordLine({ stream, seq, time, type, event, auth, request, error }: AuditRecord): string {

@@ -1,17 +1,26 @@
-/** `sys/audit-tail`: the newest audit records of this node, and those that follow. */
-import { AuditSalt, AuditTail, parseTailCursor, type TailCursor } from "@strongroom/audit";
+/** `sys/audit-tail`: the newest audit records of this node or of all members, and those that follow. */
+import {
+  AUDITED_OPERATIONS,
+  AuditSalt,
+  AuditTail,
+  type ClusterTailEvent,
+  clusterTail,
+  parseClusterCursor,
+  parseTailCursor,
+} from "@strongroom/audit";
 import { LogicalError, RawJson } from "@strongroom/logical";
+import { utf8 } from "@strongroom/runtime";
 import type { JsonMembers } from "../../request/request.ts";
 import { requireRequest } from "../../streams/stream-access.ts";
+import { visibleNamespaces } from "../audit/visible-namespaces.ts";
 import type { CoreServices } from "../services.ts";
 import { defineSystemPath, type SystemPath } from "../system-path.ts";
 
 const LAST_MAX = 1000;
 const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "stream"];
-const OPERATIONS = ["read", "list", "create", "update", "patch", "delete", "help"];
 
-export function auditTailPath({ streams, dependencies }: CoreServices): SystemPath {
-  const { auditDisk: disk, barrier, clock, timers } = dependencies;
+export function auditTailPath({ streams, namespaces, dependencies }: CoreServices): SystemPath {
+  const { auditDisk: disk, auditMembers: members, barrier, clock, timers } = dependencies;
   return defineSystemPath({
     pattern: "audit-tail",
     access: "sudo",
@@ -20,7 +29,8 @@ export function auditTailPath({ streams, dependencies }: CoreServices): SystemPa
     fields: {
       after: {
         type: "string",
-        description: "The last record received of each stream: STREAM:SEQ,STREAM:SEQ.",
+        description:
+          "The last record received of each stream: STREAM:SEQ,STREAM:SEQ. For a cluster: the cursor of a bookmark.",
         default: "",
       },
       last: {
@@ -28,39 +38,53 @@ export function auditTailPath({ streams, dependencies }: CoreServices): SystemPa
         description: `Without "after": earlier records to start with, at most ${LAST_MAX}.`,
         default: 10,
       },
+      cluster: { type: "bool", description: "Show the records of all members.", default: false },
       follow: { type: "bool", description: "Wait for new records.", default: false },
       path: { type: "string", description: "Show only requests whose path begins with this text.", default: "" },
       types: { type: "comma-string-slice", description: `Show only records of these types: ${TYPES.join(", ")}.` },
-      operations: { type: "comma-string-slice", description: `Show only these operations: ${OPERATIONS.join(", ")}.` },
+      operations: {
+        type: "comma-string-slice",
+        description: `Show only these operations: ${AUDITED_OPERATIONS.join(", ")}.`,
+      },
       client: { type: "string", description: "Show only requests of this entity id or display name.", default: "" },
       errors: { type: "bool", description: "Show only records with an error.", default: false },
     },
     operations: {
       read: {
-        summary: "Show or follow the audit records of this node.",
+        summary: "Show or follow the audit records of this node or of the cluster.",
         handler: (context, fields) => {
+          const visible = visibleNamespaces(namespaces, context.namespace);
           const filter = {
             path: fields.get("path"),
             types: chosen("types", fields.get("types") ?? [], TYPES),
-            operations: chosen("operations", fields.get("operations") ?? [], OPERATIONS),
+            operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
             client: fields.get("client"),
             errors: fields.get("errors"),
+            // A namespace that is created later shows up in a stream that is already open.
+            get namespaceIds() {
+              return visible();
+            },
           };
-          const options = {
-            from: startOf(fields.get("after"), fields.get("last")),
-            follow: fields.get("follow"),
-            filter,
-          };
-          const parts = { disk, salt: new AuditSalt(barrier), clock, timers };
+          const [after, last, follow] = [fields.get("after"), fields.get("last"), fields.get("follow")];
           const withAccess = streams.admit(context);
+          const authorize = (): void => withAccess((acl) => requireRequest(acl, context.request, { sudo: true }));
+          if (fields.get("cluster")) {
+            const options = { from: startOf(after, last, parseClusterCursor, "1/000001-9f2c41d0:120"), follow, filter };
+            return streams.respond({
+              authorize,
+              source: (signal) => clusterMessages(clusterTail({ ...options, signal }, { members, clock, timers })),
+            });
+          }
+          const options = { from: startOf(after, last, parseTailCursor, "000001-9f2c41d0:120"), follow, filter };
+          const parts = { disk, salt: new AuditSalt(barrier), clock, timers };
           return streams.respond({
-            authorize: () => withAccess((acl) => requireRequest(acl, context.request, { sudo: true })),
+            authorize,
             source: (signal) => messages(new AuditTail({ ...options, signal }, parts)),
           });
         },
       },
     },
-    synopsis: "The audit records of this node.",
+    synopsis: "The audit records of this node or of the cluster.",
     description:
       "A WebSocket, or a response with one JSON object a line. Secrets and accessors are HMACs, as for a device.",
   });
@@ -72,12 +96,20 @@ async function* messages(tail: AuditTail): AsyncGenerator<JsonMembers, void> {
   }
 }
 
-function startOf(after: string, last: number): TailCursor | number {
+async function* clusterMessages(events: AsyncIterable<ClusterTailEvent>): AsyncGenerator<JsonMembers, void> {
+  for await (const event of events) {
+    yield event.type === "record"
+      ? { type: "record", node: event.node, record: new RawJson(utf8(event.json)) }
+      : { ...event };
+  }
+}
+
+function startOf<T>(after: string, last: number, parse: (text: string) => T | undefined, example: string): T | number {
   if (last < 0 || last > LAST_MAX)
     throw new LogicalError("invalid_request", `"last" must be between 0 and ${LAST_MAX}`);
-  const start = after === "" ? last : parseTailCursor(after);
+  const start = after === "" ? last : parse(after);
   if (start !== undefined) return start;
-  throw new LogicalError("invalid_request", '"after" must name streams and records, as in 000001-9f2c41d0:120');
+  throw new LogicalError("invalid_request", `"after" must name streams and records, as in ${example}`);
 }
 
 /** A misspelled name would select nothing, which looks like a quiet node. */

@@ -208,8 +208,7 @@ describe("streams in a namespace", () => {
     for (const client of [own, below]) expect(await client.next()).toMatchObject({ data: { namespace: "a/" } });
     expect(await root.next()).toMatchObject({ data: { namespace: "" } });
     await expect(world.open("b/sys/watch/secret", token)).rejects.toMatchObject(DENIED);
-    for (const path of ["a/sys/monitor", "a/sys/audit-tail"])
-      await expect(world.open(path)).rejects.toThrow("root namespace");
+    await expect(world.open("a/sys/monitor")).rejects.toThrow("root namespace");
   });
 
   it("follow a namespace at the start of the watched path", async () => {

@@ -1,0 +1,77 @@
+/** Prints the pages of a search as they arrive, so that a long result needs no memory. */
+import type { FoundRequest, SearchGap } from "@strongroom/audit";
+import { csvLine } from "../../output/csv.ts";
+import { table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+
+export interface SearchPrinter {
+  /** `isFirst`: no request was printed before. */
+  page(requests: readonly FoundRequest[], isFirst: boolean): string;
+  end(result: { readonly isEmpty: boolean; readonly more: boolean; readonly gaps: readonly SearchGap[] }): string;
+}
+
+const CSV_COLUMNS = [
+  "time",
+  "client",
+  "entity_id",
+  "address",
+  "operation",
+  "path",
+  "via",
+  "version",
+  "result",
+  "error",
+  "request_id",
+  "node",
+] as const;
+const TABLE_HEADER = ["Time", "Client", "Address", "Operation", "Path", "Result"];
+const JSON_START = '{"requests":[';
+
+export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<string, SearchPrinter>([
+  [
+    "table",
+    {
+      page(requests, isFirst) {
+        const text = table(TABLE_HEADER, requests.map(tableRow));
+        return isFirst ? text : text.split("\n").slice(2).join("\n");
+      },
+      end: () => "",
+    },
+  ],
+  [
+    "json",
+    {
+      page: (requests, isFirst) =>
+        `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf(found)).join(",\n")}`,
+      end: ({ isEmpty, more, gaps }) =>
+        `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${gaps.length === 0},"gaps":${jsonOf(gaps)}}\n`,
+    },
+  ],
+  [
+    "csv",
+    {
+      page: (requests, isFirst) => (isFirst ? csvLine(CSV_COLUMNS) : "") + requests.map(csvRow).join(""),
+      end: ({ isEmpty }) => (isEmpty ? csvLine(CSV_COLUMNS) : ""),
+    },
+  ],
+]);
+
+function jsonOf(value: object): string {
+  return withoutControls(JSON.stringify(value));
+}
+
+function tableRow({ time, client, address, operation, path, via, version, result, error }: FoundRequest): string[] {
+  const outcome = [
+    result === "error" ? `error: ${error}` : result,
+    version > 0 && `version ${version}`,
+    via && `via ${via}`,
+  ];
+  const cells = [time, client, address, operation, path, outcome.filter(Boolean).join(", ")];
+  return cells.map((cell) => withoutControls(cell) || "-");
+}
+
+/** A quoted cell keeps its line breaks and tabs. Other controls could command a terminal. */
+function csvRow(found: FoundRequest): string {
+  const shown = (text: string): string => text.replaceAll(/[^\t\r\n]+/g, withoutControls);
+  return csvLine(CSV_COLUMNS.map((name) => (name === "version" ? found.version || "" : shown(found[name]))));
+}

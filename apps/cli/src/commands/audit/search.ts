@@ -1,0 +1,147 @@
+import {
+  parseSearchQuery,
+  positionOf,
+  type SearchGap,
+  type SearchPage,
+  type SearchQuery,
+  searchFiles,
+} from "@strongroom/audit";
+import { asError, utf8 } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT, LocalError, RemoteError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import type { Terminal } from "../../input/terminal.ts";
+import { formatFrom } from "../../output/format.ts";
+import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
+import { SEARCH_PRINTERS, type SearchPrinter } from "./search-output.ts";
+
+/** Returns the page after a position, with at most `limit` requests. */
+type Source = (after: string, limit: number) => Promise<SearchPage>;
+
+const SERVER_PAGE = 10_000;
+/** Larger, because each page reads all files again. */
+const FILES_PAGE = 200_000;
+
+export const auditSearch: Command = defineCommand({
+  usage: "[options] [FILE|DIRECTORY…]",
+  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports and unwraps count as reads of the secret. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
+
+With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order.
+
+Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors.
+
+  strongroom audit search -path=secret/data/app/db -since=24h
+  strongroom audit search -client=ldap-ann -operation=read -format=csv
+  strongroom audit search -source=10.1.0.0/16 -errors /var/log/strongroom`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    format: {
+      kind: "string",
+      value: "FORMAT",
+      values: [...SEARCH_PRINTERS.keys()],
+      help: "Output format: table, json or csv.",
+      default: "table",
+      variable: "VAULT_FORMAT",
+    },
+    path: { kind: "string", value: "PATH", help: "An exact API path, a folder that ends in /, or a pattern with *." },
+    client: { kind: "string", value: "NAME", help: "The client's display name or entity id." },
+    source: { kind: "list", value: "ADDRESS", help: "The client's address or network. Can be repeated." },
+    operation: { kind: "list", value: "OPERATION", help: "An operation, such as read. Can be repeated." },
+    "request-id": { kind: "string", value: "ID", help: "The id of a request, as in an error response." },
+    errors: { kind: "switch", help: "List only requests that failed or were denied." },
+    since: {
+      kind: "string",
+      value: "TIME",
+      help: "Start of the period, such as 24h, 2026-01-02 or 2026-01-02T15:04Z.",
+    },
+    until: { kind: "string", value: "TIME", help: "End of the period, in the same forms." },
+    limit: { kind: "integer", value: "N", help: "Stop after the oldest N requests (default: list all)." },
+  },
+  positional: { min: 0, max: 10_000 },
+  async run(context, { flags, positional }) {
+    const format = flags.format?.toLowerCase() === "csv" ? "csv" : formatFrom(context, flags.format);
+    const printer = SEARCH_PRINTERS.get(format);
+    if (printer === undefined) throw new LocalError(`A search cannot be printed as ${format}: use table, json or csv.`);
+    const { path = "", client = "", errors, since = "", until = "", limit = Number.POSITIVE_INFINITY } = flags;
+    if (limit < 1) throw new LocalError("The flag -limit takes a number of at least 1.");
+    const listed = (values: readonly string[] = []): string[] => values.flatMap((value) => value.split(","));
+    const lists = { addresses: listed(flags.source), operations: listed(flags.operation) };
+    const query = {
+      path,
+      client,
+      ...lists,
+      requestId: flags["request-id"] ?? "",
+      errors,
+      since,
+      until,
+      after: "",
+      limit,
+    };
+    const source =
+      positional.length > 0
+        ? fileSource(positional, query)
+        : serverSource(new ServerApi(connectionFrom(context, flags)), query);
+    const { count, gaps } = await printPages(context.terminal, printer, source, limit);
+    if (count === 0) {
+      const hint = path === "" || path.includes("/data/") ? "" : " The path of a versioned secret is MOUNT/data/NAME.";
+      context.terminal.error(`No request matches.${hint}\n`);
+    }
+    for (const gap of gaps) context.terminal.error(gapWarning(gap));
+    return gaps.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
+  },
+});
+
+async function printPages(
+  terminal: Terminal,
+  printer: SearchPrinter,
+  source: Source,
+  limit: number,
+): Promise<{ readonly count: number; readonly gaps: readonly SearchGap[] }> {
+  const named = new Map<string, SearchGap>();
+  let [count, after, more] = [0, "", true];
+  while (more && count < limit) {
+    const page = await source(after, limit - count);
+    for (const gap of page.gaps) named.set(gapWarning(gap), gap);
+    const last = page.requests.at(-1);
+    more = page.more && last !== undefined;
+    if (last === undefined) break;
+    await terminal.outBytes(utf8(printer.page(page.requests, count === 0)));
+    count += page.requests.length;
+    after = positionOf(last);
+  }
+  const gaps = [...named.values()];
+  await terminal.outBytes(utf8(printer.end({ isEmpty: count === 0, more, gaps })));
+  if (more) terminal.error(`More requests match than -limit=${limit} shows.\n`);
+  return { count, gaps };
+}
+
+function serverSource(api: ServerApi, { addresses, requestId, ...query }: Omit<SearchQuery, "tenant">): Source {
+  // The first page fixes the end of the period, or the search of a busy cluster would never end.
+  let { since, until } = query;
+  return async (after, wanted) => {
+    const limit = Math.min(wanted, SERVER_PAGE);
+    const parameters = queryOf({ ...query, address: addresses, request_id: requestId, since, until, after, limit });
+    const { json } = await api.call({ method: "GET", path: "sys/audit-search", query: parameters });
+    const page = (json?.data ?? {}) as Partial<SearchPage & { next: string; until: string }>;
+    if (!Array.isArray(page.requests) || !Array.isArray(page.gaps))
+      throw new RemoteError("The response is not the result of a search. Is this the address of a node?", 200);
+    [since, until] = ["", page.until ?? until];
+    return { requests: page.requests, gaps: page.gaps, more: page.next !== "" };
+  };
+}
+
+function fileSource(paths: readonly string[], given: SearchQuery): Source {
+  const nowMs = nodeClock.wallMs();
+  return async (after, wanted) => {
+    try {
+      return await searchFiles(
+        paths,
+        parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs),
+      );
+    } catch (cause) {
+      throw new LocalError(`Cannot search the files: ${asError(cause).message}.`, { cause });
+    }
+  };
+}

@@ -1,0 +1,77 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeAuditDisk, type SearchQuery } from "@strongroom/audit";
+import { ClusterRequestError } from "@strongroom/cluster";
+import { present, SecretBytes } from "@strongroom/runtime";
+import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { NodeAuditMembers } from "./node-audit-members.ts";
+
+type Parts = ConstructorParameters<typeof NodeAuditMembers>[0];
+type Handler = Parameters<Parts["cluster"]["serve"]>[1];
+
+const TEXTS = { path: "", client: "", requestId: "", since: "", until: "", after: "" };
+const QUERY: SearchQuery = { ...TEXTS, addresses: [], operations: [], errors: false, limit: 10 };
+
+/** Node 1 of a cluster whose node 2 runs a release without the method. */
+async function twoMembers() {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-audit-members-"));
+  const sent: Uint8Array[] = [];
+  const handlers: Handler[] = [];
+  const answer = (payload: Uint8Array, nodeId: number) =>
+    present(handlers[0], "the node serves the method")(payload, { nodeId, remoteAddress: "" });
+  const cluster = {
+    serve: (_method: string, handler: Handler) => void handlers.push(handler),
+    status: async () => ({ members: [1, 2].map((nodeId) => ({ nodeId, name: `node-${nodeId}` })) }),
+    async call(to: number, _method: string, payload: Uint8Array) {
+      sent.push(payload);
+      if (to === 2) throw new ClusterRequestError("unknown_method", "this node does not serve it");
+      return answer(payload, 1);
+    },
+  } as unknown as Parts["cluster"];
+  const barrier = { sealed: false, auditKey: () => new SecretBytes(new Uint8Array(32).fill(7)) };
+  const disk = new NodeAuditDisk(directory);
+  const node = new NodeAuditMembers({
+    cluster,
+    nodeId: 1,
+    index: 0,
+    disk,
+    barrier,
+    clock: nodeClock,
+    timers: nodeTimers,
+  });
+  onTestFinished(() => {
+    node.close();
+    rmSync(directory, { recursive: true });
+  });
+  const [own, old] = await node.list();
+  return { own: present(own, "it is listed"), old: present(old, "it is listed"), node, sent, answer };
+}
+
+describe("the audit streams of the members", { timeout: 60_000 }, () => {
+  it("name a member of an older release", async () => {
+    const { own, old } = await twoMembers();
+    expect(await own.search(QUERY)).toEqual({ requests: [], more: false, gaps: [] });
+    expect((await old.search(QUERY)).gaps).toMatchObject([{ node: "node-2", kind: "old_release" }]);
+  });
+
+  it("are closed to a member without the keys, even if it repeats a call that it has received", async () => {
+    const { old, sent, answer } = await twoMembers();
+    await old.search(QUERY);
+    for (const payload of [...sent, new Uint8Array(0), new Uint8Array(64)])
+      await expect(answer(payload, 2)).rejects.toMatchObject({ code: "permission_denied" });
+  });
+
+  it("refuse the searches beyond those that may run and wait, but not an operator's for those of tenants", async () => {
+    const { own, node } = await twoMembers();
+    const searches = Array.from({ length: 19 }, () => own.search({ ...QUERY, tenant: { path: "t/", ids: ["t"] } }));
+    const operators = own.search(QUERY);
+    expect((await searches.at(-1))?.gaps).toMatchObject([
+      { kind: "failed", message: expect.stringContaining("too many") },
+    ]);
+    expect((await operators).gaps).toEqual([]);
+    node.close();
+    await Promise.all(searches);
+  });
+});

@@ -1,0 +1,135 @@
+/**
+ * Reads the audit streams of all members over the control plane. A sealed member can call that too, and may be in the
+ * wrong hands. Each call therefore carries a MAC that only an unsealed member can compute.
+ */
+import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
+import {
+  type AuditDisk,
+  AuditSalt,
+  type SaltSource,
+  type SearchGap,
+  type SearchPage,
+  type SearchQuery,
+  type TailBatch,
+  type TailQuestion,
+  tailBatch,
+} from "@strongroom/audit";
+import { SealedError } from "@strongroom/barrier";
+import type { ClusterClient } from "@strongroom/cluster";
+import type { AuditMembers } from "@strongroom/core";
+import { LogicalError } from "@strongroom/logical";
+import { asError, type Clock, concatBytes, fromUtf8, StrongroomError, type Timers, utf8 } from "@strongroom/runtime";
+import { AuditSearchThreads, SEARCH_TIMEOUT_MS } from "./audit-search-threads.ts";
+
+interface NodeAuditMembersParts {
+  readonly cluster: Pick<ClusterClient, "call" | "serve" | "status">;
+  readonly nodeId: number;
+  /** The index of this worker. Worker 0 answers for the node. */
+  readonly index: number;
+  readonly disk: AuditDisk & { readonly directory: string };
+  readonly barrier: SaltSource;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+type Question =
+  | { readonly type: "ping" }
+  | { readonly type: "search"; readonly query: SearchQuery }
+  | ({ readonly type: "tail" } & TailQuestion);
+
+const METHOD = "audit.read";
+const MAC_BYTES = 32;
+const KEY_SALT = "strongroom audit.read 1";
+const TIMEOUTS_MS = { ping: 5_000, tail: 10_000, search: SEARCH_TIMEOUT_MS + 2_000 } as const;
+
+export class NodeAuditMembers {
+  readonly #parts: NodeAuditMembersParts;
+  readonly #salt: AuditSalt;
+  /** Separate, so that tenants cannot keep an operator's search waiting. */
+  readonly #threads: Readonly<Record<"root" | "tenants", AuditSearchThreads>>;
+
+  constructor(parts: NodeAuditMembersParts) {
+    this.#parts = parts;
+    this.#salt = new AuditSalt(parts.barrier);
+    const threads = (): AuditSearchThreads => new AuditSearchThreads(parts.disk.directory, parts.timers);
+    this.#threads = { root: threads(), tenants: threads() };
+    if (parts.index === 0) parts.cluster.serve(METHOD, (payload, { nodeId }) => this.#answer(payload, nodeId));
+  }
+
+  async list(): ReturnType<AuditMembers> {
+    const { members } = await this.#parts.cluster.status();
+    return members.map(({ nodeId, name }) => ({
+      nodeId,
+      name,
+      search: (query) => this.#search(nodeId, name, query),
+      tail: (question) =>
+        this.#ask<TailBatch>(nodeId, { type: "tail", ...question }).catch((error: unknown) => gapOf(name, error)),
+    }));
+  }
+
+  close(): void {
+    for (const threads of Object.values(this.#threads)) threads.close();
+  }
+
+  async #search(nodeId: number, node: string, query: SearchQuery): Promise<SearchPage> {
+    try {
+      // A member that hangs must not hold up the result for as long as a search may take.
+      await this.#ask(nodeId, { type: "ping" });
+      const { requests, more, gaps } = await this.#ask<SearchPage>(nodeId, { type: "search", query });
+      return {
+        requests: requests.map((found) => ({ ...found, node })),
+        more,
+        gaps: gaps.map((gap) => ({ ...gap, node })),
+      };
+    } catch (error) {
+      return { requests: [], more: false, gaps: [gapOf(node, error)] };
+    }
+  }
+
+  async #ask<T>(to: number, question: Question): Promise<T> {
+    const { cluster, nodeId } = this.#parts;
+    const body = utf8(JSON.stringify(question));
+    const payload = concatBytes([this.#mac(nodeId, body), body]);
+    return JSON.parse(
+      fromUtf8(await cluster.call(to, METHOD, payload, { timeoutMs: TIMEOUTS_MS[question.type] })),
+    ) as T;
+  }
+
+  async #answer(payload: Uint8Array, caller: number | undefined): Promise<Uint8Array> {
+    const body = payload.subarray(MAC_BYTES);
+    const expected = this.#mac(caller ?? 0, body);
+    if (body.length === 0 || !timingSafeEqual(payload.subarray(0, MAC_BYTES), expected))
+      throw new LogicalError("permission_denied", "only an unsealed member can read audit records");
+    const question = JSON.parse(fromUtf8(body)) as Question;
+    switch (question.type) {
+      case "ping":
+        return utf8("{}");
+      case "search":
+        return utf8(await this.#threads[question.query.tenant ? "tenants" : "root"].search(question.query));
+      case "tail":
+        return utf8(JSON.stringify(await tailBatch(question, { ...this.#parts, salt: this.#salt })));
+    }
+  }
+
+  /** Covers the caller's id, so that a member cannot repeat a call that it has received. Throws `SealedError`. */
+  #mac(caller: number, body: Uint8Array): Uint8Array {
+    const { barrier } = this.#parts;
+    if (barrier.sealed) throw new SealedError();
+    // The audit key itself would not do: `sys/audit-hash` computes HMACs with it for clients.
+    const auditKey = barrier.auditKey();
+    const key = new Uint8Array(hkdfSync("sha256", auditKey.expose(), KEY_SALT, "", MAC_BYTES));
+    const mac = createHmac("sha256", key).update(`${caller}\n`).update(body).digest();
+    auditKey.wipe();
+    key.fill(0);
+    return mac;
+  }
+}
+
+function gapOf(node: string, error: unknown): SearchGap {
+  const code = error instanceof StrongroomError ? error.code : "";
+  if (code === "sealed") return { node, kind: "sealed", message: "it is sealed" };
+  if (code === "unknown_method")
+    return { node, kind: "old_release", message: "it runs an older release, or is still starting" };
+  const kind = code === "overloaded" || code === "permission_denied" || code === "internal" ? "failed" : "unreachable";
+  return { node, kind, message: `it did not answer: ${asError(error).message}` };
+}

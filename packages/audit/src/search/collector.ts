@@ -1,0 +1,143 @@
+/**
+ * Collects one page of requests from the lines of audit files, in memory that depends only on the size of the page. A
+ * request is listed by the record of its response. The record of the request itself is kept until that one appears.
+ */
+import { summaryOf } from "../tail/record-filter.ts";
+import type { SearchedRecord } from "./found-request.ts";
+import { firstPage, positionOf, TIME_LENGTH } from "./page.ts";
+import { Selection } from "./selection.ts";
+import type { FoundRequest, SearchPage, SearchQuery } from "./types.ts";
+
+export const RECORD_START = '{"time":"';
+const TIME_END = RECORD_START.length + TIME_LENGTH;
+const TYPE_START = TIME_END + '","type":"'.length;
+const ID = '"request":{"id":"';
+const LINE_BREAK = 0x0a;
+const LAST_TIME = "9999-01-01T00:00:00.000Z";
+/** The most records that are kept while they wait for the other record of their request. */
+const UNPAIRED_MAX = 50_000;
+/** The bytes of records after which the found requests are cut to a page, whatever their number. */
+const UNSORTED_BYTES_MAX = 32 * 1024 * 1024;
+
+export class Collector {
+  /** The time of the earliest records that can be on the page. */
+  readonly since: string;
+  #until: string;
+  readonly #query: SearchQuery;
+  readonly #selection: Selection;
+  #found: FoundRequest[] = [];
+  #unsortedBytes = 0;
+  /** The position after which requests were cut off, once the page is full. */
+  #end: string | undefined;
+  /** The records of requests in the period whose responses have not appeared, by id. */
+  readonly #open = new Map<string, Buffer>();
+  /** The ids of other requests whose responses have not appeared. */
+  readonly #openLater = new Set<string>();
+  /** The ids of responses that came without their requests, as at the start of a file that is read out of order. */
+  readonly #answered = new Set<string>();
+
+  constructor(query: SearchQuery) {
+    const after = query.after.slice(0, TIME_LENGTH);
+    this.since = after > query.since ? after : query.since;
+    this.#until = query.until === "" ? LAST_TIME : query.until;
+    this.#query = query;
+    this.#selection = new Selection(query);
+  }
+
+  /** The time of the latest records that can be on the page. It moves back once the page is full. */
+  get until(): string {
+    return this.#until;
+  }
+
+  /** True while a request of the period waits for its response. */
+  get isWaiting(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** Reads whole lines, each with its line break. Keeps no reference to them. */
+  read(lines: Buffer): void {
+    const searches = this.#selection.needles.map((needle) => ({ needle, at: -1 }));
+    for (let from = 0; from < lines.length; ) {
+      let hit = lines.length;
+      for (const search of searches) {
+        if (search.at < from) search.at = lines.indexOf(search.needle, from);
+        if (search.at < 0) search.at = lines.length;
+        hit = Math.min(hit, search.at);
+      }
+      if (hit === lines.length) return;
+      const start = hit === from ? from : lines.lastIndexOf(LINE_BREAK, hit) + 1;
+      from = lines.indexOf(LINE_BREAK, hit) + 1 || lines.length;
+      this.#line(lines.subarray(start, from));
+    }
+  }
+
+  /** Lists the requests that still have no response, since no further line can hold it. */
+  settle(): void {
+    for (const line of this.#open.values()) this.#add(line);
+    for (const unpaired of [this.#open, this.#openLater, this.#answered]) unpaired.clear();
+  }
+
+  page(): Pick<SearchPage, "requests" | "more"> {
+    this.settle();
+    this.#cut();
+    return { requests: this.#found, more: this.#end !== undefined };
+  }
+
+  #line(bytes: Buffer): void {
+    const time = bytes.toString("latin1", RECORD_START.length, TIME_END);
+    if (time < this.since) return;
+    const line = bytes.toString("latin1");
+    if (!this.#selection.mayTake(line)) return;
+    const isInPeriod = time <= this.#until;
+    const start = line.indexOf(ID) + ID.length;
+    // Taken from the bytes, because a slice of the text would keep the whole line in memory.
+    const id = (): string => bytes.toString("latin1", start, line.indexOf('"', start));
+    if (line.startsWith('request"', TYPE_START)) {
+      this.#request(id(), isInPeriod ? bytes : undefined);
+      return;
+    }
+    if (line.startsWith('response"', TYPE_START)) this.#response(id());
+    else if (!line.startsWith('refused"', TYPE_START)) return;
+    if (isInPeriod) this.#add(bytes);
+  }
+
+  #request(id: string, line: Buffer | undefined): void {
+    if (this.#answered.has(id)) return;
+    if (line === undefined) {
+      remember(this.#openLater, id);
+      return;
+    }
+    if (this.#open.size < UNPAIRED_MAX) this.#open.set(id, Buffer.from(line));
+    else this.#add(line);
+  }
+
+  #response(id: string): void {
+    if (!this.#open.delete(id) && !this.#openLater.delete(id)) remember(this.#answered, id);
+  }
+
+  #add(line: Buffer): void {
+    const record = summaryOf(line) as SearchedRecord | undefined;
+    const found = record && this.#selection.take(record);
+    if (found === undefined) return;
+    const position = positionOf(found);
+    if (position <= this.#query.after || position > (this.#end ?? position)) return;
+    this.#found.push(found);
+    this.#unsortedBytes += line.length;
+    if (this.#found.length > 1.5 * this.#query.limit || this.#unsortedBytes > UNSORTED_BYTES_MAX) this.#cut();
+  }
+
+  #cut(): void {
+    const { requests, more } = firstPage(this.#found, this.#query.limit);
+    const last = requests.at(-1);
+    this.#found = [...requests];
+    this.#unsortedBytes = 0;
+    if (!more || last === undefined) return;
+    this.#end = positionOf(last);
+    this.#until = last.time;
+  }
+}
+
+function remember(ids: Set<string>, id: string): void {
+  if (ids.size >= UNPAIRED_MAX) for (const oldest of [...ids].slice(0, UNPAIRED_MAX / 2)) ids.delete(oldest);
+  ids.add(id);
+}

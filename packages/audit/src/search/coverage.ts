@@ -1,0 +1,64 @@
+/** Finds the records that a set of files lacks, by the numbers of those that it has, in any order. */
+import { parseLink } from "../stream/chain.ts";
+import { RECORD_START } from "./collector.ts";
+import { TIME_LENGTH } from "./page.ts";
+import type { SearchGap } from "./types.ts";
+
+/** Records of one stream with consecutive numbers. */
+interface Run {
+  readonly firstSeq: number;
+  readonly firstTime: string;
+  lastSeq: number;
+  lastTime: string;
+}
+
+/** The members of the chain fit in this many bytes at the end of a line. */
+const LINK_BYTES = 256;
+const LINE_BREAK = 0x0a;
+const GAPS_NAMED = 100;
+
+export class Coverage {
+  readonly #streams = new Map<string, Run[]>();
+
+  get isEmpty(): boolean {
+    return this.#streams.size === 0;
+  }
+
+  /** Reads whole lines, each with its line break. */
+  read(lines: Buffer): void {
+    for (let [start, end] = [0, lines.indexOf(LINE_BREAK)]; end >= 0; end = lines.indexOf(LINE_BREAK, start)) {
+      const link = parseLink(lines.toString("latin1", Math.max(start, end - LINK_BYTES), end));
+      const at = start + RECORD_START.length;
+      if (link !== undefined) this.#add(link, lines.toString("latin1", at, at + TIME_LENGTH));
+      start = end + 1;
+    }
+  }
+
+  /** Returns the gaps that reach into a period. Empty times leave it open. */
+  gaps({ since, until }: { readonly since: string; readonly until: string }): SearchGap[] {
+    const messages: string[] = [];
+    for (const [stream, runs] of this.#streams) {
+      let before = { lastSeq: 0, lastTime: "" };
+      for (const run of runs.toSorted((a, b) => a.firstSeq - b.firstSeq)) {
+        const { lastSeq, lastTime } = before;
+        if (run.lastSeq > lastSeq) before = run;
+        if (run.firstSeq <= lastSeq + 1 || run.firstTime < since || (until !== "" && lastTime > until)) continue;
+        const period = lastSeq === 0 ? `before ${run.firstTime}` : `between ${lastTime} and ${run.firstTime}`;
+        messages.push(
+          `the files lack records ${lastSeq + 1} to ${run.firstSeq - 1} of the stream ${stream}, ${period}`,
+        );
+      }
+    }
+    const others = messages.splice(GAPS_NAMED).length;
+    if (others > 0) messages.push(`the files have ${others} more gaps`);
+    return messages.map((message) => ({ node: "", kind: "missing", message }));
+  }
+
+  #add({ stream, seq }: { readonly stream: string; readonly seq: number }, time: string): void {
+    const runs = this.#streams.get(stream) ?? [];
+    const last = runs.at(-1);
+    if (last === undefined) this.#streams.set(stream, runs);
+    if (last?.lastSeq === seq - 1) [last.lastSeq, last.lastTime] = [seq, time];
+    else runs.push({ firstSeq: seq, firstTime: time, lastSeq: seq, lastTime: time });
+  }
+}

@@ -1,0 +1,76 @@
+/** Searches the files of a device, or copies of a node's audit directory, without a server. */
+import { createReadStream } from "node:fs";
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
+import { asError, StrongroomError } from "@strongroom/runtime";
+import { Collector, RECORD_START } from "./collector.ts";
+import { Coverage } from "./coverage.ts";
+import type { SearchPage, SearchQuery } from "./types.ts";
+
+/** A file cannot be read to its end, or no file has an audit record. */
+class AuditFileError extends StrongroomError {
+  readonly code = "bad_audit_file";
+}
+
+const CHUNK_BYTES = 256 * 1024;
+const LINE_BYTES_MAX = 16 * 1024 * 1024;
+const LINE_BREAK = 0x0a;
+const GZIP_START = "\u001f\u008b";
+/** Log rotation can compress with these too. Such a file must not be passed over as if it held no records. */
+const OTHER_COMPRESSION = /\.(?:bz2|xz|zst|lz4|zip)$/;
+
+/** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
+export async function searchFiles(paths: readonly string[], query: SearchQuery): Promise<SearchPage> {
+  const [collector, coverage] = [new Collector(query), new Coverage()];
+  for (const path of paths) {
+    for (const file of await filesOf(path)) {
+      await readFile(file, (lines) => {
+        collector.read(lines);
+        coverage.read(lines);
+      }).catch((cause: unknown) => {
+        throw new AuditFileError(`${file}: ${asError(cause).message}`, { cause });
+      });
+    }
+  }
+  if (coverage.isEmpty) throw new AuditFileError(`there are no audit records in ${paths.join(", ")}`);
+  return { ...collector.page(), gaps: coverage.gaps(query) };
+}
+
+async function filesOf(path: string): Promise<string[]> {
+  const given = await stat(path);
+  if (given.isFile()) return [path];
+  if (!given.isDirectory()) throw new AuditFileError(`${path} is neither a file nor a directory`);
+  const files = [];
+  for (const name of (await readdir(path)).sort()) {
+    const file = join(path, name);
+    if (!(await stat(file)).isFile()) continue;
+    const start = await startOf(file);
+    if (start === RECORD_START || start.startsWith(GZIP_START) || OTHER_COMPRESSION.test(name)) files.push(file);
+  }
+  return files;
+}
+
+async function startOf(file: string): Promise<string> {
+  const chunks = await createReadStream(file, { end: RECORD_START.length - 1, encoding: "latin1" }).toArray();
+  return chunks.join("");
+}
+
+/** An incomplete last line is left out: a server may be writing it. */
+async function readFile(file: string, onLines: (lines: Buffer) => void): Promise<void> {
+  if (OTHER_COMPRESSION.test(file)) throw new Error("only gzip is supported; decompress the file first");
+  const split = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
+    let rest: Buffer = Buffer.alloc(0);
+    for await (const chunk of chunks) {
+      const bytes = Buffer.concat([rest, chunk]);
+      const end = bytes.lastIndexOf(LINE_BREAK) + 1;
+      onLines(bytes.subarray(0, end));
+      rest = bytes.subarray(end);
+      if (rest.length > LINE_BYTES_MAX) throw new Error("a line is too long for an audit record");
+    }
+  };
+  const isGzip = (await startOf(file)).startsWith(GZIP_START);
+  const source = createReadStream(file, { highWaterMark: CHUNK_BYTES });
+  await (isGzip ? pipeline(source, createGunzip({ chunkSize: CHUNK_BYTES }), split) : pipeline(source, split));
+}

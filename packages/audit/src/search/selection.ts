@@ -1,0 +1,116 @@
+/**
+ * Applies the conditions of a query in three steps, each dearer than the one before: a search for bytes across many
+ * lines, a look at the text of one line, and a test of the parsed record. Only the last step is exact.
+ */
+import { Networks, present } from "@strongroom/runtime";
+import { quote } from "../record/quote.ts";
+import { foundRequest, type SearchedRecord } from "./found-request.ts";
+import type { FoundRequest, SearchQuery } from "./types.ts";
+
+/** Matches only if the namespace and the path are printable ASCII without escapes. */
+const PLACE = /"namespace":\{"id":"(\w+)"(?:,"path":"([ !#-[\]-~]*)")?\},"path":"([ !#-[\]-~]*)"/y;
+const NAMESPACE = '"namespace":{';
+const ADDRESS = '"remote_address":"';
+const ADDRESSES_CACHED = 10_000;
+
+export class Selection {
+  /** Each selected line contains one of these, which may be empty. */
+  readonly needles: readonly Buffer[];
+  readonly #query: SearchQuery;
+  readonly #tenantPath: string;
+  readonly #tenantIds: ReadonlySet<string> | undefined;
+  /** The texts between the stars of the path. */
+  readonly #pieces: readonly string[];
+  /** Further bytes that each selected line contains, as Latin-1. */
+  readonly #texts: readonly string[];
+  readonly #networks: Networks;
+  readonly #admitted = new Map<string, boolean>();
+
+  constructor(query: SearchQuery) {
+    const { path, tenant, requestId, client, errors, operations } = query;
+    this.#query = query;
+    this.#tenantPath = tenant?.path ?? "";
+    this.#tenantIds = tenant && new Set(tenant.ids);
+    this.#pieces = (path === "" || path.endsWith("/") ? `${path}*` : path).split("*");
+    this.#networks = present(Networks.parse(query.addresses), "the query was checked");
+    const [first = "", ...others] = [
+      requestId === "" ? "" : quote(requestId).slice(0, -1),
+      client === "" ? "" : quote(client),
+      errors ? '"error' : "",
+      operations.length === 1 ? `"operation":"${operations[0]}"` : "",
+    ].filter((text) => text !== "");
+    const ofPath = requestId === "" ? needlesOf(path) : undefined;
+    this.needles = (ofPath ?? [first]).map((text) => Buffer.from(text));
+    this.#texts = (ofPath ? [first, ...others] : others).map((text) => Buffer.from(text).toString("latin1"));
+  }
+
+  /** False only if `take` would refuse the record. `line` is its bytes as Latin-1. */
+  mayTake(line: string): boolean {
+    PLACE.lastIndex = line.indexOf(NAMESPACE);
+    const [, id, namespace = "", path] = PLACE.exec(line) ?? [];
+    if (
+      path !== undefined &&
+      !(this.#isVisible(id) && this.#hasPath((namespace + path).slice(this.#tenantPath.length)))
+    )
+      return false;
+    if (!this.#texts.every((text) => line.includes(text))) return false;
+    if (this.#query.addresses.length === 0) return true;
+    // Metadata and data may have a member of the same name.
+    for (let at = line.indexOf(ADDRESS); at >= 0; at = line.indexOf(ADDRESS, at + 1)) {
+      const start = at + ADDRESS.length;
+      if (this.#admits(line.slice(start, line.indexOf('"', start)))) return true;
+    }
+    return false;
+  }
+
+  take(record: SearchedRecord): FoundRequest | undefined {
+    const { client, operations, requestId, errors } = this.#query;
+    const found = foundRequest(record, this.#tenantPath);
+    const isTaken =
+      this.#isVisible(record.request?.namespace?.id) &&
+      this.#hasPath(found.path) &&
+      (client === "" || client === found.client || client === found.entity_id) &&
+      (operations.length === 0 || operations.includes(found.operation)) &&
+      (requestId === "" || found.request_id === requestId || found.request_id.startsWith(`${requestId}.`)) &&
+      (!errors || found.error !== "") &&
+      this.#admits(found.address);
+    return isTaken ? found : undefined;
+  }
+
+  #isVisible(namespaceId: string | undefined): boolean {
+    return this.#tenantIds?.has(namespaceId ?? "") ?? true;
+  }
+
+  #hasPath(path: string): boolean {
+    const pieces = this.#pieces;
+    const [first = "", last = ""] = [pieces[0], pieces.at(-1)];
+    if (pieces.length === 1) return path === first;
+    if (!path.startsWith(first)) return false;
+    let at = first.length;
+    for (const piece of pieces.slice(1, -1)) {
+      at = path.indexOf(piece, at);
+      if (at < 0) return false;
+      at += piece.length;
+    }
+    return at <= path.length - last.length && path.endsWith(last);
+  }
+
+  #admits(address: string): boolean {
+    let isAdmitted = this.#admitted.get(address);
+    if (isAdmitted === undefined) {
+      if (this.#admitted.size >= ADDRESSES_CACHED) this.#admitted.clear();
+      isAdmitted = this.#networks.admit(address);
+      this.#admitted.set(address, isAdmitted);
+    }
+    return isAdmitted;
+  }
+}
+
+/** A namespace may end after any segment of the path, so only a single segment is sure to appear as it is. */
+function needlesOf(path: string): readonly string[] | undefined {
+  const segment = path.split(/[/*]/).findLast((text) => text !== "");
+  if (segment === undefined) return undefined;
+  const text = quote(segment).slice(1, path.endsWith(segment) ? undefined : -1);
+  // The search stops at each occurrence of a needle's first byte, and records have far fewer slashes than letters.
+  return path[path.lastIndexOf(segment) - 1] === "/" ? [`/${text}`, `/"},"path":"${text}`] : [text];
+}
