@@ -3,21 +3,23 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { rolldown } from "rolldown";
+import { buildConsole } from "./console.ts";
 import { COMMON_OPTIONS } from "./rolldown-options.ts";
 import { licenceTexts, packagesOf, softwareBill } from "./third-party.ts";
 
 const THREADS = "apps/server/src/threads";
 const X509_LOADER = "packages/x509/src/library.ts";
+const TOOLS = /\/node_modules\/(?:vite|vitest|rolldown)\//;
 /** LevelDB's native binding is loaded from a file. The others are for systems that no server runs on. */
 const BINDINGS = ["linux-x64", "linux-arm64", "darwin-x64+arm64"];
 
 /**
  * Creates `lib` in the project at `root`. It has the folders of the sources, `bin` and `src/threads`, because the code finds
- * its threads and the launcher by relative paths.
+ * its threads, the launcher and the console by relative paths.
  */
 export async function bundle(root: string): Promise<void> {
   const directory = join(root, "lib");
-  const threads = readdirSync(join(root, THREADS)).filter((name) => name.endsWith(".ts"));
+  const threads = readdirSync(join(root, THREADS)).filter((name) => /(?<!\.test)\.ts$/.test(name));
   const build = await rolldown({
     ...COMMON_OPTIONS,
     cwd: root,
@@ -62,7 +64,10 @@ export async function bundle(root: string): Promise<void> {
   execFileSync(process.execPath, [join(import.meta.dirname, "check-chunks.ts"), join(directory, "src/chunks")], {
     stdio: ["ignore", "ignore", "inherit"],
   });
-  const packages = packagesOf(output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])));
+  const modules = output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
+  const tool = modules.find((id) => TOOLS.test(id));
+  if (tool !== undefined) throw new Error(`${tool} belongs to a development tool, which must not be shipped`);
+  const packages = packagesOf([...modules, ...(await buildConsole(root, join(directory, "console")))]);
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "THIRD-PARTY-LICENSES.txt"), licenceTexts(packages));
   writeFileSync(join(directory, "strongroom.cdx.json"), softwareBill(packages));

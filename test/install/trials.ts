@@ -32,12 +32,27 @@ export async function trySecrets(
     await eventually(() => run(command, ["status"], { env }));
     await run(command, ["kv", "put", "secret/app", "user=alice"], { env });
     assert.equal(await run(command, ["kv", "get", "-field=user", "secret/app"], { env }), "alice");
+    await tryConsole(address);
     await more(address);
   } finally {
     server.kill("SIGTERM");
     await ended;
   }
   assert.deepEqual(await ended, [0, null], "the server stops on SIGTERM");
+}
+
+/** Loads the console's page and the files that it names. */
+async function tryConsole(address: string): Promise<void> {
+  let page = "";
+  await eventually(async () => {
+    const response = await fetch(`http://${address}/`);
+    page = await response.text();
+    assert.equal(response.status, 200, page);
+  });
+  const files = [...page.matchAll(/"(\/ui\/assets\/[^"]+)"/g)].map(([, path = ""]) => path);
+  assert.notEqual(files.length, 0, "the console's page loads a script");
+  for (const path of files)
+    assert.equal((await fetch(`http://${address}${path}`, { method: "HEAD" })).status, 200, path);
 }
 
 /**
