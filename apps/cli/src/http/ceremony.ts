@@ -53,6 +53,21 @@ export async function readCeremony(api: ServerApi, id: string, after = 0, waitSe
   throw new LocalError("There is no such ceremony: it ended a while ago, or another node leads the cluster now.");
 }
 
+/** Works also on a sealed node. The name is empty if the server does not tell it. */
+export async function describeCluster(
+  api: ServerApi,
+): Promise<{ readonly name: string; readonly hasConsole: boolean }> {
+  const { json } = await api.send({ method: "GET", path: "sys/ceremony/cluster" });
+  const name = json?.["cluster_name"];
+  return { name: typeof name === "string" ? name : "", hasConsole: json?.["ui"] === true };
+}
+
+/** The present state of the members. Empty if the server does not tell it. */
+export async function ceremonyMembers(api: ServerApi, id: string): Promise<NonNullable<Ceremony["members"]>> {
+  const { json } = await api.send({ method: "GET", path: `sys/ceremony/${id}/members` });
+  return (json?.["members"] ?? []) as NonNullable<Ceremony["members"]>;
+}
+
 /** The endpoints that replace the custodians' shares: with auto-unseal, these are the recovery keys. */
 export async function rekeyPrefix(api: ServerApi): Promise<string> {
   const { json } = await api.call({ method: "GET", path: "sys/seal-status" });

@@ -1,6 +1,7 @@
 /** A ceremony as text: what is being approved, who has given a share, and the end. */
 import type { Ceremony } from "../http/ceremony.ts";
 import { unsealSummary } from "./member-state.ts";
+import { display } from "./output.ts";
 
 const TITLES: Readonly<Record<Ceremony["kind"], string>> = {
   unseal: "Unseal the cluster",
@@ -15,6 +16,11 @@ const ENDS: Readonly<Record<string, string>> = {
   failed: "Failed. Nothing was changed; the leader's log says why.",
   interrupted: "Interrupted, because another node leads the cluster now. Start again.",
 };
+
+/** The lines by which a custodian recognizes the cluster that asks for a share. */
+export function askerText(name: string | undefined, address: URL): string {
+  return `${name ? `Cluster: ${display(name)}\n` : ""}Address: ${address.origin}\n`;
+}
 
 /** Several lines, for a view that replaces itself. */
 export function ceremonyText(ceremony: Ceremony): string {

@@ -13,6 +13,7 @@ import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
+import { ceremonyClusterPath, ceremonyMembersPath } from "./ceremony/ceremony-cluster.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
 import { corsPath } from "./config/cors.ts";
 import { reloadPath } from "./config/reload.ts";
@@ -131,7 +132,9 @@ const SYSTEM_PATHS = [
   ceremoniesPath,
   ceremonyPath,
   ceremonyWatchPath,
+  ceremonyMembersPath,
   startRootTokenPath,
+  ceremonyClusterPath,
   corsPath,
   reloadPath,
   sanitizedStatePath,

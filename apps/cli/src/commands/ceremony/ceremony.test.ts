@@ -107,10 +107,12 @@ describe("strongroom ceremony", () => {
     const errors = [new WrongShareError().message];
     harness.routes = {
       [`GET /v1/sys/ceremony/${ID}`]: [200, { ...RUNNING, kind: "unseal", cluster_name: "production" }],
+      [`GET /v1/sys/ceremony/${ID}/members`]: [200, { members: [{ name: "node-0", sealed: true }] }],
       "PUT /v1/sys/unseal": [400, { errors }],
     };
     const { code, out, err } = await harness.run(["ceremony", "join", ID], { typed: "c2hhcmU=", interactive: true });
     expect(out).toContain(`Cluster: production\nAddress: ${harness.address}\n`);
+    expect(out).toContain("Members still sealed: node-0\n");
     expect([code, shares().length]).toEqual([2, 3]);
     expect(err).toContain("The share was refused: this is not one of the cluster's current unseal shares.");
     expect(err).not.toContain("URL");
@@ -138,6 +140,17 @@ describe("strongroom ceremony", () => {
     const environment = { VAULT_MAX_RETRIES: "0" };
     const result = await harness.run(["ceremony", "join", ID], { typed: "c2hhcmU=", environment });
     expect([result.code, result.out + result.err]).toEqual([code, expect.stringContaining(text)]);
+  });
+
+  it("start unseal names the cluster before the first share, and prints the link to the console", async () => {
+    harness.routes = {
+      "GET /v1/sys/ceremony/cluster": [200, { cluster_name: "production", ui: true }],
+      "PUT /v1/sys/unseal": [200, { ceremony_id: ID }],
+      [`GET /v1/sys/ceremony/${ID}`]: [200, { ...GIVEN, state: "complete", ended_at: AT }],
+    };
+    const { out, err } = await harness.run(["ceremony", "start", "unseal"], { typed: "c2hhcmU=" });
+    expect(err).toContain("Cluster: production\n");
+    expect(out).toContain(`${harness.address}/ui/ceremony/${ID}\n`);
   });
 
   it("watch asks for the id on a sealed node", async () => {

@@ -1,10 +1,10 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { type Ceremony, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
+import { type Ceremony, ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { ceremonyText, endText } from "../../output/ceremony-text.ts";
-import { display } from "../../output/output.ts";
+import { askerText, ceremonyText, endText } from "../../output/ceremony-text.ts";
+import { unsealSummary } from "../../output/member-state.ts";
 import { newSharesText } from "../common/new-shares-text.ts";
 import { giveShare } from "../common/read-share.ts";
 
@@ -29,9 +29,10 @@ export const ceremonyJoin: Command = defineCommand({
     const api = new ServerApi(connection);
     const ceremony = await readCeremony(api, id);
     const { terminal } = context;
-    const cluster = ceremony.cluster_name ? `Cluster: ${display(ceremony.cluster_name)}\n` : "";
-    terminal.out(`${cluster}Address: ${connection.address.origin}\n\n${ceremonyText(ceremony)}\n`);
+    terminal.out(`${askerText(ceremony.cluster_name, connection.address)}\n${ceremonyText(ceremony)}\n`);
     if (ceremony.ended_at !== "") return EXIT.remote;
+    const members = ceremony.kind === "unseal" ? await ceremonyMembers(api, id) : [];
+    if (members.length > 0) terminal.out(`Members ${unsealSummary(members)}\n\n`);
     const path = await pathOf(api, ceremony);
     const label = ceremony.state === "verifying" ? "Your new key share" : "Your key share";
     const answer = await giveShare(context, { given, label }, (key) =>

@@ -1,10 +1,11 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
+import { describeCluster, followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { FlagValues } from "../../input/flags.ts";
+import { askerText } from "../../output/ceremony-text.ts";
 import { showLive } from "../../output/live-view.ts";
 import { unsealSummary } from "../../output/member-state.ts";
 import { giveShare, readPgpKey } from "../common/read-share.ts";
@@ -46,6 +47,8 @@ unseal begins with your own share. The others require a token with sudo. A new r
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const { terminal } = context;
+    const cluster = await describeCluster(api);
+    if (positional[0] === "unseal") terminal.error(askerText(cluster.name, connection.address));
     const started = await start(api, context, positional[0] ?? "", flags);
     const id = started["ceremony_id"];
     if (typeof id !== "string" || id === "") {
@@ -56,7 +59,8 @@ unseal begins with your own share. The others require a token with sudo. A new r
       if (members.length > 0) terminal.out(`Members ${unsealSummary(members)}\n`);
       return EXIT.ok;
     }
-    terminal.out(`Each custodian joins with: strongroom ceremony join ${id}\n\n`);
+    const link = cluster.hasConsole ? `Or in a browser: ${connection.address.origin}/ui/ceremony/${id}\n` : "";
+    terminal.out(`Each custodian joins with: strongroom ceremony join ${id}\n${link}\n`);
     const end = await showLive(terminal, followCeremony(api, id));
     if (end?.state !== "complete") return EXIT.remote;
     const encoded = end.result.encoded_token;
