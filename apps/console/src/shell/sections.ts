@@ -1,5 +1,5 @@
 /** The sections of the console. Each is loaded when it is first opened. */
-import { KeyRound, type LucideIcon, ScrollText, ShieldCheck } from "lucide-react";
+import { KeyRound, type LucideIcon, ScrollText, ShieldCheck, Users } from "lucide-react";
 import { type ComponentType, lazy } from "react";
 import { useNamespace } from "../api/location.ts";
 import { useMounts } from "../api/node.ts";
@@ -28,6 +28,7 @@ export const SECTIONS: readonly Section[] = [
   section("secrets", "Secrets", KeyRound, () => import("../pages/secrets/page.tsx")),
   section("access", "Access", ShieldCheck, () => import("../pages/access/page.tsx")),
   section("audit", "Audit", ScrollText, () => import("../pages/audit/page.tsx")),
+  section("ceremony", "Ceremonies", Users, () => import("../pages/ceremony/page.tsx")),
 ];
 
 const PROBES = ["sys/ha-status", "sys/audit-tail", "sys/mounts/new", "sys/auth/new", "sys/leases/lookup/"];

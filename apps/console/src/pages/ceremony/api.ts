@@ -1,0 +1,121 @@
+/** The endpoints of ceremonies. They belong to the root namespace, and custodians call them without a login. */
+import { useState } from "react";
+import { useSealStatus } from "../../api/node.ts";
+import { useLoad } from "../../api/queries.ts";
+import { orMissing, request } from "../../api/request.ts";
+import { useStream } from "../../api/stream.ts";
+
+export type Kind = "unseal" | "rekey" | "generate-root";
+
+export interface Ceremony {
+  readonly id: string;
+  readonly kind: Kind;
+  readonly state: "collecting" | "verifying" | "complete" | "cancelled" | "expired" | "failed" | "interrupted";
+  readonly revision: number;
+  readonly nonce: string;
+  readonly cluster_name?: string;
+  readonly started_at: string;
+  readonly required: number;
+  readonly progress: number;
+  readonly custodians: readonly { readonly share: number; readonly label: string; readonly given_at: string }[];
+  readonly wrong_shares: number;
+  readonly wrong_share_at: string;
+  readonly settings: {
+    readonly secret_shares?: number;
+    readonly secret_threshold?: number;
+    readonly require_verification?: boolean;
+    readonly backup?: boolean;
+    readonly pgp_fingerprints?: readonly string[];
+  };
+  readonly result: { readonly encoded_token?: string };
+}
+
+export interface Member {
+  readonly name: string;
+  readonly online: boolean;
+  /** Null if the state is not known. */
+  readonly sealed: boolean | null;
+}
+
+export const TITLES: Readonly<Record<Kind, string>> = {
+  unseal: "Unseal the cluster",
+  rekey: "Replace the key shares",
+  "generate-root": "Generate a root token",
+};
+
+const POLL_MS = 2000;
+const ANONYMOUS = { token: "", namespace: "" } as const;
+
+/** Reads a path without a token. */
+export function look<T>(path: string, signal?: AbortSignal): Promise<T> {
+  return request<T>({ operation: "read", path, ...ANONYMOUS, ...(signal && { signal }) });
+}
+
+/** Writes to a path without a token. */
+export function submit<T>(path: string, body: object): Promise<T> {
+  return request<T>({ operation: "update", path, body, ...ANONYMOUS });
+}
+
+export function isRunning({ state }: Ceremony): boolean {
+  return state === "collecting" || state === "verifying";
+}
+
+export function nameOf({ share, label }: { readonly share: number; readonly label: string }): string {
+  return label || `Share ${share}`;
+}
+
+/** Returns the endpoints that replace the shares. With a key service, these are the recovery keys. */
+export function useRekeyPath(): string {
+  return useSealStatus().data?.recovery_seal ? "sys/rekey-recovery-key" : "sys/rekey";
+}
+
+interface Followed {
+  /** Undefined while it loads, and null if there is no such ceremony. */
+  readonly ceremony: Ceremony | null | undefined;
+  readonly error: Error | null;
+}
+
+/** Follows a ceremony over a WebSocket, and polls while there is none, as behind some proxies. */
+export function useCeremony(id: string): Followed {
+  const [latest, setLatest] = useState<Ceremony>();
+  const [isGone, setGone] = useState(false);
+  const take = (next: Ceremony): void => {
+    setGone(false);
+    setLatest((known) => (known !== undefined && known.revision > next.revision ? known : next));
+  };
+  const hasEnded = latest !== undefined && !isRunning(latest);
+  const path = hasEnded || isGone ? undefined : `sys/ceremony/${id}/watch`;
+  const stream = useStream<Ceremony>({ path, anonymous: true, onMessage: take });
+  const load = async (signal: AbortSignal): Promise<null> => {
+    const found = await orMissing(look<Ceremony>(`sys/ceremony/${id}`, signal));
+    if (found === null) setGone(true);
+    else take(found);
+    return null;
+  };
+  const { error } = useLoad(["ceremony", id], load, {
+    enabled: !hasEnded,
+    ...(stream !== "live" && !isGone && { everyMs: POLL_MS }),
+  });
+  if (latest === undefined) return { ceremony: isGone ? null : undefined, error };
+  return { ceremony: isGone && !hasEnded ? { ...latest, state: "interrupted" } : latest, error: null };
+}
+
+/** Follows the seal of each node during an unseal, and afterwards until all are open. */
+export function useMembers(ceremony: Ceremony): readonly Member[] {
+  const [members, setMembers] = useState<readonly Member[]>([]);
+  const waits =
+    isRunning(ceremony) || (ceremony.state === "complete" && members.some(({ sealed }) => sealed !== false));
+  const load = async (signal: AbortSignal): Promise<null> => {
+    setMembers((await look<{ members: Member[] }>(`sys/ceremony/${ceremony.id}/members`, signal)).members);
+    return null;
+  };
+  const everyMs = isRunning(ceremony) ? 2 * POLL_MS : POLL_MS / 2;
+  useLoad(["members", ceremony.id, ceremony.state], load, waits ? { everyMs } : {});
+  return members;
+}
+
+/** Returns the name of the cluster, which a sealed node leaves out of its status. */
+export function useClusterName(): string | undefined {
+  return useLoad(["cluster-name"], (signal) => look<{ cluster_name: string }>("sys/ceremony/cluster", signal)).data
+    ?.cluster_name;
+}

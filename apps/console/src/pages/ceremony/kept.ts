@@ -1,0 +1,61 @@
+/**
+ * The secrets of a ceremony that exist only in this tab. They stay in memory until the user confirms them, whatever page
+ * is open meanwhile, and the browser asks before it closes or reloads the tab.
+ */
+import { useSyncExternalStore } from "react";
+import { sessions } from "../../session/store.ts";
+
+/** The new shares of an initialization or a rekey, which the server returns once. */
+export interface NewShares {
+  readonly shares: readonly string[];
+  readonly labels: readonly string[];
+  readonly threshold: number;
+  readonly isEncrypted: boolean;
+  /** `verified`: they take effect once they are verified. `unknown`: they may or may not have replaced the old ones. */
+  readonly validity: "valid" | "verified" | "unknown";
+  readonly rootToken?: string;
+  /** The rekey that made them, whose verification names their custodians. */
+  readonly ceremonyId?: string;
+}
+
+interface Kept {
+  /** The id of the ceremony that this tab entered with a share. */
+  readonly givenTo?: string;
+  readonly newShares?: NewShares | undefined;
+  /** The one-time password that decodes the token of the ceremony `id`. */
+  readonly password?: { readonly id: string; readonly otp: string } | undefined;
+}
+
+let kept: Kept = {};
+const listeners = new Set<() => void>();
+
+export function keep(change: Kept): void {
+  kept = { ...kept, ...change };
+  if (kept.newShares === undefined && kept.password === undefined) {
+    window.removeEventListener("beforeunload", askFirst);
+  } else window.addEventListener("beforeunload", askFirst);
+  for (const listener of listeners) listener();
+}
+
+/** Keeps the password until it is discarded or its user logs out. */
+export function keepPassword(id: string, otp: string): void {
+  keep({ password: { id, otp } });
+  const stop = sessions.subscribe(() => {
+    if (sessions.ended !== "logout") return;
+    stop();
+    keep({ password: undefined });
+  });
+}
+
+export function useKept(): Kept {
+  return useSyncExternalStore(subscribe, () => kept);
+}
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+function askFirst(event: BeforeUnloadEvent): void {
+  event.preventDefault();
+}

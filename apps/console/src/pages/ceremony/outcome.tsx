@@ -1,0 +1,55 @@
+import { CircleCheck, CircleSlash, Lock } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { Empty } from "../../components/states.tsx";
+import type { Ceremony, Kind, Member } from "./api.ts";
+
+const COMPLETE: Readonly<Record<Kind, readonly [string, string]>> = {
+  unseal: ["The cluster is unsealed", "Thank you. Keep your share for the next time."],
+  rekey: [
+    "The key shares are replaced",
+    "The old shares no longer open this cluster. Keep them while its older backups are kept.",
+  ],
+  "generate-root": ["The root token is generated", "Only the person who started the ceremony can read it."],
+};
+
+const ENDS: Readonly<Record<string, readonly [string, string]>> = {
+  cancelled: ["The ceremony was cancelled", "Nothing was changed."],
+  expired: ["The ceremony has timed out", "Too few shares arrived within ten minutes. Nothing was changed."],
+  failed: ["The ceremony has failed", "Nothing was changed. An operator finds the reason in the leader's log."],
+  interrupted: ["The ceremony was interrupted", "The node that collected the shares no longer leads the cluster."],
+};
+
+interface OutcomeProps extends Pick<Ceremony, "kind" | "state"> {
+  readonly members: readonly Member[];
+}
+
+/** Says how a ceremony has ended. */
+export function Outcome({ kind, state, members }: OutcomeProps): ReactNode {
+  const isComplete = state === "complete";
+  const isPartial = isComplete && members.some(({ online, sealed }) => !online || sealed !== false);
+  const [title, text] = ENDS[state] ?? COMPLETE[kind];
+  const action = (
+    <Link href={isComplete ? "/" : `/ceremony/${kind}`} className="button">
+      {isComplete ? "Open the console" : "Start again"}
+    </Link>
+  );
+  return (
+    <div role="status">
+      {isPartial ? (
+        <Empty icon={Lock} tone="warn" title="Not every node is open yet" action={action}>
+          Enough shares were given. A node that stays sealed or offline may need the shares again.
+        </Empty>
+      ) : (
+        <Empty
+          icon={isComplete ? CircleCheck : CircleSlash}
+          tone={isComplete ? "good" : "warn"}
+          title={title}
+          action={action}
+        >
+          {text}
+        </Empty>
+      )}
+    </div>
+  );
+}

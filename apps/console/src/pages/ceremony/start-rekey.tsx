@@ -1,0 +1,64 @@
+import { KeyRound } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { goTo } from "../../api/location.ts";
+import type { SealStatus } from "../../api/node.ts";
+import { useMay } from "../../api/queries.ts";
+import { request } from "../../api/request.ts";
+import { Card, Page } from "../../components/layout.tsx";
+import { Empty, Loading } from "../../components/states.tsx";
+import { useSession } from "../../session/store.ts";
+import { TITLES, useRekeyPath } from "./api.ts";
+import { CRUMBS } from "./parts.tsx";
+import { type Split, SplitForm } from "./split-form.tsx";
+
+export function StartRekey({ status }: { readonly status: SealStatus }): ReactNode {
+  const path = `${useRekeyPath()}/init`;
+  const isLoggedIn = useSession() !== undefined;
+  const may = useMay(isLoggedIn ? [path] : []);
+  const run = async ({ shares, threshold, custodians, pgpKeys }: Split): Promise<void> => {
+    const body = {
+      secret_shares: shares,
+      secret_threshold: threshold,
+      custodians,
+      pgp_keys: pgpKeys,
+      require_verification: true,
+    };
+    const started = await request<{ ceremony_id: string }>({ operation: "update", path, body, namespace: "" });
+    goTo(`/ceremony/${started.ceremony_id}`);
+  };
+  if (!may.isKnown) return <Loading />;
+  return (
+    <Page
+      title={TITLES.rekey}
+      crumbs={CRUMBS}
+      lead={`First ${status.t} of the current custodians approve. Then the new custodians receive their shares and confirm them. Until then the current shares stay valid.`}
+    >
+      {!isLoggedIn || !may(path, "sudo") ? (
+        <Card>
+          <Empty
+            icon={KeyRound}
+            title="An operator starts this ceremony"
+            action={
+              !isLoggedIn && (
+                <Link href="/" className="button">
+                  Log in
+                </Link>
+              )
+            }
+          >
+            It needs a login with the capability sudo. Custodians then get a link.
+          </Empty>
+        </Card>
+      ) : (
+        <SplitForm
+          verb="Start the ceremony"
+          initial={{ shares: status.n, threshold: status.t }}
+          command={["ceremony", "start", "rekey"]}
+          flag="key"
+          run={run}
+        />
+      )}
+    </Page>
+  );
+}
