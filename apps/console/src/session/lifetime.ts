@@ -66,9 +66,12 @@ export function superviseSessions(): void {
 function noteActivity(): void {
   // Timers do not run while the computer sleeps, and the key that wakes it must not revive the session.
   check();
-  const session = sessions.current;
-  if (session && Date.now() - session.activeAtMs > ACTIVITY_STEP_MS)
-    sessions.set({ ...session, activeAtMs: Date.now() });
+  // A render during an input event would reset the field before React has seen its new value.
+  setTimeout(() => {
+    const session = sessions.current;
+    if (session && Date.now() - session.activeAtMs > ACTIVITY_STEP_MS)
+      sessions.set({ ...session, activeAtMs: Date.now() });
+  });
 }
 
 function check(): void {
