@@ -82,13 +82,10 @@ async function reveal(page: Page, name: string): Promise<string> {
 }
 
 async function split(page: Page, names: readonly string[], threshold: number): Promise<void> {
-  await eventually(async () => {
-    await page.getByLabel("Number of shares").fill(String(names.length));
-    await page.getByLabel("Shares needed").fill(String(threshold));
-    for (const [i, name] of names.entries()) await page.getByLabel(`Custodian ${i + 1}`).fill(name);
-    console.log("DEBUG", await page.locator(".command").innerText());
-    expect(await page.locator(".command").innerText()).toContain(`-threshold=${threshold} `);
-  });
+  await page.getByLabel("Number of shares").fill(String(names.length));
+  await page.getByLabel("Shares needed").fill(String(threshold));
+  for (const [i, name] of names.entries()) await page.getByLabel(`Custodian ${i + 1}`).fill(name);
+  expect(await page.locator(".command").innerText()).toContain(`-threshold=${threshold} `);
 }
 
 async function takeShares(page: Page, names: readonly string[]): Promise<string[]> {
@@ -105,7 +102,7 @@ async function confirmSaved(page: Page): Promise<void> {
 const seat = (page: Page, name: string) => page.getByRole("listitem").filter({ hasText: name });
 const overflows = (page: Page) => page.evaluate("document.documentElement.scrollWidth > innerWidth");
 
-describe("the ceremony room", () => {
+describe("the ceremony room of a new node", () => {
   it("initializes a cluster, and one browser unseals it with several shares", async () => {
     const page = await visit(cluster.nodes[0]?.apiAddress ?? "");
     await split(page, NAMES, 3);
@@ -125,9 +122,12 @@ describe("the ceremony room", () => {
     await give(page, shares[2]);
     await sees(page, "The cluster is unsealed");
   });
+});
+
+describe("the ceremony room of three nodes", () => {
+  beforeAll(growAndSeal);
 
   it("unseals three nodes from three browsers, one with a wrong share first", async () => {
-    await growAndSeal();
     const ana = await visit(url(0, ""));
     await sees(ana, "production");
     await inspect(ana, "ceremony-unseal");
@@ -241,7 +241,9 @@ describe("the ceremony room", () => {
     for (const page of [operator, custodian]) await sees(page, "The key shares are replaced");
     expect(await call(0, "GET", "sys/seal-status")).toMatchObject({ n: 3, t: 2 });
   });
+});
 
+describe("the ceremony room with a key service", () => {
   it("keeps recovery keys and the root token on screen while the node opens by itself", async () => {
     const page = await visit(single.nodes[0]?.apiAddress ?? "", PHONE);
     await split(page, ["Ana", "Bo"], 2);

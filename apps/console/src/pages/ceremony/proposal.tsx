@@ -19,7 +19,7 @@ export function Proposal({
 }): ReactNode {
   const { secret_shares: shares, secret_threshold: threshold, pgp_fingerprints: fingerprints = [] } = settings;
   const facts = {
-    "New shares": shares !== undefined && `${shares}, of which ${threshold} are needed`,
+    "New shares": shares !== undefined && `${shares}, of which ${threshold} ${threshold === 1 ? "is" : "are"} needed`,
     Valid: shares !== undefined && (settings.require_verification ? "once their custodians confirm them" : "at once"),
     "Shown to": kind === "rekey" && fingerprints.length === 0 && "the custodian who gives the last share",
     "PGP keys": fingerprints.length > 0 && <pre>{fingerprints.join("\n")}</pre>,
