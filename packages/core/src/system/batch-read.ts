@@ -1,5 +1,5 @@
 /** `sys/batch-read`: reads many KV secrets on one state. Each read is a request of its own, with the caller's token. */
-import { encodeJson, invalid, type JsonValue, LogicalError, nextTurn } from "@strongroom/logical";
+import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import type { SnapshotReader } from "@strongroom/storage";
 import type { Batch, CoreRequest, CoreResult } from "../request/request.ts";
@@ -8,7 +8,7 @@ import { defineSystemPath, type SystemPath } from "./system-path.ts";
 
 const MAX_READS = 1000;
 const MAX_DATA_MIB = 8;
-/** The reads of a group share a write of the audit stream. The worker serves other requests between two groups. */
+/** The reads of a group share a write of the audit stream. The worker serves other requests while they wait for it. */
 const GROUP_READS = 64;
 const NO_QUERY: CoreRequest["query"] = new Map();
 
@@ -107,7 +107,6 @@ class BatchRead implements Batch {
       // All reads must have ended before a failure releases the snapshot.
       await Promise.allSettled(group);
       results.push(...(await Promise.all(group)));
-      await nextTurn(this.#services.dependencies);
     }
     return results;
   }
