@@ -1,8 +1,8 @@
 /**
  * Runs the shell sessions of the docs. In a block that begins with ```` ```console dev-server ````, lines that begin
  * with `$ ` are commands, followed by their output, where `…` matches anything within a line and `[exit n]` is an exit
- * code other than 0. They run in order, each page against a development server of its own. Both `strongroom` and
- * `npx strongroom` run the launcher of this checkout.
+ * code other than 0. They run in order, each page against a development server of its own, and in an empty folder
+ * that is also their home. Both `strongroom` and `npx strongroom` run the launcher of this checkout.
  * Blocks of SQL run before, on a PostgreSQL server that the commands find at the documented address.
  */
 
@@ -26,6 +26,13 @@ interface Step {
   readonly command: string;
   readonly expected: string;
   readonly exitCode: number;
+}
+
+interface Session {
+  readonly page: string;
+  readonly server: DevServer;
+  /** The working directory and the home of the page's commands. */
+  readonly scratch: string;
 }
 
 const pages = [
@@ -52,7 +59,7 @@ function stepsOf(page: string): readonly Step[] {
 const postgres = new Postgres();
 /** The folder that has `strongroom` on the path of the commands. It is also the home of the servers. */
 const folder = mkdtempSync(join(tmpdir(), "strongroom-docs-"));
-let running: { readonly page: string; readonly server: DevServer } | undefined;
+let running: Session | undefined;
 
 beforeAll(async () => {
   const launcher = `#!/bin/sh\nexec "${process.execPath}" "${STRONGROOM}" "$@"\n`;
@@ -70,23 +77,27 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function serverOf(page: string): Promise<DevServer> {
+async function sessionOf(page: string): Promise<Session> {
   if (running?.page !== page) {
     await running?.server.close();
-    running = { page, server: await DevServer.start(folder) };
+    running = { page, server: await DevServer.start(folder), scratch: mkdtempSync(join(folder, "page-")) };
   }
-  return running.server;
+  return running;
 }
 
-function run(command: string, { address }: DevServer): { readonly output: string; readonly exitCode: number | null } {
+function run(
+  command: string,
+  { server: { address }, scratch }: Session,
+): { readonly output: string; readonly exitCode: number | null } {
   const real = command
     .replaceAll("npx strongroom", "strongroom")
     .replaceAll(DOCUMENTED_DATABASE, `127.0.0.1:${postgres.port}`);
   const path = `${folder}${delimiter}${process.env["PATH"]}`;
   const { stdout, stderr, status } = spawnSync("sh", ["-c", real], {
-    cwd: root,
+    cwd: scratch,
     encoding: "utf8",
-    env: { PATH: path, HOME: "/nonexistent", VAULT_ADDR: address, VAULT_TOKEN: "root" },
+    // The ceiling keeps git from finding a repository around the folder, since a page rewrites history.
+    env: { PATH: path, HOME: scratch, GIT_CEILING_DIRECTORIES: folder, VAULT_ADDR: address, VAULT_TOKEN: "root" },
   });
   return {
     output: (stdout + stderr).replaceAll(new URL(address).host, DOCUMENTED_ADDRESS).trimEnd(),
@@ -111,7 +122,7 @@ describe("the documents' shell sessions", () => {
   });
 
   it.each(steps)("$page: $command", async ({ page, command, expected, exitCode }) => {
-    const done = run(command, await serverOf(page));
+    const done = run(command, await sessionOf(page));
     expect(done.output).toMatch(pattern(expected));
     expect(done.exitCode).toBe(exitCode);
   });

@@ -8,5 +8,6 @@ need gcc gcc libc6-dev
 need curl curl
 need chromium chromium
 need ssh-keygen openssh-client
+need git-filter-repo git git-filter-repo
 need ip iproute2
 need logger bsdutils
