@@ -2,8 +2,13 @@
 
 import {
   definePath,
+  type FieldSchemas,
+  type Fields,
   LogicalError,
+  type OperationDefinition,
   type PathDefinition,
+  PreparedStaleError,
+  type RowReader,
   readPemField,
   refused,
   updatedSettings,
@@ -17,17 +22,19 @@ import { CONFIG, CONFIG_FIELDS, GROUP_SEPARATORS, type JwtConfig, keySetAddresse
 import { checkMembers, isOwnCluster } from "./own-cluster.ts";
 import { Provider, type ProviderCache } from "./provider.ts";
 
+const FIELDS = {
+  ...CONFIG_FIELDS,
+  aliases_ignore_case: ALIAS_CASE_FIELD,
+  skip_jwks_validation: {
+    type: "bool",
+    description: "Store the configuration even if the provider does not answer.",
+  },
+} as const satisfies FieldSchemas;
+
 export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "config",
-    fields: {
-      ...CONFIG_FIELDS,
-      aliases_ignore_case: ALIAS_CASE_FIELD,
-      skip_jwks_validation: {
-        type: "bool",
-        description: "Store the configuration even if the provider does not answer.",
-      },
-    },
+    fields: FIELDS,
     operations: {
       read: {
         summary: "Show the configuration, and whether its keys can be loaded.",
@@ -53,29 +60,50 @@ export function pathConfig(providers: ProviderCache): PathDefinition {
           );
         },
       },
-      update: {
-        summary: "Replace the configuration.",
-        prepare: async ({ nowMs, mount }, _request, fields) => {
-          const config = updatedSettings(CONFIG_FIELDS, undefined, fields);
-          checkKeys(config);
-          checkClient(config);
-          const problems = await problemsOf(new Provider(config, { mount }), nowMs);
-          if (problems[0] !== undefined && fields.get("skip_jwks_validation") !== true) throw refused(problems[0]);
-          return problems;
-        },
-        handler: (context, _request, fields) => {
-          const { storage, prepared } = context;
-          const config = updatedSettings(CONFIG_FIELDS, undefined, fields);
-          checkMembers(context, config);
-          CONFIG.write(storage, config);
-          saveAliasCase(context, fields.get("aliases_ignore_case"));
-          return withWarnings({ kind: "empty" }, prepared as readonly string[]);
-        },
-      },
+      update: writeOperation("Replace the configuration.", (_storage, fields) =>
+        updatedSettings(CONFIG_FIELDS, undefined, fields),
+      ),
+      patch: writeOperation("Change some settings; the others are kept, the client secret too.", patched),
     },
     synopsis: "The keys that tokens are signed with.",
     description: "Keys are given in PEM, loaded from a key set, or found by OIDC discovery.",
   });
+}
+
+function writeOperation(
+  summary: string,
+  configOf: (storage: RowReader, fields: Fields<typeof FIELDS>) => JwtConfig,
+): OperationDefinition<typeof FIELDS> {
+  return {
+    summary,
+    prepare: async ({ storage, nowMs, mount }, _request, fields) => {
+      const config = configOf(storage, fields);
+      checkKeys(config);
+      checkClient(config);
+      const problems = await problemsOf(new Provider(config, { mount }), nowMs);
+      if (problems[0] !== undefined && fields.get("skip_jwks_validation") !== true) throw refused(problems[0]);
+      return { config, problems };
+    },
+    handler: (context, _request, fields) => {
+      const { storage } = context;
+      const { config, problems } = context.prepared as { config: JwtConfig; problems: readonly string[] };
+      if (JSON.stringify(configOf(storage, fields)) !== JSON.stringify(config)) throw new PreparedStaleError();
+      checkMembers(context, config);
+      CONFIG.write(storage, config);
+      saveAliasCase(context, fields.get("aliases_ignore_case"));
+      return withWarnings({ kind: "empty" }, problems);
+    },
+  };
+}
+
+function patched(storage: RowReader, fields: Fields<typeof FIELDS>): JwtConfig {
+  const before = CONFIG.require(storage);
+  const config = updatedSettings(CONFIG_FIELDS, before, fields);
+  const isMoved = config.oidc_discovery_url !== before.oidc_discovery_url;
+  if (isMoved && before.oidc_client_secret !== "" && !fields.has("oidc_client_secret")) {
+    throw refused("another oidc_discovery_url needs oidc_client_secret again");
+  }
+  return config;
 }
 
 async function problemsOf(provider: Provider, nowMs: number): Promise<readonly string[]> {

@@ -1,7 +1,14 @@
 /** `config`: the API server that reviews tokens. */
 
 import { checkedCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
-import { definePath, type FieldSchemas, type Fields, LogicalError, type PathDefinition } from "@strongroom/logical";
+import {
+  definePath,
+  type FieldSchemas,
+  LogicalError,
+  type PathDefinition,
+  type SettingsOf,
+  updatedSettings,
+} from "@strongroom/logical";
 import { arePublicKeys } from "../common/public-keys.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
 
@@ -42,7 +49,22 @@ export const pathConfig: PathDefinition = definePath({
     update: {
       summary: "Configure the connection to the API server.",
       handler: ({ storage }, _request, fields) => {
-        CONFIG.write(storage, configOf(fields));
+        CONFIG.write(storage, configOf(updatedSettings(FIELDS, undefined, fields)));
+        return { kind: "empty" };
+      },
+    },
+    patch: {
+      summary: "Change some settings; the others are kept, the token too.",
+      handler: ({ storage }, _request, fields) => {
+        const before = CONFIG.read(storage);
+        if (before === undefined) return { kind: "not-found" };
+        const kept = { ...settingsOf(before), token_reviewer_jwt: before.connection.token };
+        const config = configOf(updatedSettings(FIELDS, kept, fields));
+        const isMoved = config.connection.host !== before.connection.host;
+        if (isMoved && kept.token_reviewer_jwt !== "" && !fields.has("token_reviewer_jwt")) {
+          throw new LogicalError("invalid_field", "another kubernetes_host needs token_reviewer_jwt again");
+        }
+        CONFIG.write(storage, config);
         return { kind: "empty" };
       },
     },
@@ -51,38 +73,43 @@ export const pathConfig: PathDefinition = definePath({
       handler: ({ storage }) => {
         const config = CONFIG.read(storage);
         if (config === undefined) return { kind: "not-found" };
-        const { host, caCert, token, ignoresPod } = config.connection;
-        const data = {
-          disable_iss_validation: !config.checksIssuer,
-          disable_local_ca_jwt: ignoresPod,
-          issuer: config.issuer,
-          kubernetes_ca_cert: caCert,
-          kubernetes_host: host,
-          pem_keys: config.pemKeys,
-          token_reviewer_jwt_set: token !== "",
+        return {
+          kind: "data",
+          data: { ...settingsOf(config), token_reviewer_jwt_set: config.connection.token !== "" },
         };
-        return { kind: "data", data };
       },
     },
   },
   synopsis: "Configures the connection to Kubernetes.",
-  description: "All fields are replaced.",
+  description: "A write replaces all fields.",
 });
 
-function configOf(fields: Fields<typeof FIELDS>): ConfigRow {
+function settingsOf(config: ConfigRow): Omit<SettingsOf<typeof FIELDS>, "token_reviewer_jwt"> {
+  const { host, caCert, ignoresPod } = config.connection;
+  return {
+    disable_iss_validation: !config.checksIssuer,
+    disable_local_ca_jwt: ignoresPod,
+    issuer: config.issuer,
+    kubernetes_ca_cert: caCert,
+    kubernetes_host: host,
+    pem_keys: config.pemKeys,
+  };
+}
+
+function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
   const connection = {
-    host: fields.get("kubernetes_host"),
-    caCert: checkedCaCert(fields.get("kubernetes_ca_cert")),
-    token: fields.get("token_reviewer_jwt").trim(),
-    ignoresPod: fields.get("disable_local_ca_jwt"),
+    host: settings.kubernetes_host,
+    caCert: checkedCaCert(settings.kubernetes_ca_cert),
+    token: settings.token_reviewer_jwt.trim(),
+    ignoresPod: settings.disable_local_ca_jwt,
   };
   if (connection.host === "") throw new LogicalError("invalid_field", "no host provided: give kubernetes_host");
   if (hostUrl(connection.host).protocol === "https:" && connection.ignoresPod && connection.caCert === "") {
     throw new LogicalError("invalid_field", "kubernetes_ca_cert must be given when disable_local_ca_jwt is true");
   }
-  const pemKeys = fields.get("pem_keys") ?? [];
+  const pemKeys = settings.pem_keys;
   if (!arePublicKeys("pem_keys", pemKeys)) {
     throw new LogicalError("invalid_field", "pem_keys must be public keys or certificates in PEM");
   }
-  return { connection, pemKeys, issuer: fields.get("issuer"), checksIssuer: !fields.get("disable_iss_validation") };
+  return { connection, pemKeys, issuer: settings.issuer, checksIssuer: !settings.disable_iss_validation };
 }
