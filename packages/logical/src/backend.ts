@@ -66,6 +66,11 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
    * of that type, where an empty text or list has a meaning.
    */
   readonly emptyIsAbsent?: true | "duration";
+  /**
+   * What an update does to an object that exists, for clients that generate forms. `whole`: it resets the omitted fields.
+   * `never`: it is no edit, as when it makes a new key. Otherwise omitted fields are kept, unless the path has a patch.
+   */
+  readonly rewrite?: "whole" | "never";
   /** The body is not JSON. The handler receives it as `request.rawBody`; policies and the audit see no parameters. */
   readonly rawBody?: true;
   /** `login`: reachable without a token. All other paths need a token whose policies allow them. */

@@ -114,6 +114,7 @@ function openApiItem(path: PathDefinition, access: PathAccess): ReadonlyMap<stri
   const item = new Map<string, JsonValue>([["description", path.synopsis]]);
   if (parameters.length > 0) item.set("parameters", parameters);
   if (path.existence !== undefined) item.set("x-vault-createSupported", true);
+  if (path.rewrite !== undefined) item.set("x-strongroom-rewrite", path.rewrite);
   if (access.unauthenticated) item.set("x-vault-unauthenticated", true);
   if (access.sudo) item.set("x-vault-sudo", true);
   for (const operation of OPERATIONS) {

@@ -15,6 +15,7 @@ const FIELDS = {
 
 export const pathCrls: PathDefinition = definePath({
   pattern: "crls/:name",
+  rewrite: "never",
   caseless: true,
   fields: FIELDS,
   operations: {

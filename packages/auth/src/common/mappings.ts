@@ -87,6 +87,7 @@ function pathMapping(kind: MappingKind): PathDefinition {
   };
   return definePath<Schemas>({
     pattern: `${noun}s/*name`,
+    rewrite: "whole",
     caseless: true,
     keepsSpelling: true,
     isCaseSensitive: (storage) => kind.isCaseSensitive(storage),

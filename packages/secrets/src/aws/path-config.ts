@@ -40,6 +40,7 @@ export const pathRoot: PathDefinition = definePath({
 
 export const pathLease: PathDefinition = definePath({
   pattern: "config/lease",
+  rewrite: "whole",
   fields: {
     lease: { type: "duration", description: "The lifetime of an IAM user; 0 for the mount's." },
     lease_max: { type: "duration", description: "The lifetime with all renewals; 0 for the mount's." },

@@ -68,6 +68,7 @@ export const pathConnection: PathDefinition = definePath({
 
 export const pathLease: PathDefinition = definePath({
   pattern: "config/lease",
+  rewrite: "whole",
   fields: {
     ttl: { type: "duration", description: "The lifetime of a user; 0 for the mount's.", default: 0 },
     max_ttl: {

@@ -30,6 +30,7 @@ const FIELDS = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  rewrite: "whole",
   fields: FIELDS,
   operations: {
     update: {

@@ -5,6 +5,7 @@ import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
 
 export const pathConfigCa: PathDefinition = definePath({
   pattern: "config/ca",
+  rewrite: "never",
   emptyIsAbsent: true,
   fields: KEY_FIELDS,
   operations: {

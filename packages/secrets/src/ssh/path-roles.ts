@@ -70,6 +70,7 @@ type Given = Fields<typeof FIELDS>;
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:role",
+  rewrite: "whole",
   emptyIsAbsent: true,
   fields: FIELDS,
   operations: {

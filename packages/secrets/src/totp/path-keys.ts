@@ -48,6 +48,7 @@ const MAX_TEXT = 1024;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  rewrite: "never",
   fields: FIELDS,
   operations: {
     update: {

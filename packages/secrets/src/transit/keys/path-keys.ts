@@ -49,6 +49,7 @@ const MAX_HMAC_BYTES = 512;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  rewrite: "never",
   fields: FIELDS,
   operations: {
     read: {
