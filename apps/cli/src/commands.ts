@@ -243,6 +243,10 @@ export const COMMANDS: Commands = {
     summary: "Follow the log of a node",
     load: async () => (await import("./commands/operator/monitor.ts")).operatorMonitor,
   },
+  "operator overview": {
+    summary: "Show each node's version, disk and load",
+    load: async () => (await import("./commands/operator/overview.ts")).operatorOverview,
+  },
   "operator raft autopilot get-config": {
     summary: "Show the autopilot configuration",
     load: async () => (await import("./commands/operator/raft/autopilot-get-config.ts")).operatorRaftAutopilotGetConfig,

@@ -29,9 +29,10 @@ export { readHttpsAuthority, writeHttpsAuthority } from "./node/https-authority.
 export type { MemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export { freshMemberUnsealSettings } from "./node/member-unseal-settings.ts";
 export type { NodeLogs } from "./node/node-logs.ts";
-export type { ListenerReport, Subsystem } from "./node/process-view.ts";
+export type { ListenerReport, ProcessView, Subsystem } from "./node/process-view.ts";
 export { replaceSeal } from "./node/replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./node/seal-gate.ts";
+export { vitalsOf } from "./node/vitals.ts";
 export type { WorkerCalls } from "./node/worker-calls.ts";
 export { envelopeJson } from "./request/envelope.ts";
 export {

@@ -32,7 +32,7 @@ export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from 
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";
 export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from "./metrics.ts";
-export { MetricsRegistry, metricsText } from "./metrics.ts";
+export { MetricsRegistry, mergeSnapshots, metricsText } from "./metrics.ts";
 export type { MetricsSummary } from "./metrics-summary.ts";
 export { metricsSummary } from "./metrics-summary.ts";
 export { Networks } from "./networks.ts";

@@ -13,7 +13,7 @@ import {
   WorkerPort,
   WorkerStore,
 } from "@strongroom/cluster";
-import { Core } from "@strongroom/core";
+import { Core, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
 import { BACKENDS } from "../backends.ts";
@@ -31,7 +31,7 @@ import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
 import { initializeItself } from "../wiring/self-initialization.ts";
-import { serveListenerSurvey } from "./listener-survey.ts";
+import { serveSurveys } from "./member-surveys.ts";
 import { startDuties } from "./node-duties.ts";
 import { type ListeningServer, openServers, tlsOptions } from "./worker-listeners.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
@@ -101,6 +101,7 @@ export class WorkerHost {
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
     const auditMembers = new NodeAuditMembers({ ...parts, cluster, nodeId: store.nodeId, disk: audit.disk, barrier });
+    const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
     const core: Core = Core.open({
       store,
       barrier,
@@ -108,10 +109,10 @@ export class WorkerHost {
       cluster: new NodeClusterView({ store, cluster, barrier, manager, keyServices, clock, entropy }),
       workers: nodeWorkerCalls({ cluster, nodeId: store.nodeId, index: parts.index, workers: settings.workers }),
       process: {
-        hostInfo: () => hostInfo(settings.dataDirectory, clock),
+        hostInfo: host,
         configuration: () => sanitizedSettings(settings),
         runningRequests: () => census.collect(),
-        listenerCertificates: serveListenerSurvey({ cluster, allMetrics: parts.allMetrics }),
+        ...serveSurveys({ cluster, allMetrics: parts.allMetrics, hostInfo: host }),
         reload: parts.reload,
       },
       backups,

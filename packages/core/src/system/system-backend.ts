@@ -52,6 +52,7 @@ import { leaderPath } from "./node/leader.ts";
 import { lockedUsersPath, unlockUserPath } from "./node/locked-users.ts";
 import { loggersPaths } from "./node/loggers.ts";
 import { metricsPath } from "./node/metrics.ts";
+import { overviewPath } from "./node/overview.ts";
 import { replicationStatusPath } from "./node/replication-status.ts";
 import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
@@ -150,6 +151,7 @@ const SYSTEM_PATHS = [
   hostInfoPath,
   inFlightRequestsPath,
   initPath,
+  overviewPath,
   keyStatusPath,
   leaderPath,
   leasesTidyPath,

@@ -1,0 +1,40 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { withMemberState } from "../../output/member-state.ts";
+import { print, table } from "../../output/output.ts";
+
+type OverviewNode = {
+  readonly name: string;
+  readonly leader: boolean;
+  readonly voter: boolean;
+  readonly vitals: { version: string; disk_free_bytes: number; responses: number; failures: number } | null;
+};
+
+const HEADER = ["Node", "Role", "Version", "Free Disk", "Responses", "Failures"];
+
+export const operatorOverview: Command = defineCommand({
+  usage: "[options]",
+  description: `Shows each node's role, version, free disk space, seal and lag, and how many responses and server failures it has had since its start. The token needs read on sys/overview.
+
+  strongroom operator overview`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const request = { method: "GET", path: "sys/overview" } as const;
+    const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
+    const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly OverviewNode[] };
+    return print(context, formatFrom(context, flags.format), {
+      body,
+      table: () => table(...withMemberState(HEADER, nodes, nodes.map(rowOf))),
+    });
+  },
+});
+
+function rowOf({ name, leader, voter, vitals }: OverviewNode): string[] {
+  const role = leader ? "leader" : voter ? "voter" : "non-voter";
+  if (vitals === null) return [name, role, "", "", "", ""];
+  const free = `${(vitals.disk_free_bytes / 2 ** 30).toFixed(1)} GiB`;
+  return [name, role, vitals.version, free, String(vitals.responses), String(vitals.failures)];
+}
