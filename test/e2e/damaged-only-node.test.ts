@@ -24,7 +24,7 @@ it("serves the reads that it can confirm, and refuses the others and all writes"
   await cluster.mountKv();
   for (let n = 0; n < 50; n++) expect((await put(n)).status).toBe(200);
   await expect.poll(tableFiles).toHaveLength(2);
-  await cluster.kill(0);
+  await cluster.kill(0, "SIGTERM");
   const path = join(table(), tableFiles().toSorted().at(-1) ?? "");
   const bytes = readFileSync(path);
   writeFileSync(path, bytes.fill(0, bytes.length >> 1, (bytes.length >> 1) + 8));
