@@ -1,21 +1,13 @@
 /** Chromium for a whole test file, with pages that fail a test if the console misbehaves in them. */
-import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished } from "vitest";
+import { launchChromium } from "./chromium.ts";
 
 /** Only ends a test that hangs. */
 const WAIT_MS = 45_000;
-/** A host name that is not localhost, so that a page from it is no secure context. It resolves to the loopback address. */
-export const PLAIN_HOST = "console.test";
-
-export function launchChromium(): Promise<Browser> {
-  const executablePath = execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
-  const hosts = `MAP ${PLAIN_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`;
-  return chromium.launch({ executablePath, args: [`--host-resolver-rules=${hosts}`, "--no-proxy-server"] });
-}
 
 /** Call at the top of a test file. Each call of the result is a browser of its own, which is closed after the test. */
 export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
@@ -44,6 +36,7 @@ export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
       lastText = await page.innerText("body", { timeout: 1000 }).catch(() => "");
       const { origins, cookies } = await context.storageState();
       await context.close();
+      // The cookies with an underscore are the OIDC provider's, on the same host.
       const kept = [
         ...origins.flatMap(({ localStorage }) => localStorage),
         ...cookies.filter(({ name }) => !name.startsWith("_")),

@@ -10,7 +10,7 @@ import { portBlock } from "./port-block.ts";
 /** Call at the top of a test file. `use` gets the cluster once it is up, before any test. */
 export function threeNodes(
   use: (cluster: LocalCluster) => void | Promise<void>,
-  options: { readonly workers?: number } = {},
+  options: { readonly workers?: number; readonly ui?: boolean } = {},
 ): void {
   const basePort = portBlock({ nodes: 3 });
   let directory = "";

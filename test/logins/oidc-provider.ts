@@ -15,7 +15,8 @@ export async function startProvider(redirectUris: readonly string[] = []) {
     clients: [
       {
         ...client,
-        application_type: "native",
+        // A native client may not return to a loopback address by HTTPS, as a console does.
+        application_type: redirectUris.some((uri) => uri.startsWith("https:")) ? "web" : "native",
         redirect_uris: [LOOPBACK_CALLBACK, ...redirectUris],
         grant_types: ["authorization_code", "urn:ietf:params:oauth:grant-type:device_code"],
       },

@@ -6,7 +6,7 @@ need openssl openssl
 need gpg gnupg
 need gcc gcc libc6-dev
 need curl curl
-need chromium chromium
+need chromium-headless-shell chromium-headless-shell
 need ssh-keygen openssh-client
 need git-filter-repo git git-filter-repo
 need ip iproute2

@@ -4,7 +4,7 @@ import { isObject, type Json, parseJson } from "./json.ts";
 import { currentNamespace } from "./location.ts";
 import { encodePath, type Query, queryString } from "./paths.ts";
 
-export type Operation = "read" | "list" | "scan" | "update" | "patch" | "delete";
+type Operation = "read" | "list" | "scan" | "update" | "patch" | "delete";
 
 export interface Call {
   readonly operation: Operation;

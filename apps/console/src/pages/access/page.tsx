@@ -1,4 +1,4 @@
-/** Policies, and the tools that show what they grant. */
+/** Policies, the tools that show what they grant, and the identities and namespaces that they apply to. */
 import type { ReactNode } from "react";
 import { Redirect } from "wouter";
 import { useMay } from "../../api/queries.ts";
@@ -6,33 +6,56 @@ import { Page, Tabs } from "../../components/layout.tsx";
 import { Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../../shell/sections.ts";
 import { Explain } from "./explain.tsx";
+import { Identities } from "./identity.tsx";
+import { Namespaces } from "./namespaces.tsx";
 import { Policies } from "./policies.tsx";
 import { PolicyPage } from "./policy.tsx";
 import { WhoCan } from "./who-can.tsx";
 
-/** Each view appears if the token has the capability on the path. */
+/** Each view has a tab if the token has the capability on the path. */
 const VIEWS = [
-  { name: "policies", text: "Policies", View: Policies, path: "sys/policies/acl/", capability: "list" },
-  { name: "explain", text: "Explain", View: Explain, path: "sys/policies/explain", capability: "update" },
-  { name: "who-can", text: "Who can", View: WhoCan, path: "sys/policies/who-can", capability: "sudo" },
-];
+  { name: "policies", text: "Policies", content: <Policies />, needs: ["sys/policies/acl/", "list"] },
+  { name: "explain", text: "Explain", content: <Explain />, needs: ["sys/policies/explain", "update"] },
+  { name: "who-can", text: "Who can", content: <WhoCan />, needs: ["sys/policies/who-can", "sudo"] },
+  {
+    name: "entities",
+    text: "Entities",
+    content: <Identities kind="entities" name="" />,
+    needs: ["identity/entity/name/", "list"],
+  },
+  {
+    name: "groups",
+    text: "Groups",
+    content: <Identities kind="groups" name="" />,
+    needs: ["identity/group/name/", "list"],
+  },
+  { name: "namespaces", text: "Namespaces", content: <Namespaces />, needs: ["sys/namespaces/", "list"] },
+] as const;
 
 export default function AccessPage({ path }: SectionProps): ReactNode {
-  const may = useMay(VIEWS.map((view) => view.path));
-  const usable = VIEWS.filter((view) => may(view.path, view.capability));
-  const [name = "", ...below] = path.split("/");
+  const may = useMay(VIEWS.map(({ needs }) => needs[0]));
+  const tabs = VIEWS.filter(({ needs }) => may(needs[0], needs[1])).map(({ name, text }) => ({
+    text,
+    href: `/access/${name}`,
+  }));
+  const [first, ...below] = path.split("/");
   const item = below.join("/");
-  if (name === "policies" && item !== "") return <PolicyPage key={item} name={item} />;
-  const view = VIEWS.find((each) => each.name === name);
+  const view = VIEWS.find(({ name }) => name === first);
   if (view === undefined)
-    return may.isKnown ? <Redirect to={`/access/${usable[0]?.name ?? "explain"}`} replace /> : <Loading />;
+    return may.isKnown ? <Redirect to={tabs[0]?.href ?? "/access/explain"} replace /> : <Loading />;
+  const href = `/access/${view.name}`;
+  if (view.name === "policies" && item !== "") return <PolicyPage key={item} name={item} />;
+  if ((view.name === "entities" || view.name === "groups") && item !== "") {
+    return (
+      <Page title={item} crumbs={[{ text: view.text, href }]}>
+        <Identities kind={view.name} name={item} />
+      </Page>
+    );
+  }
   return (
     <Page title="Access" lead="Policies decide what each token may do.">
-      <Tabs
-        tabs={usable.map((each) => ({ text: each.text, href: `/access/${each.name}` }))}
-        current={`/access/${name}`}
-      />
-      <view.View />
+      <Tabs tabs={tabs} current={href} />
+      {view.content}
     </Page>
   );
 }

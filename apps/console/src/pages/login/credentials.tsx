@@ -57,7 +57,7 @@ export function Credentials({ accept }: { readonly accept: (auth: Auth) => Promi
         </>
       )}
       {method === "oidc" && <TextField label="Role" hint="Leave it empty for the default role." {...input("role")} />}
-      <details>
+      <details className="more">
         <summary>{typed.namespace === "" ? "More options" : `In the namespace ${typed.namespace}`}</summary>
         <div className="stack">
           <TextField label="Namespace" placeholder="root" {...input("namespace")} />

@@ -2,7 +2,7 @@
 import { BASE, currentNamespace } from "../../api/location.ts";
 import { request, write } from "../../api/request.ts";
 
-export interface SecondFactor {
+interface SecondFactor {
   readonly id: string;
   readonly type: string;
   readonly uses_passcode?: boolean;
@@ -41,7 +41,7 @@ export function giveSecondFactors(requestId: string, codes: ReadonlyMap<string, 
 }
 
 /** Returns the address to which the provider sends the browser back. It is the one that Vault's console uses. */
-export function redirectUriOf(mount: string): string {
+function redirectUriOf(mount: string): string {
   return `${location.origin}${BASE}/vault/auth/${mount}/oidc/callback`;
 }
 

@@ -1,0 +1,115 @@
+/** The endpoints of a mount, from the server's OpenAPI description. */
+import { type UseQueryResult, useQuery } from "@tanstack/react-query";
+import { useNamespace } from "../api/location.ts";
+import { request } from "../api/request.ts";
+import type { Fields } from "./values.ts";
+
+interface Verb {
+  readonly summary: string;
+  readonly parameters?: readonly { readonly name: string; readonly schema: Fields[string] }[];
+  readonly requestBody?: { readonly content: Record<string, { readonly schema: { readonly properties: Fields } }> };
+}
+
+interface PathItem extends Partial<Record<"get" | "post" | "patch" | "delete", Verb>> {
+  readonly description: string;
+  readonly parameters?: readonly { readonly name: string; readonly description: string }[];
+  readonly "x-vault-unauthenticated"?: boolean;
+  readonly "x-strongroom-rewrite"?: "whole" | "never";
+}
+
+export interface Endpoint {
+  /** The whole path, with its parameters in braces. */
+  readonly pattern: string;
+  readonly description: string;
+  readonly parameters: readonly { readonly name: string; readonly description: string }[];
+  /** The summary of each operation that the endpoint has. */
+  readonly operations: Readonly<Partial<Record<"read" | "list" | "update" | "patch" | "delete", string>>>;
+  readonly fields: Fields;
+  /** What a write does to an object that exists: it changes the given fields, replaces all, or is no edit at all. */
+  readonly rewrite: "given" | "whole" | "never";
+  readonly isPublic: boolean;
+}
+
+/** Named objects of one kind, such as roles. */
+export interface Collection {
+  /** The path of an object is this and its name. */
+  readonly prefix: string;
+  readonly listPath: string;
+  readonly endpoint: Endpoint;
+}
+
+export interface MountDescription {
+  readonly endpoints: readonly Endpoint[];
+  readonly collections: readonly Collection[];
+  readonly settings: readonly Endpoint[];
+}
+
+/** Describes the mount at a path with its final slash. It has no endpoints if the token's policies do not reach it. */
+export function useDescription(mountPath: string): UseQueryResult<MountDescription> {
+  return useQuery({
+    queryKey: ["description", mountPath, useNamespace()],
+    // The document is large, and no action on the mount changes it.
+    staleTime: "static",
+    queryFn: async ({ signal }) => {
+      const call = { operation: "read", path: "sys/internal/specs/openapi", signal } as const;
+      const { paths } = await request<{ paths: Record<string, PathItem> }>(call);
+      const items = Object.entries(paths).filter(([path]) => path.startsWith(`/${mountPath}`));
+      return classified(
+        items.map(([path, item]) => endpointOf(path.slice(1), item)),
+        mountPath,
+      );
+    },
+  });
+}
+
+/** Puts values in place of a pattern's parameters. */
+export function filled(pattern: string, given: (parameter: string) => string): string {
+  return pattern.replaceAll(/\{(\w+)\}/g, (_match, name: string) => given(name));
+}
+
+/** Turns `static-roles` or `config/urls` into words. */
+export function titleOf(name: string): string {
+  const words = name.replaceAll(/[/_-]+/g, " ").trim();
+  const capitals = words.replaceAll(/\b(?:acme|ca|cel|crl|id|ldap|sts|tls|ttl|url)(?=s?\b)/g, (word) =>
+    word.toUpperCase(),
+  );
+  return capitals.charAt(0).toUpperCase() + capitals.slice(1);
+}
+
+function endpointOf(pattern: string, item: PathItem): Endpoint {
+  const { get, post, patch, delete: remove, description, parameters = [] } = item;
+  const query = get?.parameters ?? [];
+  const isList = query.some(({ name }) => name === "list");
+  const body = post?.requestBody?.content["application/json"]?.schema.properties;
+  return {
+    pattern,
+    description,
+    parameters,
+    operations: {
+      ...(get && { [isList ? "list" : "read"]: get.summary }),
+      ...(post && { update: post.summary }),
+      ...(patch && { patch: patch.summary }),
+      ...(remove && { delete: remove.summary }),
+    },
+    fields: body ?? Object.fromEntries(query.flatMap(({ name, schema }) => (name === "list" ? [] : [[name, schema]]))),
+    rewrite: item["x-strongroom-rewrite"] ?? (patch ? "whole" : "given"),
+    isPublic: item["x-vault-unauthenticated"] === true,
+  };
+}
+
+function classified(endpoints: readonly Endpoint[], mountPath: string): MountDescription {
+  const lists = endpoints.filter(({ operations }) => operations.list).map(({ pattern }) => pattern);
+  const editable = endpoints.filter(({ operations, isPublic }) => operations.read && operations.update && !isPublic);
+  const collections = editable
+    .filter(
+      ({ pattern, parameters, operations }) => operations.delete && parameters.length === 1 && pattern.endsWith("}"),
+    )
+    .map((endpoint) => {
+      const prefix = endpoint.pattern.slice(0, endpoint.pattern.lastIndexOf("{"));
+      const stem = prefix.slice(0, -1);
+      return { prefix, endpoint, listPath: !lists.includes(stem) && lists.includes(`${stem}s`) ? `${stem}s` : stem };
+    });
+  const isSetting = ({ pattern, parameters }: Endpoint): boolean =>
+    parameters.length === 0 && pattern.slice(mountPath.length).includes("config");
+  return { endpoints, collections, settings: editable.filter(isSetting) };
+}

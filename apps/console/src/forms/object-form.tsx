@@ -1,0 +1,121 @@
+/** The form of one object of the API, such as a role or a mount's settings. */
+import { type ReactNode, useState } from "react";
+import type { Json, JsonObject } from "../api/json.ts";
+import { useAction, useLoad, useMay } from "../api/queries.ts";
+import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
+import { Button } from "../components/button.tsx";
+import { Command } from "../components/copy.tsx";
+import { Form } from "../components/form.tsx";
+import { Card } from "../components/layout.tsx";
+import { Failure, Loaded, Loading, Notice } from "../components/states.tsx";
+import { useDraft } from "../session/drafts.ts";
+import type { Endpoint } from "./description.ts";
+import { Inputs } from "./inputs.tsx";
+import { Result } from "./result.tsx";
+import { argumentsOf, bodyOf, type Edits, isSensitive, resent } from "./values.ts";
+
+interface ObjectFormProps {
+  readonly endpoint: Endpoint;
+  readonly path: string;
+  /** Buttons for an object that exists. */
+  readonly actions?: ReactNode;
+}
+
+/** The object, null if it does not exist, or the refusal to read it. */
+type Stored = JsonObject | null | Error;
+
+export function ObjectForm(props: ObjectFormProps): ReactNode {
+  return (
+    <Loaded query={useLoad(["object", props.path], () => load(props.path))}>
+      {(stored) => <Editor {...props} stored={stored} />}
+    </Loaded>
+  );
+}
+
+function load(path: string): Promise<Stored> {
+  return orMissing(read<JsonObject>(path, { exact: true })).catch((error: unknown) => {
+    // Some settings answer 400 until they are first written.
+    if (hasStatus(error, 400, 403)) return error;
+    throw error;
+  });
+}
+
+function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & { readonly stored: Stored }): ReactNode {
+  const { fields, operations, rewrite } = endpoint;
+  const stored = loaded instanceof Error || loaded === null ? undefined : loaded;
+  const may = useMay([path]);
+  const [edits = {}, setEdits] = useDraft<Edits>(path);
+  const [wasSaved, setSaved] = useState(false);
+  const isPatch = stored !== undefined && operations.patch !== undefined && may(path, "patch");
+  const isWhole = stored !== undefined && rewrite === "whole" && !isPatch;
+
+  const save = useAction(
+    async () => {
+      const now = await load(path);
+      const current = now instanceof Error || now === null ? undefined : now;
+      if (stored === undefined && current !== undefined)
+        throw new Error("Nothing was saved: this name was taken meanwhile.");
+      const body = { ...(isWhole && current && resent(fields, current)), ...bodyOf(fields, edits) };
+      return request<Envelope<Json> | null>({ operation: isPatch ? "patch" : "update", path, body });
+    },
+    () => {
+      setEdits(undefined);
+      setSaved(true);
+    },
+  );
+
+  if (!may.isKnown) return <Loading />;
+  const mayWrite = isPatch || (stored ? may(path, "update") && rewrite !== "never" : may(path, "create", "update"));
+  const unread = Object.keys(fields).filter((name) => isSensitive(name) && stored?.[name] === undefined);
+  const others = Object.entries(stored ?? {}).filter(
+    ([name]) => !mayWrite || !(name in fields || name === "connection_details"),
+  );
+  const change = (next: Edits): void => {
+    setEdits(Object.keys(next).length === 0 ? undefined : next);
+    setSaved(false);
+  };
+  return (
+    <>
+      {stored && <div className="row">{actions}</div>}
+      {loaded instanceof Error && <Failure error={loaded} />}
+      {mayWrite && hasStatus(loaded, 403) && (
+        <Notice tone="warn">The form shows none of the stored values, and saving may replace them.</Notice>
+      )}
+      {loaded === null && <Notice>This does not exist yet.{mayWrite && " Saving creates it."}</Notice>}
+      {mayWrite && isWhole && unread.length > 0 && (
+        <Notice tone="warn">
+          Without the capability patch, saving clears {unread.join(" and ")} unless you enter the value again.
+        </Notice>
+      )}
+      {rewrite === "never" && save.data?.data && (
+        <Card title="Created">
+          <Result data={save.data.data} />
+        </Card>
+      )}
+      {mayWrite && (
+        <Form className="card" onSubmit={save.mutate}>
+          <div className="stack padded">
+            <Inputs fields={fields} stored={stored} edits={edits} onChange={change} />
+            <Command words={[isPatch ? "patch" : "write", path, ...argumentsOf(edits)]} />
+          </div>
+          <div className="stack tight form-actions">
+            <Failure error={save.error} />
+            {wasSaved && <Notice tone="good">Saved. {save.data?.warnings?.join(" ")}</Notice>}
+            <div className="row end">
+              {Object.keys(edits).length > 0 && <Button onClick={() => change({})}>Discard</Button>}
+              <Button type="submit" look="primary" busy={save.isPending}>
+                Save
+              </Button>
+            </div>
+          </div>
+        </Form>
+      )}
+      {others.length > 0 && (
+        <Card title="Details">
+          <Result data={Object.fromEntries(others)} />
+        </Card>
+      )}
+      {!mayWrite && <Command words={["read", path]} />}
+    </>
+  );
+}

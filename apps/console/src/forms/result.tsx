@@ -1,0 +1,23 @@
+import type { ReactNode } from "react";
+import { isObject, type Json, textOf } from "../api/json.ts";
+import { Value } from "../components/copy.tsx";
+import { Facts } from "../components/layout.tsx";
+import { isSensitive } from "./values.ts";
+
+/** Shows the members of a response. Those whose names suggest a secret are masked, at any depth. */
+export function Result({ data }: { readonly data: Json }): ReactNode {
+  const members = isObject(data) ? Object.entries(data) : [["response", data] as const];
+  const given = members.filter(([, value]) => value !== null && !["", "[]", "{}"].includes(textOf(value)));
+  const facts = given.map(([name, value]) => [
+    name,
+    <Value key={name} name={name} text={textOf(value)} masked={holdsSecret(name, value)} />,
+  ]);
+  return <Facts facts={Object.fromEntries(facts)} />;
+}
+
+function holdsSecret(name: string, value: Json): boolean {
+  if (Array.isArray(value)) return value.some((item: Json) => isObject(item) && holdsSecret("", item));
+  if (isObject(value))
+    return isSensitive(name) || Object.entries(value).some(([key, member]) => holdsSecret(key, member));
+  return typeof value === "string" && (isSensitive(name) || name === "barcode");
+}

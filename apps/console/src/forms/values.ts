@@ -1,0 +1,82 @@
+/** Converts between the values of the API and the inputs of a generated form. */
+import { HIDDEN_VALUE } from "../api/command-line.ts";
+import { isObject, type Json, type JsonObject, parseJson, textOf } from "../api/json.ts";
+
+export interface Schema {
+  readonly type?: "string" | "integer" | "boolean" | "array" | "object";
+  readonly format?: string;
+  readonly description?: string;
+  readonly default?: Json;
+}
+
+export type Fields = Readonly<Record<string, Schema>>;
+export type Input = string | boolean | readonly string[];
+/** The inputs that the user has changed. No other field is sent. */
+export type Edits = Readonly<Record<string, Input>>;
+
+const SENSITIVE =
+  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|backup|_hash)$|^(?:key|keys|code|url|connection_url)$/;
+
+/** Tells by its name whether a field may hold a secret. */
+export function isSensitive(name: string): boolean {
+  return SENSITIVE.test(name);
+}
+
+/** Returns a field's stored value. A read may group some fields, as a database's `connection_details`. */
+export function storedValue(stored: JsonObject, name: string): Json | undefined {
+  const details = stored["connection_details"];
+  return stored[name] ?? (isObject(details) ? details[name] : undefined);
+}
+
+export function inputOf({ type, format }: Schema, value: Json | undefined): Input {
+  if (type === "boolean") return value === true;
+  if (type === "array") return (Array.isArray(value) ? value : value ? [value] : []).map(textOf);
+  if (value === undefined || value === null) return "";
+  if (format === "duration" && typeof value === "number") return durationText(value);
+  if (type === "string" && Array.isArray(value)) return value.join(",");
+  return textOf(value);
+}
+
+/** Returns the body of the edits. Throws an `Error` for the user. */
+export function bodyOf(fields: Fields, edits: Edits): JsonObject {
+  return Object.fromEntries(
+    Object.entries(edits).map(([name, input]) => [name, parsed(name, fields[name] ?? {}, input)]),
+  );
+}
+
+/** Returns the stored values of the fields, for an endpoint that replaces all of them. */
+export function resent(fields: Fields, stored: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(stored).filter(([name, value]) => name in fields && value !== null));
+}
+
+/** Returns the edits as the arguments of `strongroom write`, without secrets and long texts. */
+export function argumentsOf(edits: Edits): string[] {
+  return Object.entries(edits).flatMap(([name, input]) => {
+    const texts = typeof input === "object" ? (input.length > 0 ? input : [""]) : [String(input)];
+    const isHidden = (text: string): boolean =>
+      typeof input !== "boolean" && (isSensitive(name) || /\n|^[@{[]|^-$/.test(text));
+    return texts.map((text) => `${name}=${isHidden(text) ? HIDDEN_VALUE : text}`);
+  });
+}
+
+export function durationText(seconds: number): string {
+  const parts = [
+    [Math.trunc(seconds / 3600), "h"],
+    [Math.trunc(seconds / 60) % 60, "m"],
+    [seconds % 60, "s"],
+  ] as const;
+  if (seconds <= 0) return String(seconds);
+  return parts.map(([count, unit]) => (count === 0 ? "" : `${count}${unit}`)).join("");
+}
+
+function parsed(name: string, { type, format }: Schema, input: Input): Json {
+  if (typeof input === "boolean") return input;
+  if (typeof input !== "string") return input.filter((item) => item !== "");
+  if (type === "integer" || format === "duration") return input.trim() || 0;
+  if (type === "string") return input;
+  try {
+    return input.trim() === "" ? (type === "object" ? {} : null) : parseJson(input);
+  } catch {
+    throw new Error(`The value of ${name} is not valid JSON.`);
+  }
+}

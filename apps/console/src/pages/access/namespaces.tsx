@@ -1,0 +1,88 @@
+import { Layers, Plus } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { useNamespace } from "../../api/location.ts";
+import { queryString } from "../../api/paths.ts";
+import { useList, useMay } from "../../api/queries.ts";
+import { remove, write } from "../../api/request.ts";
+import { Command } from "../../components/copy.tsx";
+import { ActionButton } from "../../components/dialog.tsx";
+import { TextField } from "../../components/form.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import { Table } from "../../components/table.tsx";
+
+const PATH = "sys/namespaces/";
+
+export function Namespaces(): ReactNode {
+  const here = useNamespace();
+  const may = useMay([`${PATH}new`]);
+  const [name, setName] = useState("");
+  const create = may(`${PATH}new`, "create", "update") && (
+    <ActionButton
+      look="primary"
+      icon={Plus}
+      verb="Create"
+      title="Create a namespace"
+      command={["namespace", "create", name || "NAME"]}
+      run={() => write(PATH + name)}
+      onDone={() => setName("")}
+    >
+      <TextField
+        required
+        label="Name"
+        hint="It has its own engines, logins and policies."
+        value={name}
+        onChange={setName}
+      />
+    </ActionButton>
+  );
+  const deletion = (child: string): ReactNode => (
+    <ActionButton
+      dangerous
+      look="quiet"
+      verb="Delete"
+      title={`Delete the namespace ${child}?`}
+      typed={child}
+      command={["namespace", "delete", child]}
+      run={() => remove(PATH + child)}
+    >
+      <p>
+        All its secrets, keys and policies are erased, and all its tokens and leases are revoked. This cannot be undone.
+      </p>
+    </ActionButton>
+  );
+  return (
+    <>
+      <Card flush title={`Namespaces in ${here || "root"}`} actions={create}>
+        <Loaded query={useList<{ id: string; locked?: boolean; tainted?: boolean }>("sys/namespaces")}>
+          {({ keys, key_info: facts }) =>
+            keys.length === 0 ? (
+              <Empty icon={Layers} title="There are none yet" />
+            ) : (
+              <Table
+                label="Namespaces"
+                rows={keys.map((key) => ({ ...facts?.[key], child: key.replace(/\/$/, "") }))}
+                keyOf={({ child }) => child}
+                columns={{
+                  Name: ({ child }) => (
+                    <Link href={`/${queryString({ namespace: here ? `${here}/${child}` : child })}`}>{child}</Link>
+                  ),
+                  ID: ({ id }) => <code className="muted">{id}</code>,
+                  State: ({ locked, tainted }) =>
+                    tainted || locked ? (
+                      <Badge tone="warn">{tainted ? "being deleted" : "locked"}</Badge>
+                    ) : (
+                      <Badge tone="good">active</Badge>
+                    ),
+                  Actions: ({ child }) => may(`${PATH}new`, "delete") && deletion(child),
+                }}
+              />
+            )
+          }
+        </Loaded>
+      </Card>
+      <Command words={["namespace", "list"]} />
+    </>
+  );
+}

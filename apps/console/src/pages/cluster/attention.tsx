@@ -1,0 +1,127 @@
+/** What an operator should look after: backups, what expires, and a hold. */
+import { CalendarCheck, DatabaseBackup } from "lucide-react";
+import type { ReactNode } from "react";
+import { useList, useMay, useRead } from "../../api/queries.ts";
+import { Command } from "../../components/copy.tsx";
+import { Badge, Card, Facts } from "../../components/layout.tsx";
+import { Empty, Loaded, Notice } from "../../components/states.tsx";
+import { Table } from "../../components/table.tsx";
+import { Ago } from "../../components/time.tsx";
+import { sizeText } from "./size.ts";
+
+const AUTO = "sys/storage/raft/snapshot-auto";
+const HOLD = "sys/storage/raft/hold";
+const SLOWLY = { everyMs: 60_000 };
+
+interface BackupStatus {
+  readonly consecutive_errors: number;
+  readonly last_snapshot_error: string;
+  readonly last_success_start: string;
+  readonly last_success_bytes: number;
+  readonly next_snapshot_start: string;
+}
+
+interface ExpiringItem {
+  readonly kind: string;
+  readonly name: string;
+  readonly detail: string;
+  readonly time: string | null;
+}
+
+export function Backups(): ReactNode {
+  const isAllowed = useMay([`${AUTO}/config/`])(`${AUTO}/config/`, "sudo");
+  const schedules = useList(`${AUTO}/config`, { ...SLOWLY, enabled: isAllowed });
+  if (!isAllowed) return null;
+  return (
+    <Card title="Backups">
+      <Loaded query={schedules}>
+        {({ keys }) =>
+          keys.length === 0 ? (
+            <>
+              <Empty icon={DatabaseBackup} tone="warn" title="No backup is scheduled" />
+              <Command
+                words={[
+                  "write",
+                  `${AUTO}/config/hourly`,
+                  "interval=1h",
+                  "retain=24",
+                  "storage_type=local",
+                  "path_prefix=FOLDER",
+                ]}
+              />
+            </>
+          ) : (
+            keys.map((name) => <Backup key={name} name={name} />)
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+function Backup({ name }: { readonly name: string }): ReactNode {
+  return (
+    <Loaded query={useRead<BackupStatus>(`${AUTO}/status/${name}`, SLOWLY)}>
+      {({ consecutive_errors: errors, last_success_start: last, ...status }) => (
+        <Facts
+          facts={{
+            Schedule: (
+              <span className="row">
+                {name}
+                <Badge tone={errors > 0 ? "bad" : last ? "good" : "neutral"}>
+                  {errors > 0 ? "failing" : last ? "verified" : "not run yet"}
+                </Badge>
+              </span>
+            ),
+            "Last backup": last && (
+              <>
+                <Ago time={last} />, {sizeText(status.last_success_bytes)}
+              </>
+            ),
+            Next: status.next_snapshot_start && <Ago time={status.next_snapshot_start} />,
+            Error: status.last_snapshot_error,
+          }}
+        />
+      )}
+    </Loaded>
+  );
+}
+
+export function Expiring(): ReactNode {
+  return (
+    <Card flush title="Expires within 30 days">
+      <Loaded query={useRead<{ items: readonly ExpiringItem[] }>("sys/expiring", SLOWLY)}>
+        {({ items }) =>
+          items.length === 0 ? (
+            <Empty icon={CalendarCheck} tone="good" title="Nothing that your token can see" />
+          ) : (
+            <Table
+              label="Expiring items"
+              rowsAtOnce={5}
+              rows={items}
+              keyOf={(_item, index) => String(index)}
+              columns={{
+                Item: ({ name, detail }) => <code title={detail}>{name}</code>,
+                Kind: ({ kind }) => (
+                  <Badge tone={kind.startsWith("failed") ? "bad" : "neutral"}>{kind.replaceAll("_", " ")}</Badge>
+                ),
+                When: ({ time }) => time && <Ago time={time} />,
+              }}
+            />
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+export function Hold(): ReactNode {
+  const { data } = useRead<{ held: boolean }>(HOLD, { ...SLOWLY, enabled: useMay([HOLD])(HOLD, "sudo") });
+  if (data?.held !== true) return null;
+  return (
+    <Notice tone="warn">
+      <p>This cluster was restored and is on hold: it revokes, rotates and backs up nothing until it is released.</p>
+      <Command words={["operator", "raft", "hold", "status"]} />
+    </Notice>
+  );
+}

@@ -1,0 +1,102 @@
+/** The cluster as it is now. */
+import { type ReactNode, useState } from "react";
+import { useRead } from "../../api/queries.ts";
+import { useStream } from "../../api/stream.ts";
+import { Command } from "../../components/copy.tsx";
+import { Badge, Page, type Tone } from "../../components/layout.tsx";
+import { Loaded, Notice } from "../../components/states.tsx";
+import { Backups, Expiring, Hold } from "./attention.tsx";
+import { Charts } from "./charts.tsx";
+import { Nodes } from "./nodes.tsx";
+import { type Overview, type Sample, sampleBetween } from "./overview.ts";
+import "./cluster.css";
+
+type Message = ({ readonly type: "overview" } & Overview) | { readonly type: "no_leader" | "error" };
+
+interface Followed {
+  readonly overview?: Overview;
+  readonly samples: readonly Sample[];
+  readonly hasLeader: boolean;
+}
+
+const KEPT_SAMPLES = 300;
+
+export default function ClusterPage(): ReactNode {
+  const first = useRead<Overview>("sys/overview");
+  const [{ overview, samples, hasLeader }, setFollowed] = useState<Followed>({ samples: [], hasLeader: true });
+  const state = useStream<Message>({
+    path: "sys/overview",
+    query: { follow: true },
+    onMessage: (message) =>
+      setFollowed((known) => {
+        if (message.type !== "overview") return { ...known, hasLeader: false };
+        const added = known.overview ? [sampleBetween(known.overview, message)] : [];
+        return { overview: message, samples: [...known.samples, ...added].slice(-KEPT_SAMPLES), hasLeader: true };
+      }),
+  });
+  const content = (shown: Overview): ReactNode => (
+    <>
+      {!hasLeader && (
+        <Notice tone="bad">
+          This node reaches no leader. An election takes a few seconds; otherwise a majority of the voters is down or
+          cut off. The picture is the last one known.
+        </Notice>
+      )}
+      <Hold />
+      <Summary overview={shown} hasLeader={hasLeader} />
+      <Nodes nodes={shown.nodes} />
+      <Charts samples={samples} />
+      <div className="columns">
+        <Backups />
+        <Expiring />
+      </div>
+      <Command words={["operator", "overview"]} />
+    </>
+  );
+  return (
+    <Page title="Cluster" actions={<Badge tone={state === "live" ? "good" : "warn"}>{state}</Badge>}>
+      {overview ? content(overview) : <Loaded query={first}>{content}</Loaded>}
+    </Page>
+  );
+}
+
+function Summary({ overview, hasLeader }: { readonly overview: Overview; readonly hasLeader: boolean }): ReactNode {
+  const { nodes, failure_tolerance: tolerance, term } = overview;
+  const serving = nodes.filter(({ online, sealed }) => online && sealed !== true).length;
+  const voters = nodes.filter(({ voter }) => voter).length;
+  const isWhole = serving === nodes.length && !nodes.some(({ vitals }) => vitals?.disk_low);
+  const [health, tone]: [string, Tone] = !hasLeader
+    ? ["No leader", "bad"]
+    : isWhole
+      ? ["Healthy", "good"]
+      : ["Degraded", "warn"];
+  const versions = [...new Set(nodes.flatMap(({ vitals }) => vitals?.version ?? []))];
+  return (
+    <dl className="card figures">
+      <Figure name="State" tone={tone} value={health} detail={`${serving} of ${nodes.length} serving`} />
+      <Figure name="Leader" value={nodes.find(({ leader }) => leader)?.name ?? "none"} detail={`term ${term}`} />
+      <Figure
+        name="May still fail"
+        tone={tolerance === 0 && voters > 1 ? "bad" : undefined}
+        value={`${tolerance} ${tolerance === 1 ? "node" : "nodes"}`}
+        detail={`a majority is ${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? "voter" : "voters"}`}
+      />
+      <Figure
+        name="Version"
+        value={versions.join(", ")}
+        detail={versions.length > 1 ? "an upgrade is under way" : "on the nodes that answer"}
+      />
+    </dl>
+  );
+}
+
+function Figure(props: { name: string; value: string; detail: string; tone?: Tone | undefined }): ReactNode {
+  const { name, value, detail, tone } = props;
+  return (
+    <div className={tone}>
+      <dt className="muted small">{name}</dt>
+      <dd className="figure clipped">{value}</dd>
+      <dd className="muted small">{detail}</dd>
+    </div>
+  );
+}

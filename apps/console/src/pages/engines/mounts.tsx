@@ -1,0 +1,183 @@
+/** The list of engines or of auth methods, and the actions that enable and disable one. */
+import {
+  Blocks,
+  Cloud,
+  Database,
+  FileBadge,
+  LockKeyhole,
+  type LucideIcon,
+  Plus,
+  SquareTerminal,
+  Timer,
+  Trash2,
+  UserRound,
+} from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { goTo } from "../../api/location.ts";
+import type { Mount } from "../../api/node.ts";
+import { encodePath } from "../../api/paths.ts";
+import { useMay } from "../../api/queries.ts";
+import { remove, write } from "../../api/request.ts";
+import { ActionButton } from "../../components/dialog.tsx";
+import { SelectField, TextField } from "../../components/form.tsx";
+import { Card, Page, Tile } from "../../components/layout.tsx";
+import { Empty } from "../../components/states.tsx";
+import { leasesHref } from "./leases.tsx";
+
+/** What differs between engines and auth methods. */
+export interface MountKind {
+  readonly title: string;
+  readonly lead: string;
+  readonly page: string;
+  /** The start of the mounts' API paths. */
+  readonly prefix: string;
+  readonly table: string;
+  /** The capability on the table that changes it. */
+  readonly capability: string;
+  readonly command: string;
+  readonly types: Readonly<Record<string, string>>;
+  readonly loss: string;
+}
+
+export const ENGINES: MountKind = {
+  title: "Engines",
+  lead: "Engines make credentials on request, issue certificates and encrypt.",
+  page: "/engines",
+  prefix: "",
+  table: "sys/mounts/",
+  capability: "update",
+  command: "secrets",
+  types: {
+    "kv-v2": "Key-value secrets",
+    database: "Database users",
+    pki: "Certificates (PKI)",
+    transit: "Encryption (transit)",
+    ssh: "SSH certificates",
+    totp: "One-time codes",
+    aws: "AWS credentials",
+    kubernetes: "Kubernetes tokens",
+    ldap: "LDAP accounts",
+    rabbitmq: "RabbitMQ users",
+  },
+  loss: "All its data and keys are erased, and all its leases are revoked.",
+};
+
+export const LOGINS: MountKind = {
+  title: "Logins",
+  lead: "Auth methods give tokens to people and applications.",
+  page: "/logins",
+  prefix: "auth/",
+  table: "sys/auth/",
+  capability: "sudo",
+  command: "auth",
+  types: {
+    userpass: "Username and password",
+    ldap: "LDAP",
+    oidc: "OpenID Connect",
+    jwt: "JSON Web Tokens",
+    approle: "AppRole",
+    kubernetes: "Kubernetes",
+    cert: "TLS certificates",
+    aws: "AWS",
+    kerberos: "Kerberos",
+    radius: "RADIUS",
+  },
+  loss: "All its settings, roles and users are erased, and all tokens that it issued are revoked.",
+};
+
+const ICONS: Readonly<Record<string, LucideIcon>> = {
+  aws: Cloud,
+  cert: FileBadge,
+  database: Database,
+  pki: FileBadge,
+  ssh: SquareTerminal,
+  totp: Timer,
+  transit: LockKeyhole,
+  userpass: UserRound,
+};
+
+export function MountList({
+  kind,
+  mounts,
+}: {
+  readonly kind: MountKind;
+  readonly mounts: readonly Mount[];
+}): ReactNode {
+  const may = useMay([`${kind.table}new`, "sys/leases/lookup/"]);
+  const actions = (
+    <>
+      {kind === ENGINES && may("sys/leases/lookup/", "sudo") && (
+        <Link className="button" href={leasesHref("")}>
+          <Timer />
+          Leases
+        </Link>
+      )}
+      {may(`${kind.table}new`, kind.capability) && <EnableMount kind={kind} />}
+    </>
+  );
+  return (
+    <Page title={kind.title} lead={kind.lead} actions={actions}>
+      {mounts.length === 0 && (
+        <Card>
+          <Empty icon={Blocks} title="None is enabled that your token can use" />
+        </Card>
+      )}
+      <div className="tiles">
+        {mounts.map(({ path, type, description }) => {
+          const name = path.slice(kind.prefix.length);
+          const detail = description || (kind.types[type] ?? type);
+          return (
+            <Tile
+              key={path}
+              href={`${kind.page}/${encodePath(name)}`}
+              icon={ICONS[type] ?? Blocks}
+              text={name}
+              detail={detail}
+            />
+          );
+        })}
+      </div>
+    </Page>
+  );
+}
+
+function EnableMount({ kind }: { readonly kind: MountKind }): ReactNode {
+  const [type, setType] = useState(Object.keys(kind.types)[0] ?? "");
+  const [typed, setTyped] = useState("");
+  const path = typed.replace(/\/$/, "") || type;
+  return (
+    <ActionButton
+      look="primary"
+      icon={Plus}
+      verb="Enable"
+      title={kind === ENGINES ? "Enable an engine" : "Enable an auth method"}
+      command={[kind.command, "enable", `-path=${path}`, type]}
+      run={() => write(kind.table + path, { type })}
+      onDone={() => goTo(`${type === "kv-v2" ? "/secrets" : kind.page}/${encodePath(path)}/`)}
+    >
+      <SelectField label="Type" value={type} options={kind.types} onChange={setType} />
+      <TextField label="Path" placeholder={type} value={typed} onChange={setTyped} />
+    </ActionButton>
+  );
+}
+
+export function DisableMount({ kind, mount }: { readonly kind: MountKind; readonly mount: Mount }): ReactNode {
+  const name = mount.path.slice(kind.prefix.length, -1);
+  const path = kind.table + name;
+  if (!useMay([path])(path, "delete") || mount.path === "auth/token/") return null;
+  return (
+    <ActionButton
+      dangerous
+      verb="Disable"
+      icon={Trash2}
+      title={`Disable ${mount.path}?`}
+      typed={name}
+      command={[kind.command, "disable", name]}
+      run={() => remove(path)}
+      onDone={() => goTo(kind.page)}
+    >
+      <p>{kind.loss} This cannot be undone.</p>
+    </ActionButton>
+  );
+}

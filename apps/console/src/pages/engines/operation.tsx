@@ -1,0 +1,163 @@
+/** Runs one operation of a mount. Nothing is sent when the page opens, because a read may issue a credential. */
+import { useMutation } from "@tanstack/react-query";
+import { type ReactNode, useId, useState } from "react";
+import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts";
+import { useParameter } from "../../api/location.ts";
+import type { Query } from "../../api/paths.ts";
+import { useList } from "../../api/queries.ts";
+import { type Envelope, request } from "../../api/request.ts";
+import { Button } from "../../components/button.tsx";
+import { Command } from "../../components/copy.tsx";
+import { ActionDialog } from "../../components/dialog.tsx";
+import { Checkbox, Form, TextField } from "../../components/form.tsx";
+import { Card } from "../../components/layout.tsx";
+import { Failure, Notice } from "../../components/states.tsx";
+import { type Endpoint, filled, titleOf } from "../../forms/description.ts";
+import { Inputs } from "../../forms/inputs.tsx";
+import { Result } from "../../forms/result.tsx";
+import { argumentsOf, bodyOf, durationText, type Edits } from "../../forms/values.ts";
+import { RevokeLease } from "./leases.tsx";
+import type { Runnable } from "./places.ts";
+import type { Task } from "./tasks.ts";
+
+interface OperationProps {
+  readonly mountPath: string;
+  readonly endpoint: Endpoint;
+  readonly operation: Runnable;
+  readonly task: Task | undefined;
+}
+
+const COMMANDS = { read: "read", list: "list", update: "write", delete: "delete" };
+
+export function Operation({ mountPath, endpoint, operation, task }: OperationProps): ReactNode {
+  const linked = { [endpoint.parameters[0]?.name ?? ""]: useParameter("name") };
+  const [names, setNames] = useState<Readonly<Record<string, string>>>(linked);
+  const [edits, setEdits] = useState<Edits>({});
+  const [isText, setText] = useState(true);
+  const [isConfirming, setConfirming] = useState(false);
+  const suggestions = useId();
+  const known = useList(mountPath + task?.names, { enabled: task !== undefined }).data?.keys ?? [];
+  const path = filled(endpoint.pattern, (name) => names[name] || name.toUpperCase());
+  const isWrite = operation === "update" || operation === "delete";
+  // The description gives a read the fields of the write beside it.
+  const fields = operation === "update" || endpoint.operations.update === undefined ? endpoint.fields : {};
+  const takesText = task !== undefined && ("plaintext" in fields || "ciphertext" in fields);
+  const run = useMutation({
+    mutationFn: () => {
+      const { plaintext } = edits;
+      const encoded = takesText && isText && typeof plaintext === "string" && { plaintext: toBase64(plaintext) };
+      const values = bodyOf(fields, { ...edits, ...encoded });
+      return request<Json>({
+        operation,
+        path,
+        exact: true,
+        ...(isWrite ? { body: values } : { query: queryOf(values) }),
+      });
+    },
+  });
+  const pairs = argumentsOf(edits);
+  const force = operation === "update" && pairs.length === 0 ? ["-force"] : [];
+  const command = [COMMANDS[operation], ...force, path, ...pairs];
+
+  return (
+    <>
+      <Form className="card stack padded" onSubmit={() => (isWrite && !task ? setConfirming(true) : run.mutate())}>
+        {endpoint.parameters.map(({ name, description }) => (
+          <TextField
+            key={name}
+            required
+            label={titleOf(name)}
+            hint={description}
+            list={suggestions}
+            value={names[name] ?? ""}
+            onChange={(value) => setNames({ ...names, [name]: value })}
+          />
+        ))}
+        <datalist id={suggestions}>
+          {known.map((name) => (
+            <option key={name} value={name} />
+          ))}
+        </datalist>
+        <Inputs fields={fields} edits={edits} onChange={setEdits} first={task?.first} />
+        {takesText && (
+          <Checkbox label="The plaintext is text: convert it to and from base64" checked={isText} onChange={setText} />
+        )}
+        <Command words={command} />
+        <Failure error={isConfirming ? null : run.error} />
+        <div className="row end">
+          <Button type="submit" look="primary" busy={run.isPending}>
+            {task?.title ?? "Run"}
+          </Button>
+        </div>
+      </Form>
+      {isConfirming && (
+        <ActionDialog
+          dangerous
+          verb="Run"
+          title={`Run ${path}?`}
+          command={command}
+          run={() => run.mutateAsync()}
+          onClose={() => setConfirming(false)}
+        >
+          <p>
+            {endpoint.operations[operation]} {endpoint.description}
+          </p>
+        </ActionDialog>
+      )}
+      {run.isSuccess && <Outcome key={run.submittedAt} body={run.data} decodesText={takesText && isText} />}
+    </>
+  );
+}
+
+function Outcome({ body, decodesText }: { readonly body: Json; readonly decodesText: boolean }): ReactNode {
+  const envelope: unknown = isObject(body) && "request_id" in body ? body : { data: body };
+  const {
+    data,
+    auth,
+    warnings,
+    lease_id: leaseId,
+    lease_duration: seconds = 0,
+  } = envelope as Envelope<Json> & { auth?: Json };
+  const plaintext = isObject(data) && decodesText ? data["plaintext"] : undefined;
+  const shown =
+    isObject(data) && typeof plaintext === "string" ? { ...data, ...decoded(plaintext) } : (data ?? auth ?? null);
+  return (
+    <>
+      {warnings?.length ? <Notice tone="warn">{warnings.join(" ")}</Notice> : null}
+      {shown === null ? (
+        <Notice tone="good">Done.</Notice>
+      ) : (
+        <Card title="Result" actions={leaseId && <RevokeLease id={leaseId} />}>
+          <Result data={shown} />
+          {leaseId && (
+            <Notice>
+              <p>
+                These credentials are shown only now. Their lease ends in {durationText(seconds)}:{" "}
+                <code>{leaseId}</code>
+              </p>
+            </Notice>
+          )}
+        </Card>
+      )}
+    </>
+  );
+}
+
+function queryOf(values: JsonObject): Query {
+  const text = (value: Json): string => (Array.isArray(value) ? value.join(",") : textOf(value));
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, text(value)]));
+}
+
+function toBase64(text: string): string {
+  return btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
+}
+
+/** Bytes that are no UTF-8 stay in base64. */
+function decoded(base64: string): { plaintext: string; encoding?: string } {
+  try {
+    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+    return { plaintext: new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes) };
+  } catch {
+    return { plaintext: base64, encoding: "base64, because the bytes are not text" };
+  }
+}

@@ -1,0 +1,48 @@
+/** The everyday uses of each kind of mount. Their forms are generated like all others; this only names and orders them. */
+
+export interface Task {
+  readonly title: string;
+  /** The endpoint below the mount. */
+  readonly pattern: string;
+  readonly operation: "read" | "update";
+  /** The path below the mount that lists the values of the endpoint's parameter. */
+  readonly names: string;
+  /** The fields that most requests need. */
+  readonly first: readonly string[];
+}
+
+function get(title: string, pattern: string, names: string): Task {
+  return { title, pattern, operation: "read", names, first: [] };
+}
+
+function post(title: string, pattern: string, names: string, ...first: string[]): Task {
+  return { title, pattern, operation: "update", names, first };
+}
+
+export const TASKS: Readonly<Record<string, readonly Task[]>> = {
+  approle: [
+    get("Get a role ID", "role/{role_name}/role-id", "role"),
+    post("Create a secret ID", "role/{role_name}/secret-id", "role"),
+  ],
+  aws: [get("Get credentials", "creds/{name}", "roles")],
+  database: [
+    get("Get a database user", "creds/{name}", "roles"),
+    get("Get a static password", "static-creds/{name}", "static-roles"),
+  ],
+  kubernetes: [post("Get a token", "creds/{name}", "roles", "kubernetes_namespace", "ttl")],
+  ldap: [
+    get("Get an account", "creds/{name}", "role"),
+    get("Get a static password", "static-cred/{name}", "static-role"),
+  ],
+  pki: [
+    post("Issue a certificate", "issue/{role}", "roles", "common_name", "alt_names", "ttl"),
+    post("Sign a request", "sign/{role}", "roles", "csr", "ttl"),
+  ],
+  rabbitmq: [get("Get a user", "creds/{name}", "roles")],
+  ssh: [post("Sign a key", "sign/{role}", "roles", "public_key", "valid_principals", "ttl")],
+  totp: [get("Get a code", "code/{name}", "keys")],
+  transit: [
+    post("Encrypt", "encrypt/{name}", "keys", "plaintext"),
+    post("Decrypt", "decrypt/{name}", "keys", "ciphertext"),
+  ],
+};

@@ -1,0 +1,12 @@
+/** Debian's Chromium without a window, which can reach only this machine. */
+import { execFileSync } from "node:child_process";
+import { type Browser, chromium } from "playwright-core";
+
+/** A host name that is not localhost, so that a page from it is no secure context. It resolves to the loopback address. */
+export const PLAIN_HOST = "console.test";
+
+export function launchChromium(): Promise<Browser> {
+  const executablePath = execFileSync("sh", ["-c", "command -v chromium-headless-shell"], { encoding: "utf8" }).trim();
+  const hosts = `MAP ${PLAIN_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`;
+  return chromium.launch({ executablePath, args: [`--host-resolver-rules=${hosts}`, "--no-proxy-server"] });
+}

@@ -1,0 +1,218 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { Agent, request } from "node:https";
+import type { Page } from "playwright-core";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
+import { consoleCluster } from "./console-cluster.ts";
+
+const newPage = browsers();
+const nodes = consoleCluster(async ({ api }) => {
+  await api("POST", "sys/mounts/old", { type: "kv" });
+  for (const path of ["app/database", "app/payments/stripe", "app/payments/webhook", "infra/dns", "smtp"]) {
+    await put(path, { username: "shop", password: "hunter2" });
+  }
+});
+const { api, tokenWith } = nodes;
+
+const put = (path: string, data: object) => api("POST", `secret/data/${path}`, { data });
+const stored = async (path: string) => (await api("GET", `secret/data/${path}`)).data.data;
+const value = (page: Page, key: string) => page.getByLabel(`Value of ${key}`, { exact: true });
+
+async function open(path: string, token = nodes.cluster.rootToken): Promise<Page> {
+  const page = await newPage({ permissions: ["clipboard-read", "clipboard-write"] });
+  await logIn(page, nodes.url(`secrets/${path}`), token);
+  return page;
+}
+
+async function save(page: Page): Promise<void> {
+  await button(page, "Review changes").click();
+  await confirm(page, "Save");
+}
+
+describe("an administrator", () => {
+  it("browses and searches, and sees a value only on request", async () => {
+    const page = await open("");
+    await inspect(page, "secrets");
+    await page.getByRole("link", { name: /^secret\// }).click();
+    await link(page, "app/").click();
+    await link(page.getByRole("navigation", { name: "Folders" }), "payments").waitFor();
+    await inspect(page, "folder");
+    await put("app/appears", { a: "1" });
+    await link(page, "appears").waitFor();
+    await page.getByLabel("Search subfolders").check();
+    await page.getByLabel("Filter by name").fill("STRIPE");
+    await sees(page, "1 entry");
+    await link(page, "payments/stripe").click();
+    await sees(page, "strongroom kv get secret/app/payments/stripe");
+    expect(await page.content()).not.toMatch("hunter2");
+    await button(page, "Show password").click();
+    await sees(page, "hunter2");
+    await inspect(page, "secret");
+  });
+
+  it("reaches secrets with awkward names by list, reload and history, and markup stays text", async () => {
+    const names = ["a b", "a#b", "a+b", "a(b", "100%", "a%2Fb", "a%23b", "a?b", "<img src=x onerror=alert(1)>"];
+    for (const name of names) await put(`odd/${name}`, { [`key of ${name}`]: "<b>bold</b>" });
+    const page = await open("secret/odd/");
+    for (const name of names) {
+      await link(page, name).click();
+      await sees(page, `key of ${name}`);
+      if (name.includes("%")) await page.reload();
+      await button(page, `Show key of ${name}`).click();
+      await sees(page, "<b>bold</b>");
+      await page.goBack();
+    }
+  });
+
+  it("edits one field, and types, large numbers and line breaks stay", async () => {
+    const kept = String.raw`"big":12345678901234567890,"exact":1.10,"list":[1,null],"none":null,"password":"{x","pem":"a\r\nb\n"`;
+    await api("POST", "secret/data/typed", `{"data":{${kept},"user":"ann"}}`);
+    const text = async () => (await api("GET", "secret/data/typed")).text;
+    const page = await open("secret/typed");
+    await button(page, "Copy password").click();
+    await expect.poll(() => page.evaluate("navigator.clipboard.readText()")).toBe("{x");
+    await button(page, "Edit").click();
+    await value(page, "user").fill("bob");
+    await inspect(page, "secret-editor");
+    await button(page, "Review changes").click();
+    await page.getByLabel("Show values").check();
+    expect(await page.getByRole("dialog").innerText()).toMatch(/user\s+changed\s+−\s+ann\s+\+\s+bob\s+Show values/);
+    await inspect(page, "secret-review");
+    await confirm(page, "Save");
+    expect(await text()).toContain(`{${kept},"user":"bob"}`);
+
+    await sees(page, "Version 2");
+    await button(page, "Edit").click();
+    await button(page, "JSON").click();
+    await page.getByLabel("The secret as JSON").click();
+    await page.keyboard.press("Control+End");
+    await page.keyboard.press("ArrowLeft");
+    await page.keyboard.insertText(',"z":');
+    await button(page, "Review changes").click();
+    await sees(page, "not valid JSON");
+    await inspect(page, "secret-json");
+    await page.getByLabel("The secret as JSON").focus();
+    await page.keyboard.insertText("98765432109876543210");
+    await save(page);
+    expect(await text()).toContain(`{${kept},"user":"bob","z":98765432109876543210}`);
+  });
+
+  it.each(["secret", "old"])("loses no concurrent edit in %s/, and replaces no secret unasked", async (mount) => {
+    const write = (data: object) => (mount === "old" ? api("POST", "old/shared", data) : put("shared", data));
+    const read = async () => (mount === "old" ? (await api("GET", "old/shared")).data : stored("shared"));
+    await write({ mine: "1", theirs: "1" });
+    const page = await open(`${mount}/shared`);
+    await button(page, "Edit").click();
+    await value(page, "mine").fill("2");
+    await write({ mine: "1", theirs: "2" });
+    await button(page, "Review changes").click();
+    await button(page, "Save").click();
+    await sees(page, "another client changed this secret during your edit (theirs)");
+    await confirm(page, "Save anyway");
+    expect(await read()).toEqual({ mine: "2", theirs: "2" });
+
+    await link(page, mount).click();
+    await link(page, "Create secret").click();
+    await page.getByLabel("Name").fill("shared");
+    await page.getByLabel("Key 1", { exact: true }).fill("mine");
+    await value(page, "mine").fill("3");
+    await button(page, "Review changes").click();
+    await button(page, "Save").click();
+    await sees(page, "already exists");
+    expect(await read()).toEqual({ mine: "2", theirs: "2" });
+    await button(page, "Back").click();
+    await page.getByLabel("Name").fill("fresh/one");
+    await save(page);
+    await sees(page, `strongroom kv get ${mount}/fresh/one`);
+  });
+
+  it("deletes, undeletes, restores and rotates", async () => {
+    for (const password of ["first", "second"]) await put("history", { password });
+    const page = await open("secret/history");
+    await button(page, "Delete").click();
+    await confirm(page, "Delete");
+    await sees(page, "This version is deleted");
+    await link(page, "Versions").click();
+    await button(page, "Undelete").click();
+    await confirm(page, "Undelete");
+    expect(await stored("history")).toEqual({ password: "second" });
+    await button(page, "Restore").click();
+    await confirm(page, "Restore");
+    await link(page, "Version 3").waitFor();
+    expect(await stored("history")).toEqual({ password: "first" });
+    await inspect(page, "versions");
+
+    await link(page, "Rotation").click();
+    await button(page, "Set a schedule").click();
+    await page.getByLabel("Key").fill("password");
+    await confirm(page, "Save");
+    await button(page, "Rotate now").click();
+    await confirm(page, "Rotate");
+    await inspect(page, "rotation");
+    expect(await stored("history")).not.toEqual({ password: "first" });
+  });
+
+  it("sees who has read a secret and who can", async () => {
+    const token = await tokenWith("mailer", 'path "secret/data/smtp" { capabilities = ["read"] }');
+    await api("GET", "secret/data/smtp", undefined, token);
+    const page = await open("secret/smtp?view=readers");
+    await sees(page.getByRole("table"), "token-mailer");
+    await inspect(page, "readers");
+    await link(page, "Who can").click();
+    await link(page, "mailer, line 1").waitFor();
+    await inspect(page, "holders");
+  });
+
+  it("scrolls and filters a folder of 10,000 secrets, of which few are in the document", async () => {
+    const { nodes: members, caCertificateFile, rootToken } = nodes.cluster;
+    const agent = new Agent({ keepAlive: true, maxSockets: 100, ca: readFileSync(caCertificateFile) });
+    onTestFinished(() => agent.destroy());
+    const options = { agent, method: "POST", headers: { "x-vault-token": rootToken } };
+    const write = async (_item: unknown, index: number) => {
+      const address = `${members[0]?.apiAddress}/v1/old/many/s${String(index).padStart(5, "0")}`;
+      (await once(request(address, options).end('{"a":"1"}'), "response"))[0].resume();
+    };
+    await Promise.all(Array.from({ length: 10_000 }, write));
+    const page = await open("old/many/");
+    await sees(page, "10,000 entries");
+    const list = page.getByRole("list", { name: "Secrets" });
+    await link(list, "s00003").hover();
+    await page.mouse.wheel(0, 1_000_000);
+    await link(list, "s09999").waitFor();
+    expect(await list.getByRole("listitem").count()).toBeLessThan(60);
+    await page.getByLabel("Filter by name").fill("s0123");
+    await sees(page, "10 entries");
+    await link(list, "s01234").waitFor();
+  });
+});
+
+describe("a narrow policy", () => {
+  it("that covers only data/ opens and edits a path, and is told why it cannot list", async () => {
+    const token = await tokenWith("data", 'path "secret/data/app/*" { capabilities = ["read", "update"] }');
+    const page = await open("secret/", token);
+    await sees(page, /Permission denied/);
+    await sees(page, /secret\/metadata\//);
+    await inspect(page, "refused");
+    expect(await page.getByRole("navigation", { name: "Sections" }).innerText()).not.toMatch(/Cluster|Audit|Engines/);
+    await page.getByLabel("Open a path below secret/").fill("app/database");
+    await page.keyboard.press("Enter");
+    await button(page, "Edit").click();
+    expect(await page.getByRole("navigation", { name: "Views" }).innerText()).toBe("Values");
+    await value(page, "password").fill("changed");
+    await save(page);
+    expect(await stored("app/database")).toEqual({ username: "shop", password: "changed" });
+    expect(await button(page, "Delete").count()).toBe(0);
+  });
+
+  it("that writes without reading is warned that all keys are replaced", async () => {
+    const token = await tokenWith("blind", 'path "secret/data/infra/*" { capabilities = ["create", "update"] }');
+    const page = await open("secret/infra/dns", token);
+    await button(page, "Write").click();
+    await sees(page, "Saving replaces all of its keys");
+    await page.getByLabel("Key 1", { exact: true }).fill("token");
+    await value(page, "token").fill("new");
+    await save(page);
+    expect(await stored("infra/dns")).toEqual({ token: "new" });
+  });
+});
