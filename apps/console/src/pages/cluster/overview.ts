@@ -1,6 +1,6 @@
 /** The messages of `sys/overview`, and the rates that follow from two of them. */
 
-export interface Vitals {
+interface Vitals {
   readonly version: string;
   readonly disk_total_bytes: number;
   readonly disk_free_bytes: number;
