@@ -7,7 +7,7 @@ import { LocalCluster } from "@strongroom/cli";
 import { launchChromium } from "./chromium.ts";
 
 const PICTURE = join(import.meta.dirname, "../../docs/clients/console.png");
-/** The charts show a minute. */
+/** The charts then show a minute. */
 const LOAD_MS = 62_000;
 
 const directory = mkdtempSync(join(tmpdir(), "strongroom-screenshot-"));
@@ -26,6 +26,10 @@ try {
   await page.goto(`${cluster.nodes[0]?.apiAddress}/ui/cluster`);
   await page.getByLabel("Token", { exact: true }).fill(cluster.rootToken, { timeout: 120_000 });
   await page.keyboard.press("Enter");
+  // The first requests of a node load its code, and would dwarf the latency of all others.
+  await page.getByText("verified").waitFor({ timeout: 90_000 });
+  for (const node of [0, 1, 2]) await cluster.request(node, { method: "GET", path: "secret/data/shop/payments" });
+  await page.reload();
   for (let [count, startMs] = [0, Date.now()]; Date.now() - startMs < LOAD_MS; count++) {
     const token = count % 29 === 0 ? "mistyped" : cluster.rootToken;
     await cluster.request(count % 3, { method: "GET", path: "secret/data/shop/payments", token });

@@ -89,7 +89,7 @@ function Backup({ name }: { readonly name: string }): ReactNode {
 
 export function Expiring(): ReactNode {
   return (
-    <Card flush title="Expires within 30 days">
+    <Card flush title="Expiring and due, within 30 days">
       <Loaded query={useRead<{ items: readonly ExpiringItem[] }>("sys/expiring", SLOWLY)}>
         {({ items }) =>
           items.length === 0 ? (
@@ -105,7 +105,7 @@ export function Expiring(): ReactNode {
                 Kind: ({ kind }) => (
                   <Badge tone={kind.startsWith("failed") ? "bad" : "neutral"}>{kind.replaceAll("_", " ")}</Badge>
                 ),
-                When: ({ time }) => time && <Ago time={time} />,
+                When: ({ time }) => (time ? <Ago time={time} /> : <span className="muted">no date</span>),
               }}
             />
           )

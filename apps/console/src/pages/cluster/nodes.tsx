@@ -16,13 +16,7 @@ export function Nodes({ nodes }: { readonly nodes: readonly ClusterNode[] }): Re
         <svg viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">
           {sorted.map(
             ({ name, leader, online }, index) =>
-              leader || (
-                <path
-                  key={name}
-                  className={online ? "info" : "bad"}
-                  d={`M${from} 10C${from} -2 ${place(index)} -2 ${place(index)} 10`}
-                />
-              ),
+              leader || <path key={name} className={online ? "info" : "bad"} d={arc(from, place(index))} />,
           )}
         </svg>
       )}
@@ -33,6 +27,12 @@ export function Nodes({ nodes }: { readonly nodes: readonly ClusterNode[] }): Re
       </ul>
     </section>
   );
+}
+
+/** A longer arc is higher, so that no two of them cross. */
+function arc(from: number, to: number): string {
+  const top = 6 - Math.abs(to - from) / 9;
+  return `M${from} 10C${from} ${top} ${to} ${top} ${to} 10`;
 }
 
 function NodeCard({ node, nodes }: { readonly node: ClusterNode; readonly nodes: readonly ClusterNode[] }): ReactNode {
