@@ -217,7 +217,7 @@ describe("audit search", { timeout: 240_000 }, () => {
     await cluster.kill(2);
     const down = await command(1, "audit search -path=secret/data/tailed/");
     expect(down).toMatchObject({ code: 3, out: expect.stringContaining("tailed/a") });
-    expect(down.err).toContain("node node-2: it did not answer");
+    expect(down.err).toContain("node node-2: it did not answer.");
     expect((await command(1, "audit tail -cluster")).code).toBe(3);
     await cluster.restart(2);
     await expect
