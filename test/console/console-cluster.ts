@@ -6,15 +6,21 @@ import type { LocalCluster } from "@strongroom/cli";
 import { expect, vi } from "vitest";
 import { threeNodes } from "../e2e/three-nodes.ts";
 
+/** The members of responses that the tests read. */
+interface Reply {
+  readonly text: string;
+  readonly data: Readonly<Record<"code" | "data" | "last_success_bytes" | "method_id" | "policy" | "url", unknown>>;
+  readonly auth: { readonly client_token: string; readonly entity_id: string; readonly lease_duration: number };
+}
+
 export interface ConsoleCluster {
   readonly cluster: LocalCluster;
   /** Returns the address of a page, such as `secrets/secret/`, on a node that at first follows. */
-  url(page: string): string;
+  readonly url: (page: string) => string;
   /** Makes a request as root, or with the token. A path may begin with a namespace. Throws unless it succeeds. */
-  // biome-ignore lint/suspicious/noExplicitAny: tests reach into any response.
-  api(method: "GET" | "POST" | "DELETE", path: string, body?: object | string, token?: string): Promise<any>;
+  readonly api: (method: "GET" | "POST", path: string, body?: object | string, token?: string) => Promise<Reply>;
   /** Writes a policy, and returns a token with it. */
-  tokenWith(name: string, policy: string, options?: object): Promise<string>;
+  readonly tokenWith: (name: string, policy: string, options?: object) => Promise<string>;
 }
 
 /** Call at the top of a test file. `prepare` runs once the nodes are up. */
@@ -29,7 +35,7 @@ export function consoleCluster(prepare?: (nodes: ConsoleCluster) => Promise<void
       const text = typeof body === "object" ? JSON.stringify(body) : body;
       const response = await cluster.request(2, { method, path, token, ...(text !== undefined && { body: text }) });
       if (response.status >= 300) throw new Error(`${method} ${path}: ${response.status} ${response.text}`);
-      return { ...response.json, text: response.text };
+      return { ...JSON.parse(response.text || "{}"), text: response.text };
     },
     async tokenWith(name, policy, options) {
       await nodes.api("POST", `sys/policies/acl/${name}`, { policy });

@@ -24,7 +24,7 @@ export interface ProcessView {
   /** The reports of all members. Absent in a development server. */
   listenerCertificates?(): Promise<readonly ListenerReport[]>;
   /** Asks one member, and gives undefined if it does not answer. Absent in a development server. */
-  vitalsOf?(nodeId: number): Promise<JsonMembers | undefined>;
+  readonly vitalsOf?: (nodeId: number) => Promise<JsonMembers | undefined>;
   /** False if new settings cannot be used. The node then keeps the old ones and logs the reason. */
   reload(subsystem: Subsystem): Promise<boolean>;
 }

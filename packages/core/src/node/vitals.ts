@@ -4,8 +4,8 @@ import type { JsonMembers } from "../request/request.ts";
 
 interface VitalsParts {
   readonly version: string;
-  allMetrics(): Promise<readonly MetricsSnapshot[]>;
-  hostInfo(): Promise<JsonMembers>;
+  readonly allMetrics: () => Promise<readonly MetricsSnapshot[]>;
+  readonly hostInfo: () => Promise<JsonMembers>;
 }
 
 const SUCCESS = /status="(?:[123]\d\d|OK)"/;

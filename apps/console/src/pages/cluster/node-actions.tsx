@@ -14,9 +14,9 @@ interface NodeAction {
   readonly verb: string;
   readonly capability: string;
   readonly result: string;
-  fits(node: ClusterNode): boolean;
+  readonly fits: (node: ClusterNode) => boolean;
   /** Returns the node after the action, or undefined if it is no longer a member. */
-  after(node: ClusterNode): ClusterNode | undefined;
+  readonly after: (node: ClusterNode) => ClusterNode | undefined;
 }
 
 const RAFT = "sys/storage/raft/";
