@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { commandLine } from "./command-line.ts";
-import { decodePath, encodePath } from "./paths.ts";
+import { apiUrl, decodePath, encodePath } from "./paths.ts";
 
 const names = fc.string({
   unit: fc.oneof(fc.constantFrom(..." #+(%?\\'\"$`;".split(""), "%2F"), fc.string({ unit: "grapheme", maxLength: 1 })),
@@ -13,6 +13,20 @@ it("any name comes back from a URL as it went in", () => {
     fc.property(names, (name) => {
       const path = `secret/x${name.replaceAll("/", "")}`;
       expect(decodePath(new URL(`https://node/${encodePath(path)}`).pathname)).toBe(`/${path}`);
+    }),
+  );
+});
+
+it("no name leads a request out of its folder", () => {
+  const pieces = fc.string({ unit: fc.constantFrom(".", "..", "/", "%2e", "\\", "\t", "x"), maxLength: 6 });
+  fc.assert(
+    fc.property(pieces, (name) => {
+      const path = `transit/encrypt/${name}`;
+      if (name.split("/").some((segment) => segment === "." || segment === "..")) {
+        expect(() => apiUrl(path)).toThrow("A path cannot have");
+      } else {
+        expect(decodePath(new URL(apiUrl(path), "https://node").pathname)).toBe(`/v1/${path}`);
+      }
     }),
   );
 });

@@ -4,6 +4,15 @@ export function encodePath(path: string): string {
   return path.split("/").map(encodeURIComponent).join("/");
 }
 
+/**
+ * Returns the URL of an API path. Throws an `Error` for the user if a segment is `.` or `..`. The browser would resolve it,
+ * so a name in a link could direct a request to any other endpoint.
+ */
+export function apiUrl(path: string, query?: Query): string {
+  if (/(?:^|\/)\.\.?(?:\/|$)/.test(path)) throw new Error('A path cannot have "." or ".." between its slashes.');
+  return `/v1/${encodePath(path)}${queryString(query)}`;
+}
+
 /** Reverses `encodePath`. A segment with a malformed escape, as typed into the address bar, stays as it is. */
 export function decodePath(encoded: string): string {
   return encoded.split("/").map(decodeSegment).join("/");

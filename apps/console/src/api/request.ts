@@ -2,7 +2,7 @@
 import { sessions } from "../session/store.ts";
 import { isObject, type Json, parseJson } from "./json.ts";
 import { currentNamespace } from "./location.ts";
-import { encodePath, type Query, queryString } from "./paths.ts";
+import { apiUrl, type Query } from "./paths.ts";
 
 type Operation = "read" | "list" | "scan" | "update" | "patch" | "delete";
 
@@ -60,6 +60,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   const { operation, path, body, signal } = call;
   const { token = sessions.current?.token ?? "", namespace = currentNamespace() } = call;
   const query = { ...call.query, ...((operation === "list" || operation === "scan") && { [operation]: true }) };
+  const url = apiUrl(path, query);
   const headers = new Headers({
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
@@ -68,7 +69,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   let response: Response;
   let text: string;
   try {
-    response = await fetch(`/v1/${encodePath(path)}${queryString(query)}`, {
+    response = await fetch(url, {
       method: METHODS[operation],
       headers,
       body: body === undefined ? null : JSON.stringify(body),

@@ -1,8 +1,8 @@
 /** Live streams over a WebSocket. The token stays out of the URL: each connection uses a ticket that works once. */
 import { useEffect, useEffectEvent, useState } from "react";
 import { useNamespace } from "./location.ts";
-import { encodePath, type Query, queryString } from "./paths.ts";
-import { hasStatus, write } from "./request.ts";
+import { apiUrl, type Query } from "./paths.ts";
+import { ApiError, hasStatus, write } from "./request.ts";
 
 export type StreamState = "connecting" | "live" | "closed";
 
@@ -46,7 +46,7 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
     };
     const open = ({ ticket }: { ticket?: string }): void => {
       if (signal.aborted) return;
-      const target = `/v1/${encodePath(prefix + path)}${queryString({ ...JSON.parse(query), ...resume(), ticket })}`;
+      const target = apiUrl(prefix + path, { ...JSON.parse(query), ...resume(), ticket });
       socket = new WebSocket(location.origin.replace("http", "ws") + target);
       socket.onclose = ({ code }) => lost(FINAL_CODES.includes(code));
       socket.onopen = () => setState("live");
@@ -58,7 +58,9 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
     };
     const connect = (): void => {
       const ticket = anonymous ? Promise.resolve({}) : write<object>("sys/websocket-ticket", { path }, { signal });
-      ticket.then(open, (error: unknown) => lost(hasStatus(error, 400, 403, 404)));
+      ticket
+        .then(open)
+        .catch((error: unknown) => lost(!(error instanceof ApiError) || hasStatus(error, 400, 403, 404)));
     };
     setState("connecting");
     connect();
