@@ -14,6 +14,8 @@ interface TokenFacts {
   readonly display_name: string;
   readonly entity_id: string;
   readonly expire_time: string | null;
+  /** Missing in the root namespace. */
+  readonly namespace_path?: string;
   readonly renewable?: boolean;
   readonly ttl: number;
 }
@@ -21,13 +23,14 @@ interface TokenFacts {
 /** Starts a session with a token. Throws `ApiError` if the node does not accept it. */
 export async function begin(token: string, { isOwned }: { readonly isOwned: boolean }): Promise<void> {
   const namespace = currentNamespace();
-  await requireValid({ token, namespace });
   // A token without the default policy cannot look itself up.
   const facts = await read<TokenFacts>("auth/token/lookup-self", { token }).catch(() => undefined);
+  // A tenant's token needs no namespace in the form, because the start page leads to its own.
+  if (facts === undefined || namespace !== "") await requireValid({ token, namespace });
   const lifetime = facts?.expire_time ? lifetimeOf(facts.ttl, facts.renewable === true) : undefined;
   sessions.set({
     token,
-    namespace,
+    namespace: facts === undefined ? namespace : (facts.namespace_path ?? "").replace(/\/$/, ""),
     name: facts?.display_name || "token",
     identity: facts?.entity_id || facts?.accessor || token,
     isOwned,

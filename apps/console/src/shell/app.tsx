@@ -4,7 +4,7 @@ import { type ReactNode, Suspense, useEffect, useRef } from "react";
 import { Link, Redirect, useLocation } from "wouter";
 import { useNamespace } from "../api/location.ts";
 import { type SealStatus, useSealStatus } from "../api/node.ts";
-import { decodePath } from "../api/paths.ts";
+import { decodePath, queryString } from "../api/paths.ts";
 import { queries } from "../api/queries.ts";
 import { Empty, Loading } from "../components/states.tsx";
 import { LoginPage } from "../pages/login/page.tsx";
@@ -41,7 +41,7 @@ export function App(): ReactNode {
     if (name === "ceremony") return view;
     if (!isOpen) return name === "" ? <Redirect to="/ceremony" replace /> : <Closed status={status.data} />;
     if (session === undefined || location.endsWith("/oidc/callback")) return <LoginPage />;
-    if (name === "" || name === "login") return <Home />;
+    if (name === "" || name === "login") return <Home namespace={namespace || session.namespace} />;
     return view ?? <Empty icon={SearchX} title="This page does not exist" action={<Link href="/">Start page</Link>} />;
   };
 
@@ -66,8 +66,10 @@ export function App(): ReactNode {
   );
 }
 
-function Home(): ReactNode {
+/** Leads to the first usable section. An address without a namespace would show a tenant nothing. */
+function Home({ namespace }: { readonly namespace: string }): ReactNode {
   const [first] = useUsableSections() ?? [];
+  if (namespace !== useNamespace()) return <Redirect to={`/${queryString({ namespace })}`} replace />;
   return first === undefined ? <Loading /> : <Redirect to={`/${first.name}`} replace />;
 }
 

@@ -7,7 +7,7 @@ import { Dialog } from "../components/dialog.tsx";
 import { Form, TextField } from "../components/form.tsx";
 
 interface NamespaceDialogProps {
-  /** The namespace of the login. */
+  /** The token's own namespace. */
   readonly home: string;
   readonly onClose: () => void;
 }
