@@ -40,6 +40,7 @@ export function Inputs({ fields, stored, edits, onChange, first }: InputsProps):
           schema={schema}
           input={edits[name] ?? initial}
           isUnread={isUnread}
+          isUnset={(edits[name] ?? value ?? schema.default) === undefined}
           isMasked={value === undefined && isSensitive(name)}
           onChange={change}
         />
@@ -85,11 +86,13 @@ interface FieldInputProps {
   readonly input: Input;
   /** The server may hold a value that it never shows. */
   readonly isUnread: boolean;
+  /** Neither the user, the stored object nor the description gives a value, so a switch may be on or off. */
+  readonly isUnset: boolean;
   readonly isMasked: boolean;
   readonly onChange: (input: Input) => void;
 }
 
-function FieldInput({ name, schema, input, isUnread, isMasked, onChange }: FieldInputProps): ReactNode {
+function FieldInput({ name, schema, input, isUnread, isUnset, isMasked, onChange }: FieldInputProps): ReactNode {
   const usual = schema.default === undefined ? "" : String(inputOf(schema, schema.default));
   const example =
     schema.format === "duration" ? "such as 30m or 24h" : schema.type === "object" ? '{"key": "value"}' : "";
@@ -98,7 +101,16 @@ function FieldInput({ name, schema, input, isUnread, isMasked, onChange }: Field
       {(tied) => {
         if (typeof input === "boolean") {
           return (
-            <input {...tied} type="checkbox" checked={input} onChange={({ target }) => onChange(target.checked)} />
+            <input
+              {...tied}
+              ref={(box) => {
+                if (box) box.indeterminate = isUnset;
+              }}
+              type="checkbox"
+              title={isUnset ? "Not set: the server decides" : undefined}
+              checked={input}
+              onChange={({ target }) => onChange(target.checked)}
+            />
           );
         }
         if (typeof input !== "string") return <ListInput name={name} tied={tied} items={input} onChange={onChange} />;

@@ -1,7 +1,7 @@
 /** The form of one object of the API, such as a role or a mount's settings. */
 import { type ReactNode, useState } from "react";
 import type { Json, JsonObject } from "../api/json.ts";
-import { useAction, useLoad, useMay } from "../api/queries.ts";
+import { queries, useAction, useLoad, useMay } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
 import { Button } from "../components/button.tsx";
 import { Command } from "../components/copy.tsx";
@@ -12,7 +12,7 @@ import { useDraft } from "../session/drafts.ts";
 import type { Endpoint } from "./description.ts";
 import { Inputs } from "./inputs.tsx";
 import { Result } from "./result.tsx";
-import { argumentsOf, bodyOf, type Edits, isSensitive, resent } from "./values.ts";
+import { argumentsOf, bodyOf, conflictOf, type Edits, isSensitive, resent } from "./values.ts";
 
 interface ObjectFormProps {
   readonly endpoint: Endpoint;
@@ -40,9 +40,13 @@ function load(path: string): Promise<Stored> {
   });
 }
 
+function objectIn(stored: Stored): JsonObject | undefined {
+  return stored instanceof Error || stored === null ? undefined : stored;
+}
+
 function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & { readonly stored: Stored }): ReactNode {
   const { fields, operations, rewrite } = endpoint;
-  const stored = loaded instanceof Error || loaded === null ? undefined : loaded;
+  const stored = objectIn(loaded);
   const may = useMay([path]);
   const [edits = {}, setEdits] = useDraft<Edits>(path);
   const [wasSaved, setSaved] = useState(false);
@@ -51,10 +55,12 @@ function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & {
 
   const save = useAction(
     async () => {
-      const now = await load(path);
-      const current = now instanceof Error || now === null ? undefined : now;
-      if (stored === undefined && current !== undefined)
-        throw new Error("Nothing was saved: this name was taken meanwhile.");
+      const current = objectIn(await load(path));
+      const conflict = conflictOf(stored, current, edits);
+      if (conflict !== undefined) {
+        await queries.invalidateQueries({ queryKey: ["object", path] });
+        throw new Error(`Nothing was saved: ${conflict}.`);
+      }
       const body = { ...(isWhole && current && resent(fields, current)), ...bodyOf(fields, edits) };
       return request<Envelope<Json> | null>({ operation: isPatch ? "patch" : "update", path, body });
     },
@@ -66,13 +72,23 @@ function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & {
 
   if (!may.isKnown) return <Loading />;
   const mayWrite = isPatch || (stored ? may(path, "update") && rewrite !== "never" : may(path, "create", "update"));
-  const unread = Object.keys(fields).filter((name) => isSensitive(name) && stored?.[name] === undefined);
+  // The `key` of an SSH role is a name that has no effect.
+  const unread = Object.keys(fields).filter(
+    (name) => isSensitive(name) && name !== "key" && stored?.[name] === undefined,
+  );
   const others = Object.entries(stored ?? {}).filter(
     ([name]) => !mayWrite || !(name in fields || name === "connection_details"),
   );
   const change = (next: Edits): void => {
     setEdits(Object.keys(next).length === 0 ? undefined : next);
     setSaved(false);
+  };
+  const command = (): string[] => {
+    const pairs = argumentsOf(edits);
+    if (pairs.length === 0) return stored ? ["read", path] : ["write", "-force", path];
+    // With the edits alone, this write would reset all other fields.
+    if (isWhole) return ["write", path, "@all-fields.json"];
+    return [isPatch ? "patch" : "write", path, ...pairs];
   };
   return (
     <>
@@ -96,7 +112,7 @@ function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & {
         <Form className="card" onSubmit={save.mutate}>
           <div className="stack padded">
             <Inputs fields={fields} stored={stored} edits={edits} onChange={change} />
-            <Command words={[isPatch ? "patch" : "write", path, ...argumentsOf(edits)]} />
+            <Command words={command()} />
           </div>
           <div className="stack tight form-actions">
             <Failure error={save.error} />

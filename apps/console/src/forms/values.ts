@@ -15,7 +15,7 @@ export type Input = string | boolean | readonly string[];
 export type Edits = Readonly<Record<string, Input>>;
 
 const SENSITIVE =
-  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|backup|_hash)$|^(?:key|keys|code|url|connection_url)$/;
+  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|backup|_hash)$|^(?:key|keys|code|otp|credentials|url|connection_ur[il])$/;
 
 /** Tells by its name whether a field may hold a secret. */
 export function isSensitive(name: string): boolean {
@@ -49,6 +49,20 @@ export function resent(fields: Fields, stored: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(stored).filter(([name, value]) => name in fields && value !== null));
 }
 
+/** Tells why edits of the object as it was `shown` must not be saved to it as it is `now`. A missing object is undefined. */
+export function conflictOf(
+  shown: JsonObject | undefined,
+  now: JsonObject | undefined,
+  edits: Edits,
+): string | undefined {
+  if (shown === undefined) return now && "this name was taken meanwhile. Saving again changes that object";
+  if (now === undefined) return "another client deleted this, or your token can no longer read it";
+  const text = (object: JsonObject, name: string): string => JSON.stringify(storedValue(object, name) ?? null);
+  const changed = Object.keys(edits).filter((name) => text(shown, name) !== text(now, name));
+  if (changed.length === 0) return undefined;
+  return `another client changed ${changed.join(" and ")} during your edit. Save again to replace that, or discard your edit to see it`;
+}
+
 /** Returns the edits as the arguments of `strongroom write`, without secrets and long texts. */
 export function argumentsOf(edits: Edits): string[] {
   return Object.entries(edits).flatMap(([name, input]) => {
@@ -73,9 +87,11 @@ function parsed(name: string, { type, format }: Schema, input: Input): Json {
   if (typeof input === "boolean") return input;
   if (typeof input !== "string") return input.filter((item) => item !== "");
   if (type === "integer" || format === "duration") return input.trim() || 0;
-  if (type === "string") return input;
+  // A field without a type takes several forms, such as a password, a duration or a list of objects.
+  const isText = type === undefined && (isSensitive(name) || !/^\s*[[{]/.test(input));
+  if (type === "string" || isText) return input;
   try {
-    return input.trim() === "" ? (type === "object" ? {} : null) : parseJson(input);
+    return input.trim() === "" ? {} : parseJson(input);
   } catch {
     throw new Error(`The value of ${name} is not valid JSON.`);
   }

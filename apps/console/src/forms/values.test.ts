@@ -1,0 +1,19 @@
+import { expect, it } from "vitest";
+import { bodyOf, conflictOf } from "./values.ts";
+
+it("a field without a type takes text, and JSON unless it is a password", () => {
+  const edits = { password: '{"a": 1}', token_period: "1h", vhosts: '{"/": {}}', policy_document: "" };
+  expect(bodyOf({}, edits)).toEqual({ ...edits, vhosts: { "/": {} } });
+  expect(bodyOf({}, { password: "12345678" })).toEqual({ password: "12345678" });
+  expect(() => bodyOf({}, { vhosts: "{" })).toThrow("The value of vhosts is not valid JSON.");
+});
+
+it("an edit conflicts with another client's change of the same field, creation or deletion", () => {
+  const shown = { policies: ["a"], ttl: 1 };
+  const edits = { policies: ["a", "mine"] };
+  expect(conflictOf(shown, { ...shown, ttl: 2 }, edits)).toBeUndefined();
+  expect(conflictOf(undefined, undefined, edits)).toBeUndefined();
+  expect(conflictOf(shown, { ...shown, policies: ["a", "theirs"] }, edits)).toMatch("changed policies");
+  expect(conflictOf(undefined, shown, edits)).toMatch("taken meanwhile");
+  expect(conflictOf(shown, undefined, edits)).toMatch("deleted");
+});
