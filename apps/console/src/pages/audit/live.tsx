@@ -1,5 +1,6 @@
 import { Pause, Play, Radio } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import { currentNamespace } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
 import { useStream } from "../../api/stream.ts";
@@ -84,7 +85,7 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
       <Card flush title="The newest requests" actions={controls}>
         {requests.length === 0 ? <Empty icon={Radio} title="Waiting for requests" /> : <Requests requests={requests} />}
       </Card>
-      <Command words={["audit", "tail", "-cluster", ...flagsOf(filter)]} />
+      <Command words={["audit", "tail", "-follow", "-cluster", ...flagsOf(filter)]} />
     </>
   );
 }
@@ -116,6 +117,7 @@ function requestOf({ node, record }: Extract<Message, { type: "record" }>): Audi
     address,
     operation,
     request_id: id,
-    path: (namespace?.path ?? "") + path,
+    // As in a search, paths begin at the page's namespace.
+    path: (namespace?.path ?? "").slice(currentNamespace().length).replace(/^\//, "") + path,
   };
 }

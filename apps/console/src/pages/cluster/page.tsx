@@ -1,6 +1,7 @@
 /** The cluster as it is now. */
 import { type ReactNode, useState } from "react";
 import { useRead } from "../../api/queries.ts";
+import { hasStatus } from "../../api/request.ts";
 import { useStream } from "../../api/stream.ts";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Page, type Tone } from "../../components/layout.tsx";
@@ -25,7 +26,7 @@ export default function ClusterPage(): ReactNode {
   const first = useRead<Overview>("sys/overview");
   const [{ overview, samples, hasLeader }, setFollowed] = useState<Followed>({ samples: [], hasLeader: true });
   const state = useStream<Message>({
-    path: "sys/overview",
+    path: hasStatus(first.error, 400, 403, 404) ? undefined : "sys/overview",
     query: { follow: true },
     onMessage: (message) =>
       setFollowed((known) => {
@@ -73,8 +74,17 @@ function Summary({ overview, hasLeader }: { readonly overview: Overview; readonl
   const versions = [...new Set(nodes.flatMap(({ vitals }) => vitals?.version ?? []))];
   return (
     <dl className="card figures">
-      <Figure name="State" tone={tone} value={health} detail={`${serving} of ${nodes.length} serving`} />
-      <Figure name="Leader" value={nodes.find(({ leader }) => leader)?.name ?? "none"} detail={`term ${term}`} />
+      <Figure
+        name="State"
+        tone={tone}
+        value={health}
+        detail={hasLeader ? `${serving} of ${nodes.length} serving` : "this node cannot serve"}
+      />
+      <Figure
+        name="Leader"
+        value={nodes.find(({ leader }) => leader && hasLeader)?.name ?? "none"}
+        detail={`term ${term}`}
+      />
       <Figure
         name="May still fail"
         tone={tolerance === 0 && voters > 1 ? "bad" : undefined}

@@ -27,7 +27,7 @@ interface OperationProps {
   readonly task: Task | undefined;
 }
 
-const COMMANDS = { read: "read", list: "list", update: "write", delete: "delete" };
+const COMMANDS = { read: "read", update: "write", delete: "delete" };
 
 export function Operation({ mountPath, endpoint, operation, task }: OperationProps): ReactNode {
   const linked = { [endpoint.parameters[0]?.name ?? ""]: useParameter("name") };
@@ -51,13 +51,16 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
         operation,
         path,
         exact: true,
-        ...(isWrite ? { body: values } : { query: queryOf(values) }),
+        ...(operation === "update" ? { body: values } : { query: queryOf(values) }),
       });
     },
   });
   const pairs = argumentsOf(edits);
   const force = operation === "update" && pairs.length === 0 ? ["-force"] : [];
-  const command = [COMMANDS[operation], ...force, path, ...pairs];
+  const command =
+    operation === "list"
+      ? ["list", ...pairs.map((pair) => `-${pair}`), path]
+      : [COMMANDS[operation], ...force, path, ...pairs];
 
   return (
     <>

@@ -10,7 +10,7 @@ import { matching, NameList } from "../../components/name-list.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { headingOf } from "./crumbs.ts";
 import { OpenPath } from "./open-path.tsx";
-import { apiPath, type Entry, hrefOf } from "./store.ts";
+import { apiPath, commandFor, type Entry, hrefOf } from "./store.ts";
 import { Tree } from "./tree.tsx";
 
 export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
@@ -76,7 +76,7 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
           }}
         </Loaded>
       </Card>
-      <Command words={isDeep ? ["scan", listed] : ["kv", "list", entry.path]} />
+      <Command words={isDeep ? ["scan", listed] : [...commandFor(entry, "list"), entry.path]} />
     </div>
   );
 }

@@ -12,7 +12,7 @@ import { Folder } from "./folder.tsx";
 import { NewSecret } from "./new-secret.tsx";
 import { OpenPath } from "./open-path.tsx";
 import { Secret } from "./secret.tsx";
-import { type Entry, entryAt, hrefOf } from "./store.ts";
+import { type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import "./secrets.css";
 
 export default function SecretsPage({ path }: SectionProps): ReactNode {
@@ -31,7 +31,7 @@ function EntryPage({ entry }: { readonly entry: Entry }): ReactNode {
   const view = useParameter("view");
   const isFolder = entry.path.endsWith("/");
   useStream<{ type: string }>({
-    path: entry.mount.type.endsWith("cubbyhole") ? undefined : `sys/watch/${entry.path}`,
+    path: isCubbyhole(entry.mount) ? undefined : `sys/watch/${entry.path}`,
     onMessage: ({ type }) => type !== "bookmark" && refreshSoon(),
   });
   if (!isFolder) return <Secret key={entry.path} entry={entry} />;
@@ -64,13 +64,13 @@ function Stores({ stores, missing }: { readonly stores: readonly Mount[]; readon
         </Card>
       )}
       <div className="tiles">
-        {stores.map(({ path, type, description, options }) => (
+        {stores.map((mount) => (
           <Tile
-            key={path}
-            href={hrefOf(path)}
-            icon={type.endsWith("cubbyhole") ? Archive : KeyRound}
-            text={path}
-            detail={description || (options?.version === "2" ? "Key-value, with versions" : "Key-value")}
+            key={mount.path}
+            href={hrefOf(mount.path)}
+            icon={isCubbyhole(mount) ? Archive : KeyRound}
+            text={mount.path}
+            detail={mount.description || (mount.options?.version === "2" ? "Key-value, with versions" : "Key-value")}
           />
         ))}
       </div>

@@ -8,7 +8,7 @@ import { Dialog } from "../../components/dialog.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { Changes } from "./changes.tsx";
 import { changesOf, withChanges } from "./fields.ts";
-import { type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
+import { commandFor, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
 
 interface ReviewProps {
   readonly entry: Entry;
@@ -40,7 +40,14 @@ export function Review({ entry, base, data, onRebase, onSaved, onClose }: Review
       {conflict !== "" && <Notice tone="warn">{conflict}</Notice>}
       {base.state === "unreadable" && <Notice tone="warn">This replaces all keys that the secret has now.</Notice>}
       <Changes changes={changes} />
-      <Command words={["kv", "put", ...cas, entry.path, ...Object.keys(data).map((key) => `${key}=${HIDDEN_VALUE}`)]} />
+      <Command
+        words={[
+          ...commandFor(entry, "put"),
+          ...cas,
+          entry.path,
+          ...Object.keys(data).map((key) => `${key}=${HIDDEN_VALUE}`),
+        ]}
+      />
       <Failure error={save.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>

@@ -87,9 +87,12 @@ function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly s
   const [period, setPeriod] = useState(schedule?.period ?? "720h");
   const [key, setKey] = useState(schedule?.key ?? "");
   const [policy, setPolicy] = useState(schedule?.password_policy ?? "");
-  const flags = [`-period=${period}`, `-key=${key}`, `-password-policy=${policy}`].filter(
-    (flag) => !flag.endsWith("="),
-  );
+  // The command keeps a setting whose flag is missing, so a cleared one needs its empty flag.
+  const flags = [
+    `-period=${period}`,
+    ...(key || schedule?.key ? [`-key=${key}`] : []),
+    ...(policy || schedule?.password_policy ? [`-password-policy=${policy}`] : []),
+  ];
   return (
     <ActionButton
       verb="Save"

@@ -18,7 +18,7 @@ import { SearchResults } from "../audit/search.tsx";
 import { headingOf } from "./crumbs.ts";
 import { type Draft, draftOf, Editor } from "./editor.tsx";
 import { Rotation } from "./rotation.tsx";
-import { apiPath, type Entry, hrefOf, readSecret, type Snapshot } from "./store.ts";
+import { apiPath, commandFor, type Entry, hrefOf, readSecret, type Snapshot } from "./store.ts";
 import { Versions } from "./versions.tsx";
 
 export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
@@ -63,7 +63,7 @@ function Values({ entry }: { readonly entry: Entry }): ReactNode {
           icon={Trash2}
           title={`Delete ${entry.path}?`}
           typed={entry.hasVersions ? undefined : entry.name}
-          command={["kv", "delete", entry.path]}
+          command={[...commandFor(entry, "delete"), entry.path]}
           run={() => remove(path)}
         >
           <p>
@@ -97,7 +97,7 @@ function Values({ entry }: { readonly entry: Entry }): ReactNode {
             </header>
             <Pairs entry={entry} snapshot={snapshot} />
           </section>
-          <Command words={["kv", "get", ...(version ? [`-version=${version}`] : []), entry.path]} />
+          <Command words={[...commandFor(entry, "get"), ...(version ? [`-version=${version}`] : []), entry.path]} />
         </>
       )}
     </Loaded>

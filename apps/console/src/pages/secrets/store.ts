@@ -51,6 +51,16 @@ export function apiPath({ mount, name, hasVersions }: Entry, aspect: string): st
   return hasVersions ? `${mount.path}${aspect}/${name}` : mount.path + name;
 }
 
+/** Returns the command for an action on an entry. The `kv` commands do not take the cubbyhole. */
+export function commandFor({ mount }: Entry, action: "get" | "put" | "list" | "delete"): string[] {
+  if (!isCubbyhole(mount)) return ["kv", action];
+  return [{ get: "read", put: "write", list: "list", delete: "delete" }[action]];
+}
+
+export function isCubbyhole({ type }: Mount): boolean {
+  return type.endsWith("cubbyhole");
+}
+
 /** Reads a version, or the newest one. Throws `ApiError` for anything but a 403 or a 404. */
 export async function readSecret(entry: Entry, version?: number): Promise<Snapshot> {
   try {
