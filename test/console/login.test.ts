@@ -127,7 +127,7 @@ describe("a login", () => {
     await page.keyboard.press("Enter");
     await page.getByRole("alert").waitFor();
     await inspect(page, "second-factor");
-    await page.getByLabel("Authenticator app code").fill((await api("GET", "totp/code/phone")).data.code);
+    await page.getByLabel("Authenticator app code").fill(String((await api("GET", "totp/code/phone")).data.code));
     await page.keyboard.press("Enter");
     await sees(page, "corp-ada");
     await page.waitForURL(url("secrets?namespace=team"));
