@@ -323,7 +323,7 @@ describe("expiry", () => {
     expect(queued).toBeLessThanOrEqual(2048);
     expect(world.store.commits - commits).toBeLessThan(500);
     expect(world.metric("vault_expire_lease_expiration")).toBe(50_001);
-  }, 60_000);
+  });
 
   it("of a mount with thousands of leases does not delay those of others", async () => {
     for (let made = 0; made < 2500; made += 500) {
