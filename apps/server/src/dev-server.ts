@@ -31,7 +31,7 @@ import { WorkerTurnover } from "./seal/worker-turnover.ts";
 import type { NodeSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
-import { prepareAuditDirectory } from "./wiring/audit.ts";
+import { prepareAuditDirectory } from "./wiring/audit-directory.ts";
 
 export interface DevArguments {
   readonly devRootTokenId: string | undefined;

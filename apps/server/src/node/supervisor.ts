@@ -20,7 +20,7 @@ import {
 import { WorkerTurnover } from "../seal/worker-turnover.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
-import { prepareAuditDirectory } from "../wiring/audit.ts";
+import { prepareAuditDirectory } from "../wiring/audit-directory.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
 import { processMetrics } from "./process-metrics.ts";
 import type {
