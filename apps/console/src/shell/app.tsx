@@ -46,7 +46,9 @@ export function App(): ReactNode {
   };
 
   // The ceremony room keeps new shares on screen while the node opens or a login ends, so its place in the tree is fixed.
-  const key = name === "ceremony" ? name : JSON.stringify([name, session?.token, session && namespace]);
+  // The login page keeps a provider's error or a second factor while it returns to the address where the login began.
+  const key =
+    name === "ceremony" ? name : session === undefined ? "login" : JSON.stringify([name, session.token, namespace]);
   return (
     <div className={hasSidebar ? "shell" : "plain"}>
       {hasSidebar ? (
