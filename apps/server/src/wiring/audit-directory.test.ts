@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { prepareAuditDirectory } from "./audit.ts";
+import { prepareAuditDirectory } from "./audit-directory.ts";
 
 let directory: string;
 beforeEach(() => {
