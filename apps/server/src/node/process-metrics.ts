@@ -7,7 +7,7 @@ import { MetricsRegistry, type MetricsSnapshot } from "@strongroom/runtime";
 /** `threads`: all besides the calling one. */
 export async function processMetrics(threads: readonly Worker[]): Promise<MetricsSnapshot> {
   const metrics = new MetricsRegistry();
-  const residentBytes = process.memoryUsage.rss();
+  const residentBytes = residentSize();
   const heaps = await Promise.allSettled(threads.map((thread) => thread.getHeapStatistics()));
   const used = [getHeapStatistics(), ...heaps.flatMap((heap) => (heap.status === "fulfilled" ? [heap.value] : []))];
   metrics.gauge("vault_runtime_sys_bytes", "Resident memory of the process.").set(residentBytes);
@@ -41,5 +41,14 @@ function openDescriptors(): { readonly open: number; readonly limit: number } | 
     return { open: readdirSync("/proc/self/fd").length, limit: Number(limit) };
   } catch {
     return undefined;
+  }
+}
+
+/** A chroot without `/proc` tells only the peak. */
+function residentSize(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return process.resourceUsage().maxRSS * 1024;
   }
 }
