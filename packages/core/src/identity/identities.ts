@@ -13,7 +13,6 @@ import { StateCache } from "../common/state-cache.ts";
 import type { Entity } from "./entity.ts";
 import { EntityStore } from "./entity-store.ts";
 import { ExpiringRows } from "./expiring-rows.ts";
-import type { Group } from "./group.ts";
 import { GroupStore } from "./group-store.ts";
 import { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 import { GROUPS_KEY, type IdentityRows } from "./identity-rows.ts";
@@ -70,9 +69,9 @@ export class Identities {
   }
 
   /** Works like `of` for a walk over all entities, which would otherwise displace those of running requests from the caches. */
-  listed(tx: Transaction, entityId: string, groupsOf: (entity: Entity) => readonly Group[]): Identity | undefined {
+  listed(tx: Transaction, entityId: string): Identity | undefined {
     const entity = this.entities.listed(tx, entityId);
-    return entity === undefined || entity.disabled ? undefined : this.#resolve(entity, groupsOf(entity));
+    return entity === undefined || entity.disabled ? undefined : this.#resolve(tx, entity);
   }
 
   onInvalidation(event: Invalidation): void {
@@ -99,15 +98,16 @@ export class Identities {
     }
     const entity = this.entities.get(tx, entityId);
     if (entity === undefined) return undefined;
-    const { direct, inherited } = this.groups.ofEntity(tx, entity);
-    const identity = this.#resolve(entity, [...direct, ...inherited]);
+    const identity = this.#resolve(tx, entity);
     const groupsRow = tx.get(GROUPS_KEY);
     const stamp = { epochs: [groups], currentAt: tx.appliedIndex };
     if (!tx.dirty) this.#cache.fill(id, tx.appliedIndex, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
     return identity;
   }
 
-  #resolve(entity: Entity, groups: readonly Group[]): Identity {
+  #resolve(tx: Transaction, entity: Entity): Identity {
+    const { direct, inherited } = this.groups.ofEntity(tx, entity);
+    const groups = [...direct, ...inherited];
     const { id, name, metadata, aliases } = entity;
     const facts = (record: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
       new Map(Object.entries(record));

@@ -3,7 +3,6 @@ import { canonicalPolicyName, type LoginRole, nextTurn, refused } from "@strongr
 import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { inNamespace, type Namespace, ownerId } from "../../common/namespace.ts";
-import type { Entity } from "../../identity/entity.ts";
 import type { Group } from "../../identity/group.ts";
 import { EMPTY_IDENTITY, type Identity } from "../../identity/identity.ts";
 import { allPolicies } from "../../identity/token-identity.ts";
@@ -36,14 +35,12 @@ export interface Review {
   readonly nowMs: number;
   /** The request's deadline, in monotonic milliseconds. */
   readonly deadlineMs: number;
-  /** The direct and inherited groups for each list of direct ones, which many entities share. */
-  readonly memberships: Map<string, readonly Group[]>;
 }
 
 const TURN_MS = 5;
 
 export function reviewOf(services: CoreServices, { transaction, nowMs, request }: SystemContext): Review {
-  return { services, tx: transaction, nowMs, deadlineMs: request.deadlineMs, memberships: new Map() };
+  return { services, tx: transaction, nowMs, deadlineMs: request.deadlineMs };
 }
 
 /** Yields the holders, and lets the worker serve other requests in between. Throws `LogicalError` at the deadline. */
@@ -65,9 +62,7 @@ async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder
   const { services, tx } = review;
   const own = [DEFAULT_POLICY];
   for (const id of await inNamespace(tx, home, () => services.identities.entities.ids(tx))) {
-    const identity = inNamespace(tx, home, () =>
-      services.identities.listed(tx, id, (entity) => groupsOf(review, home, entity)),
-    );
+    const identity = inNamespace(tx, home, () => services.identities.listed(tx, id));
     if (identity?.entity === undefined) continue;
     const { name } = identity.entity;
     yield { kind: "entity", id, name, ...withIdentity(review, home, own, identity) };
@@ -175,18 +170,8 @@ function identityOfRole(
   return { ...EMPTY_IDENTITY, templates: { entity: { id: "", name: "", metadata: new Map(), aliases }, groups: [] } };
 }
 
-function groupsOf({ services, tx, memberships }: Review, home: Namespace, entity: Entity): readonly Group[] {
-  const key = `${home.id} ${entity.groupIds.join()}`;
-  const known = memberships.get(key);
-  if (known !== undefined) return known;
-  const { direct, inherited } = inNamespace(tx, home, () => services.identities.groups.ofEntity(tx, entity));
-  const all = [...direct, ...inherited];
-  memberships.set(key, all);
-  return all;
-}
-
 function withIdentity(
-  review: Review,
+  { services, tx }: Review,
   home: Namespace,
   own: readonly string[],
   identity: Identity,
@@ -199,7 +184,8 @@ function withIdentity(
     sourceOf(policy) {
       if (entity === undefined || own.includes(policy)) return "";
       if (entity.policies.includes(policy)) return `entity ${entity.name}`;
-      return groupWith(groupsOf(review, home, entity), policy);
+      const { direct, inherited } = inNamespace(tx, home, () => services.identities.groups.ofEntity(tx, entity));
+      return groupWith([...direct, ...inherited], policy);
     },
   };
 }
