@@ -1,22 +1,31 @@
-/** Three nodes of Strongroom, with an audit device that writes to a file on each. */
+/** A cluster of Strongroom, with an audit device that writes to a file on each node. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
-import { type Call, prepare, type Servers, type Subject } from "./subject.ts";
+import type { Network } from "./network/network.ts";
+import { type Call, type ClusterOptions, prepare, type Servers, type Subject } from "./subject.ts";
 
-export async function startStrongroom(options: {
-  readonly directory: string;
-  readonly basePort: number;
-}): Promise<Subject> {
-  const { directory, basePort } = options;
-  const cluster = await LocalCluster.create({ directory, nodes: 3, basePort });
+export async function startStrongroom(options: ClusterOptions & { readonly launcher?: string }): Promise<Subject> {
+  const { network, nodes = 3, ...common } = options;
+  const cluster = await LocalCluster.create({ ...common, nodes });
   try {
+    if (network !== undefined) announceProxies(cluster, network);
     await cluster.up();
     // One path for all nodes: each appends whole lines.
-    const prepared = await prepare(callOf(cluster, 0), join(directory, "audit.log"));
-    return { ...serversOf(cluster), ...prepared };
+    const prepared = await prepare(callOf(cluster, 0), join(options.directory, "audit.log"));
+    return { ...serversOf(cluster), ca: readFileSync(cluster.caCertificateFile, "utf8"), ...prepared };
   } catch (error) {
     await cluster.close();
     throw error;
+  }
+}
+
+/** Makes each node listen on its own cluster port, and announce its proxy to the others. */
+export function announceProxies(cluster: LocalCluster, network: Network): void {
+  for (const { index, configFile, clusterAddress } of cluster.nodes) {
+    const config = JSON.parse(readFileSync(configFile, "utf8")) as { readonly listener: readonly { tcp: object }[] };
+    const listener = config.listener.map(({ tcp }) => ({ tcp: { ...tcp, cluster_address: clusterAddress } }));
+    writeFileSync(configFile, JSON.stringify({ ...config, listener, cluster_addr: network.clusterAddress(index) }));
   }
 }
 

@@ -1,3 +1,14 @@
+import type { Network } from "./network/network.ts";
+
+export interface ClusterOptions {
+  readonly directory: string;
+  readonly basePort: number;
+  /** Default 3. */
+  readonly nodes?: number;
+  /** Proxies through which the nodes reach each other. By default they connect directly. */
+  readonly network?: Network;
+}
+
 /** A server or cluster under load. */
 export interface Servers {
   readonly name: string;
@@ -10,6 +21,8 @@ export interface Servers {
 
 /** Servers that `prepare` has set up. */
 export interface Subject extends Servers {
+  /** The CA of the nodes' certificates, in PEM. */
+  readonly ca: string;
   readonly asRoot: Call;
   /** A token whose one policy allows what the benchmark does. */
   readonly token: string;

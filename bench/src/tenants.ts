@@ -2,7 +2,7 @@
  * Measures what one tenant's changes of settings cost another tenant. The nodes talk through delaying proxies. Tenant
  * `busy` writes secrets, policies or mounts on the leader, while tenant `app` writes secrets through a follower.
  */
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
@@ -10,7 +10,7 @@ import { SeededRandom } from "@strongroom/runtime/testing";
 import { median } from "./median.ts";
 import { ProxyNetwork } from "./network/proxy-network.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { callOf } from "./strongroom.ts";
+import { announceProxies, callOf } from "./strongroom.ts";
 
 const NODES = 3;
 const WARM_UP_SECONDS = 3;
@@ -51,9 +51,7 @@ export async function tenantsBench(args: readonly string[]): Promise<void> {
   });
   if (links !== "all" && links !== "follower") throw new UsageError(`--links is all or follower, not "${links}"`);
   const directory = mkdtempSync(join(tmpdir(), "strongroom-tenants-bench-"));
-  // The proxies take the ports of the gRPC listeners.
-  const config = { grpc_listener: [] };
-  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: NODES, basePort: port, config });
+  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: NODES, basePort: port });
   const pidOf = (node: number): number | undefined => cluster.nodes[node]?.pid;
   const network = await ProxyNetwork.open({ nodes: NODES, basePort: port }, pidOf, new SeededRandom(1));
   try {
@@ -87,15 +85,6 @@ export async function tenantsBench(args: readonly string[]): Promise<void> {
   } finally {
     await cluster.close();
     await network.close();
-  }
-}
-
-/** Makes each node listen on its own cluster port, and announce its proxy to the others. */
-function announceProxies(cluster: LocalCluster, network: ProxyNetwork): void {
-  for (const { index, configFile, clusterAddress } of cluster.nodes) {
-    const config = JSON.parse(readFileSync(configFile, "utf8")) as { readonly listener: readonly { tcp: object }[] };
-    const listener = config.listener.map(({ tcp }) => ({ tcp: { ...tcp, cluster_address: clusterAddress } }));
-    writeFileSync(configFile, JSON.stringify({ ...config, listener, cluster_addr: network.clusterAddress(index) }));
   }
 }
 

@@ -25,8 +25,8 @@ export interface Ports {
   readonly proxy: number;
 }
 
-/** The ports of a node. In a sandbox all are free. */
+/** The ports of a node; the third is left to gRPC. In a sandbox all are free. */
 export function portsOf(basePort: number, node: number): Ports {
   const first = basePort + 10 * node;
-  return { api: first, cluster: first + 1, proxy: first + 2 };
+  return { api: first, cluster: first + 1, proxy: first + 3 };
 }

@@ -32,6 +32,8 @@ export class ProxyNetwork implements Network {
   readonly #servers: Server[] = [];
   readonly #links = new Set<Link>();
   readonly #directions = new Map<string, Direction>();
+  #commonDelayMs = 0;
+  #delayed = { chunks: 0, totalMs: 0 };
 
   private constructor(ports: readonly Ports[], pidOf: (node: number) => number | undefined, random: SeededRandom) {
     this.#ports = ports;
@@ -80,7 +82,21 @@ export class ProxyNetwork implements Network {
     this.#direction(from, to).delayMs = delayMs;
   }
 
+  /** Delays every connection in both directions, also one whose dialler is unknown. */
+  delayAll(delayMs: number): void {
+    this.#commonDelayMs = delayMs;
+    for (const direction of this.#directions.values()) direction.delayMs = delayMs;
+  }
+
+  /** The mean time for which data was really held since the last call. Timers have a resolution of 1 ms. */
+  takeMeanDelayMs(): number {
+    const { chunks, totalMs } = this.#delayed;
+    this.#delayed = { chunks: 0, totalMs: 0 };
+    return totalMs / chunks;
+  }
+
   heal(): void {
+    this.#commonDelayMs = 0;
     this.#directions.clear();
     for (const link of this.#links) {
       if (link.holed) this.#end(link);
@@ -98,7 +114,7 @@ export class ProxyNetwork implements Network {
     const key = `${from} ${to}`;
     let direction = this.#directions.get(key);
     if (direction === undefined) {
-      direction = { mode: "open", delayMs: 0 };
+      direction = { mode: "open", delayMs: this.#commonDelayMs };
       this.#directions.set(key, direction);
     }
     return direction;
@@ -140,11 +156,14 @@ export class ProxyNetwork implements Network {
 
   #pass(link: Link, source: Socket, sink: Socket, direction: () => Direction): void {
     // Keeps the order, also for data in flight when a delay ended.
-    const late: { readonly chunk: Buffer; readonly dueMs: number }[] = [];
+    const late: { readonly chunk: Buffer; readonly sinceMs: number; readonly dueMs: number }[] = [];
     const deliver = (): void => {
       while (late[0] !== undefined && late[0].dueMs <= performance.now() + 1) {
-        const next = late.shift();
-        if (next !== undefined && sink.writable) sink.write(next.chunk);
+        const { chunk, sinceMs } = late[0];
+        late.shift();
+        this.#delayed.chunks += 1;
+        this.#delayed.totalMs += performance.now() - sinceMs;
+        if (sink.writable) sink.write(chunk);
       }
       if (late[0] !== undefined) setTimeout(deliver, late[0].dueMs - performance.now());
     };
@@ -155,7 +174,8 @@ export class ProxyNetwork implements Network {
         return;
       }
       if (delayMs > 0 || late.length > 0) {
-        late.push({ chunk, dueMs: performance.now() + delayMs });
+        const sinceMs = performance.now();
+        late.push({ chunk, sinceMs, dueMs: sinceMs + delayMs });
         if (late.length === 1) setTimeout(deliver, delayMs);
       } else if (!sink.write(chunk)) {
         source.pause();
