@@ -8,7 +8,9 @@ import { backupBench } from "./backup.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
+import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
+import { fleetBench } from "./fleet.ts";
 import { identityBench } from "./identity.ts";
 import { kubernetesBench } from "./kubernetes.ts";
 import { leaksBench } from "./leaks.ts";
@@ -22,6 +24,7 @@ import { parsersBench } from "./parsers.ts";
 import { pkiBench } from "./pki.ts";
 import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
+import { soakBench } from "./soak.ts";
 import { tenantsBench } from "./tenants.ts";
 import { transitBench } from "./transit.ts";
 import { vaultBench } from "./vault.ts";
@@ -34,6 +37,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,
+  distance: distanceBench,
   audit: auditBench,
   "audit-search": auditSearchBench,
   "audit-signing": auditSigningBench,
@@ -46,10 +50,12 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   namespaces: namespacesBench,
   "one-core": oneCoreBench,
   failover: failoverBench,
+  fleet: fleetBench,
   parsers: parsersBench,
   pki: pkiBench,
   policy: policyBench,
   raft: raftBench,
+  soak: soakBench,
   tenants: tenantsBench,
   transit: transitBench,
   vault: vaultBench,

@@ -1,0 +1,46 @@
+/**
+ * Loaded into every thread of a server by `group-commit-switch.ts`. In the thread that leads, it opens a Unix socket that
+ * turns the wait of group commit on and off, and responds with the counts since the previous message.
+ */
+import { createServer } from "node:net";
+import { join } from "node:path";
+import type { GroupCounts } from "./group-commit-switch.ts";
+
+interface GroupCommit {
+  readonly deadlineMs: number | undefined;
+  waits(this: GroupCommit, nowMs: number): boolean;
+  taken(this: GroupCommit, nowMs: number): void;
+}
+
+const directory = new URL(import.meta.url).searchParams.get("directory") ?? "";
+// The package does not export the class.
+const source = new URL("./replica/group-commit.ts", import.meta.resolve("@strongroom/cluster"));
+const { prototype } = ((await import(source.href)) as { GroupCommit: { prototype: GroupCommit } }).GroupCommit;
+const { waits, taken } = { waits: prototype.waits, taken: prototype.taken };
+
+let enabled = true;
+let counts = { groups: 0, waited: 0 } satisfies GroupCounts;
+let listening = false;
+
+prototype.waits = function (nowMs) {
+  return enabled && waits.call(this, nowMs);
+};
+
+prototype.taken = function (nowMs) {
+  if (!listening) listen();
+  counts.groups += 1;
+  if (this.deadlineMs !== undefined) counts.waited += 1;
+  taken.call(this, nowMs);
+};
+
+function listen(): void {
+  listening = true;
+  const listener = createServer((socket) => {
+    socket.once("data", (message) => {
+      enabled = message.toString() === "on";
+      socket.end(JSON.stringify(counts));
+      counts = { groups: 0, waited: 0 };
+    });
+  });
+  listener.listen(join(directory, `${process.pid}.socket`)).unref();
+}

@@ -1,0 +1,52 @@
+/** A process with many instances of the client library, each with its own token and connection, that watch one secret. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { StrongroomClient } from "@strongroom/client";
+import { inParallel } from "../in-parallel.ts";
+import { type Command, type Report, SECRET, sharedClockMs } from "./watchers.ts";
+
+const POLL_MS = 50;
+
+/** The times at which the clients saw each version. */
+const seenMs = new Map<number, number[]>();
+const faults: Record<string, number> = {};
+
+process.on("message", (command: Command) => void obey(command).then((report) => process.send?.(report)));
+process.on("disconnect", () => process.exit());
+
+async function obey(command: Command): Promise<Report> {
+  if (command.type === "connect") {
+    const { tokens, addresses, caCert } = command;
+    await inParallel(tokens.length, async (index) => {
+      const client = await StrongroomClient.connect({ addresses, caCert, token: tokens[index] });
+      await new Promise<void>((connected) => void watch(client, connected));
+    });
+    return { seenMs: [], faults };
+  }
+  const { version, clients, untilMs } = command;
+  while ((seenMs.get(version)?.length ?? 0) < clients && sharedClockMs() < untilMs) await sleep(POLL_MS);
+  return { seenMs: seenMs.get(version) ?? [], faults };
+}
+
+/** Calls `connected` at the first message, or if the watch fails before that. */
+async function watch(client: StrongroomClient, connected: () => void): Promise<void> {
+  let version = 0;
+  try {
+    for await (const event of client.kv("secret").watch(SECRET)) {
+      connected();
+      if (event.type === "resync") count("resync");
+      if (event.type !== "put") continue;
+      if (event.version !== version + 1) count(event.version > version ? "skipped change" : "repeated change");
+      if (event.version <= version) continue;
+      version = event.version;
+      if (!seenMs.has(version)) seenMs.set(version, []);
+      seenMs.get(version)?.push(sharedClockMs());
+    }
+  } catch (error) {
+    count(`watch ended: ${String(error)}`);
+    connected();
+  }
+}
+
+function count(fault: string): void {
+  faults[fault] = (faults[fault] ?? 0) + 1;
+}
