@@ -97,11 +97,7 @@ async function measureSize(nodes: number, delaysMs: readonly number[], options: 
     const clusters = await Promise.all(starting);
     const [strongroom] = clusters;
     for (const cluster of clusters) await cluster.fill();
-    await strongroom.run({
-      writesPerSecond: groupRate / 2,
-      readsPerSecond: groupRate / 2,
-      seconds: options["warm-up"],
-    });
+    await strongroom.warmUp(options["warm-up"]);
     const groupLoad = { writesPerSecond: groupRate, readsPerSecond: 0, seconds: options["group-seconds"] };
     const settings: Setting[] = [];
     for (const delayMs of delaysMs) {

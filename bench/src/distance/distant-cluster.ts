@@ -1,4 +1,5 @@
 /** A cluster of Strongroom or OpenBao whose nodes reach each other through delaying proxies, and the load on it. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { HttpsPool } from "../https-pool.ts";
 import { inParallel } from "../in-parallel.ts";
@@ -30,6 +31,7 @@ export interface Probe {
 const KEYS = 1000;
 const BODY = JSON.stringify({ data: { value: "v".repeat(480) } });
 const PROBES = 8;
+const ELECTION_MS = 20_000;
 /** The beginning of a load opens connections, and is not measured. */
 const LEAD_IN_SECONDS = 0.5;
 
@@ -68,10 +70,25 @@ export class DistantCluster {
     await inParallel(KEYS, (key) => this.#pool.send(target, `secret/data/bench/${key}`, BODY));
   }
 
+  /** Sends as much as the cluster accepts. A fixed rate would overload code that is not compiled yet. */
+  async warmUp(seconds: number): Promise<void> {
+    const { targets } = this.#subject;
+    const endMs = performance.now() + seconds * 1000;
+    while (performance.now() < endMs) {
+      await inParallel(KEYS, async (key) => {
+        const target = String(targets[this.#random.below(targets.length)]);
+        // Failures count only in the measured rounds.
+        await this.#pool.send(target, `secret/data/bench/${key}`, key % 3 === 0 ? undefined : BODY).catch(() => "");
+      });
+    }
+  }
+
   async leader(): Promise<{ readonly target: string; readonly pid: number }> {
-    for (const [node, target] of this.#subject.targets.entries()) {
-      const { is_self: leads } = JSON.parse(await this.#pool.send(target, "sys/leader")) as { is_self?: boolean };
-      if (leads === true) return { target, pid: Number(this.#subject.pids()[node]) };
+    for (const endMs = performance.now() + ELECTION_MS; performance.now() < endMs; await sleep(100)) {
+      for (const [node, target] of this.#subject.targets.entries()) {
+        const { is_self: leads } = JSON.parse(await this.#pool.send(target, "sys/leader")) as { is_self?: boolean };
+        if (leads === true) return { target, pid: Number(this.#subject.pids()[node]) };
+      }
     }
     throw new Error(`${this.name} has no leader`);
   }
