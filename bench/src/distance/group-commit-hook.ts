@@ -1,9 +1,10 @@
 /**
- * Loaded into every thread of a server by `group-commit-switch.ts`. In the thread that leads, it opens a Unix socket that
+ * Loaded into every thread of a server by `group-commit-switch.ts`. In the replica thread, it opens a Unix socket that
  * turns the wait of group commit on and off, and responds with the counts since the previous message.
  */
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { threadName } from "node:worker_threads";
 import type { GroupCounts } from "./group-commit-switch.ts";
 
 interface GroupCommit {
@@ -20,21 +21,18 @@ const { waits, taken } = { waits: prototype.waits, taken: prototype.taken };
 
 let enabled = true;
 let counts = { groups: 0, waited: 0 } satisfies GroupCounts;
-let listening = false;
 
 prototype.waits = function (nowMs) {
   return enabled && waits.call(this, nowMs);
 };
 
 prototype.taken = function (nowMs) {
-  if (!listening) listen();
   counts.groups += 1;
   if (this.deadlineMs !== undefined) counts.waited += 1;
   taken.call(this, nowMs);
 };
 
-function listen(): void {
-  listening = true;
+if (threadName?.startsWith("replica")) {
   const listener = createServer((socket) => {
     socket.once("data", (message) => {
       enabled = message.toString() === "on";

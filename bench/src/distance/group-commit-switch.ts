@@ -30,7 +30,7 @@ export class GroupCommitSwitch {
     writeFileSync(this.launcher, `process.env.NODE_OPTIONS = ${options};\nawait import(${JSON.stringify(command)});\n`);
   }
 
-  /** Returns the counts since the previous call. Rejects unless the process has appended as a leader. */
+  /** Returns the counts since the previous call. */
   async set(leaderPid: number, wait: "on" | "off"): Promise<GroupCounts> {
     const socket = connect(join(this.#directory, `${leaderPid}.socket`));
     socket.write(wait);
