@@ -68,7 +68,8 @@ export function checkHistory<State, Input, Output>(
     state = before;
     if (call.end !== undefined) owed++;
     unlift(call);
-    entry = call.next;
+    // A read that fits can come first in any order that fits, so no other call needs a try in its place.
+    entry = model.isRead?.((operations[call.id] as Operation<Input, Output>).input) === true ? call.end : call.next;
   }
   return { verdict: "linearizable", steps, fitted: [], stuck: [] };
 }

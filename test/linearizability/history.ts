@@ -24,6 +24,8 @@ export interface Model<State, Input, Output> {
   step(state: State, input: Input, output: Output | undefined): State | undefined;
   /** Equal for equal states only. */
   keyOf(state: State): string;
+  /** True if the operation changes no state. It spares the search the orders of concurrent reads. */
+  isRead?(input: Input): boolean;
   describe(input: Input, output: Output | undefined): string;
 }
 

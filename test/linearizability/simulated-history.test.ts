@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Choices } from "../simulation/choices.ts";
 import { ReplicaSimulation } from "../simulation/replica-simulation.ts";
@@ -35,5 +36,30 @@ describe("simulated replicas", () => {
     expect(older).toBeDefined();
     const stale = history.map((operation) => (operation === last ? { ...last, output: older?.output } : operation));
     expect(checkHistory(sharedRow, stale).verdict).toBe("illegal");
+  });
+});
+
+describe("the search", () => {
+  it("gives the same verdict whether or not it knows which operations are reads", () => {
+    const operation = fc.record({
+      callAt: fc.nat(8),
+      length: fc.nat(6),
+      writes: fc.boolean(),
+      value: fc.constantFrom("a", "b"),
+    });
+    fc.assert(
+      fc.property(fc.array(operation, { maxLength: 8 }), (drawn) => {
+        const history = drawn.map(({ callAt, length, writes, value }, client) => ({
+          client: String(client),
+          callAt,
+          returnAt: callAt + length,
+          input: { key: "r", written: writes ? value : undefined },
+          output: { value },
+        }));
+        const plain = { ...sharedRow, isRead: () => false };
+        expect(checkHistory(sharedRow, history).verdict).toBe(checkHistory(plain, history).verdict);
+      }),
+      { numRuns: 1000 },
+    );
   });
 });

@@ -28,6 +28,7 @@ export const sharedRow: Model<string | undefined | null, SharedRowInput, SharedR
     return output === undefined || (output.value ?? null) === state ? state : undefined;
   },
   keyOf: (state) => state ?? "",
+  isRead: ({ written }) => written === undefined,
   describe: ({ key, written }, output) =>
     written === undefined ? `read ${key} -> ${output?.value ?? "none"}` : `write ${key} ${written}`,
 };
