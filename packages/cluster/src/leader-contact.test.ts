@@ -1,4 +1,5 @@
 /** What a node does and reports while no leader responds to it, or its leader cannot reach it. */
+import { setImmediate } from "node:timers/promises";
 import { toNodeId } from "@strongroom/raft";
 import { type Logger, silentLogger, utf8 } from "@strongroom/runtime";
 import { type CommandDraft, KEY_KIND, makeKey } from "@strongroom/storage";
@@ -56,6 +57,8 @@ describe("a disconnected node", () => {
     expect(await codeOf(write(third))).toBe("ok");
     cluster.network.heal();
     await cluster.until(() => follower.shell.status().contact === "ok");
+    // The worker hears of it in the next turn.
+    await setImmediate();
     expect([await codeOf(read(follower)), await codeOf(write(follower))]).toEqual(["ok", "ok"]);
     expect(lines.filter((line) => line.includes("cannot reach a leader"))).toHaveLength(1);
     expect(lines.filter((line) => line.includes("has a leader again"))).toHaveLength(1);
