@@ -3,6 +3,7 @@
 export type { DescMessage, DescMethod, DescService, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 export { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 export { timestampDate, timestampFromMs } from "@bufbuild/protobuf/wkt";
+export { BATCH_CALLS_MAX, BATCH_REQUEST_BYTES } from "./batch-limits.ts";
 export { Health, HealthCheckResponse_ServingStatus as ServingStatus } from "./gen/grpc/health/v1/health_pb.ts";
 export { ServerReflection } from "./gen/grpc/reflection/v1/reflection_pb.ts";
 export type {
@@ -20,6 +21,15 @@ export {
   JoinResponseSchema,
   MemberSchema,
 } from "./gen/strongroom/cluster/v1/control_pb.ts";
+export {
+  type BatchedCall,
+  type BatchedResult,
+  BatchService,
+  type RunRequest,
+  RunRequestSchema,
+  type RunResponse,
+  RunResponseSchema,
+} from "./gen/strongroom/v1/batch_pb.ts";
 export {
   type DatabaseCredentials,
   DatabaseCredentialsSchema,
@@ -98,5 +108,5 @@ export {
   WatchResponseSchema,
   WatchService,
 } from "./gen/strongroom/v1/watch_pb.ts";
-export { GrpcClient, methodDefinition, serviceDefinition } from "./grpc.ts";
+export { GrpcClient, methodDefinition, methodName, serviceDefinition } from "./grpc.ts";
 export { reflect } from "./reflection.ts";

@@ -18,7 +18,7 @@ export interface Call {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   /** gRPC method, which the audit records for a call that the listener refuses. */
-  readonly method: string;
+  method: string;
   /** True once the core has received the request; from then on the core records it. */
   forwarded: boolean;
 }
@@ -76,10 +76,10 @@ export class CoreCaller {
     call.remoteAddress = client.address;
   }
 
-  /** Converts gRPC's deadline, which is a wall time or infinity. */
-  deadlineFrom(deadline: Date | number): number {
+  /** Converts gRPC's deadline, which is a wall time or infinity. `timeoutMs` can shorten it. */
+  deadlineFrom(deadline: Date | number, timeoutMs: number = Number.POSITIVE_INFINITY): number {
     const { clock } = this.#parts;
-    const leftMs = Math.max(0, Number(deadline) - clock.wallMs());
+    const leftMs = Math.max(0, Math.min(timeoutMs, Number(deadline) - clock.wallMs()));
     const usableMs = leftMs - Math.min(MARGIN_MS_MAX, leftMs * MARGIN_SHARE);
     return clock.monotonicMs() + Math.min(usableMs, this.#maxDurationMs);
   }

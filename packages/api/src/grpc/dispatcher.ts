@@ -10,20 +10,29 @@ import {
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
 import {
+  BATCH_REQUEST_BYTES,
+  type BatchedCall,
+  BatchService,
   create,
   type DescMessage,
   type DescMethod,
   type DescService,
+  fromBinary,
   type MessageInitShape,
   type MessageShape,
   methodDefinition,
+  methodName,
+  toBinary,
 } from "@strongroom/proto";
-import { asError, type Logger, present } from "@strongroom/runtime";
+import { asError, type Logger, present, type Timers } from "@strongroom/runtime";
+import { type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
+import { GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import type { CountResponse } from "../response-metrics.ts";
+import { type BatchGrpcCall, type BatchResult, BatchStream } from "./batch-stream.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
-import { GrpcRefusal } from "./errors.ts";
-import { type RefusalStatus, refusalStatus, requestIdMetadata } from "./refusal.ts";
+import { CANCELLED, GrpcRefusal } from "./errors.ts";
+import { CODE_METADATA, type RefusalStatus, refusalStatus, requestIdMetadata } from "./refusal.ts";
 
 /** One handler for each method of a service, under the method's name in lower camel case. */
 export type Handlers<Service extends DescService> = {
@@ -44,20 +53,31 @@ type Run<Result> = (request: unknown, call: Call) => Result;
 type UnaryCall = ServerUnaryCall<unknown, unknown>;
 type StreamCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;
 
+export interface DispatcherParts {
+  readonly bodies: BodyMemory;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** Leaves room in the longest message for the other fields of a result. */
+const BATCHED_RESPONSE_BYTES = GRPC_RESPONSE_BYTES - 64 * 1024;
+
 export class Dispatcher {
   /** The registered services. */
   readonly services: DescService[] = [];
   readonly #server: Server;
   readonly #core: CoreCaller;
-  readonly #logger: Logger;
+  readonly #parts: DispatcherParts;
   readonly #count: CountResponse;
   /** For each open stream, the function that ends it. */
   readonly #streams = new Set<() => void>();
+  /** The methods that a batch can call, by their full names. */
+  readonly #unaryMethods = new Map<string, { readonly method: DescMethod; readonly run: Run<Promise<Response>> }>();
 
-  constructor(server: Server, core: CoreCaller, logger: Logger, count: CountResponse) {
+  constructor(server: Server, core: CoreCaller, parts: DispatcherParts, count: CountResponse) {
     this.#server = server;
     this.#core = core;
-    this.#logger = logger;
+    this.#parts = parts;
     this.#count = count;
   }
 
@@ -74,10 +94,27 @@ export class Dispatcher {
         { method: { ...methodDefinition(method), path: `/${name}/${method.name}` } },
         { method: this.#handler(method, run.bind(handlers)) },
       );
+      if (method.methodKind === "unary")
+        this.#unaryMethods.set(methodName(method), { method, run: run.bind(handlers) });
     }
   }
 
-  /** Ends all streams with the error `closing`. They would otherwise delay a shutdown for its whole grace period. */
+  /** Registers `BatchService`, whose calls go to the unary methods of the other services. */
+  addBatches(): void {
+    this.services.push(BatchService);
+    const definition = methodDefinition(BatchService.method.run);
+    // `limitMessages` sees a message before it is decompressed.
+    const requestDeserialize = (bytes: Buffer): unknown => {
+      if (bytes.length > BATCH_REQUEST_BYTES) throw new RangeError(`a message may have ${BATCH_REQUEST_BYTES} bytes`);
+      return definition.requestDeserialize(bytes);
+    };
+    this.#server.addService(
+      { run: { ...definition, requestDeserialize } },
+      { run: (grpcCall: BatchGrpcCall) => this.#batch(grpcCall) },
+    );
+  }
+
+  /** Ends all streams, batches after their running calls. They would otherwise delay a shutdown for its whole grace period. */
   endStreams(): void {
     for (const end of this.#streams) end();
   }
@@ -113,7 +150,7 @@ export class Dispatcher {
       if (signal.aborted) return;
       abort.abort();
       const closing = new GrpcRefusal("closing", "this listener is closing: connect again, or to another node");
-      grpcCall.emit("error", refusalStatus(closing, call.id, this.#logger));
+      grpcCall.emit("error", refusalStatus(closing, call.id, this.#parts.logger));
     };
     this.#streams.add(end);
     try {
@@ -133,14 +170,55 @@ export class Dispatcher {
     }
   }
 
+  #batch(grpcCall: BatchGrpcCall): void {
+    const stream = this.#callOf(grpcCall, new AbortController());
+    const refuse = (thrown: unknown): void =>
+      void this.#refusal(stream, thrown).then((refusal) => grpcCall.emit("error", refusal));
+    try {
+      this.#core.identifyClient(stream);
+    } catch (thrown) {
+      refuse(thrown);
+      return;
+    }
+    const streamDeadline = Number(grpcCall.getDeadline());
+    const run = (batched: BatchedCall, signal: AbortSignal): Promise<BatchResult> => {
+      const deadlineMs = this.#core.deadlineFrom(streamDeadline, batched.timeoutMs || undefined);
+      return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal });
+    };
+    const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, run, refuse });
+    const end = (): void => batch.close();
+    this.#streams.add(end);
+    grpcCall.once("close", () => this.#streams.delete(end));
+    batch.start();
+  }
+
+  async #batched({ id, method: name, request }: BatchedCall, call: Call): Promise<BatchResult> {
+    const hold = this.#parts.bodies.hold();
+    try {
+      const { method, run } = this.#unaryMethods.get(name) ?? badBatch("the call names no unary method");
+      call.method = name;
+      if (!hold.take(request.length)) throw bodiesFull();
+      const response = toBinary(method.output, create(method.output, await run(parse(method, request), call)));
+      if (response.length > BATCHED_RESPONSE_BYTES) badBatch("the response is too long for a message");
+      this.#count("OK");
+      return { id, response, requestId: call.id };
+    } catch (thrown) {
+      const { code, details, metadata } = await this.#refusal(call, thrown);
+      const error = { code: String(metadata.get(CODE_METADATA)[0]), message: details, status: code };
+      return { id, error, requestId: call.id };
+    } finally {
+      hold.release();
+    }
+  }
+
   async #refusal(call: Call, thrown: unknown): Promise<RefusalStatus> {
-    const refusal = refusalStatus(asError(await this.#core.refused(call, thrown)), call.id, this.#logger);
+    const refusal = refusalStatus(asError(await this.#core.refused(call, thrown)), call.id, this.#parts.logger);
     this.#count(status[refusal.code]);
     return refusal;
   }
 
   #callOf(grpcCall: UnaryCall | StreamCall, abort: AbortController): Call {
-    (grpcCall as EventEmitter).once("cancelled", () => abort.abort());
+    (grpcCall as EventEmitter).once("cancelled", () => abort.abort(CANCELLED));
     return {
       id: this.#core.newId(),
       metadata: grpcCall.metadata,
@@ -152,6 +230,18 @@ export class Dispatcher {
       signal: abort.signal,
     };
   }
+}
+
+function parse({ input }: DescMethod, request: Uint8Array): unknown {
+  try {
+    return fromBinary(input, request);
+  } catch {
+    return badBatch(`the call's request is not a ${input.typeName}`);
+  }
+}
+
+function badBatch(message: string): never {
+  throw new GrpcRefusal("bad_batch", message);
 }
 
 /** Removes the port from `1.2.3.4:5` and `::1:5`. */

@@ -11,10 +11,12 @@ import {
   type ServerInterceptor,
 } from "@grpc/grpc-js";
 import { type Core, randomUuid } from "@strongroom/core";
+import { BATCH_REQUEST_BYTES, BatchService, methodName } from "@strongroom/proto";
 import { asError, type Cancel, type Clock, type Entropy, type Logger, type Timers } from "@strongroom/runtime";
 import { type BodyHold, type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { SMALL_BODY_BYTES } from "../http/limits.ts";
 import { tokenOf, uncheckedTokenOf } from "./call-metadata.ts";
+import { GrpcRefusal } from "./errors.ts";
 import { refusalStatus } from "./refusal.ts";
 
 export interface MessageLimitParts {
@@ -32,6 +34,7 @@ const STALL_MS = 10_000;
 const LINGER_MS = 500;
 /** A flag and the length of the message (gRPC over HTTP/2, Length-Prefixed-Message). */
 const PREFIX_BYTES = 5;
+const BATCH_METHOD = methodName(BatchService.method.run);
 
 export function limitMessages(parts: MessageLimitParts, maxDurationMs: number): ServerInterceptor {
   return ({ path, requestStream }, call) =>
@@ -39,9 +42,10 @@ export function limitMessages(parts: MessageLimitParts, maxDurationMs: number): 
       start: (next) =>
         next({
           onReceiveMetadata: (metadata, forward) => {
-            const watch = new MessageWatch(parts, { call, method: path.replace(/^\//, ""), metadata, maxDurationMs });
+            const method = path.replace(/^\//, "");
+            const watch = new MessageWatch(parts, { call, method, metadata, maxDurationMs });
             watch.start();
-            if (requestStream) watch.limitDuration();
+            if (requestStream && method !== BATCH_METHOD) watch.limitDuration();
             forward(metadata);
           },
         }),
@@ -84,7 +88,9 @@ class MessageWatch {
   }
 
   start(): void {
-    this.#stream.on("data", (chunk: Buffer) => this.#add(chunk));
+    this.#stream.on("data", (chunk: Buffer) =>
+      this.#method === BATCH_METHOD ? this.#addOfBatch(chunk) : this.#add(chunk),
+    );
     this.#stream.once("close", () => {
       this.#cancelWatch?.();
       this.#cancelClose?.();
@@ -110,6 +116,32 @@ class MessageWatch {
       // Only reflection takes several messages, and it needs no token.
       this.#stream.destroy();
     }
+  }
+
+  /** Limits each message of a batch alone. Its bytes count here until it is complete, and then for its calls. */
+  #addOfBatch(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length && !this.#refused; ) {
+      const piece = chunk.subarray(
+        at,
+        at + (this.#received < PREFIX_BYTES ? PREFIX_BYTES : this.#expected) - this.#received,
+      );
+      at += piece.length;
+      if (this.#received < PREFIX_BYTES) this.#readPrefix(piece);
+      this.#received += piece.length;
+      if (this.#messageBytes > BATCH_REQUEST_BYTES) {
+        void this.#refuse(new GrpcRefusal("bad_batch", `a message may have ${BATCH_REQUEST_BYTES} bytes`));
+      } else if (this.#received === this.#expected) this.#nextMessage();
+      else if (!this.#hold.take(piece.length)) void this.#refuse(bodiesFull());
+    }
+    if (this.#received > 0 && this.#cancelWatch === undefined) this.#watch();
+  }
+
+  #nextMessage(): void {
+    this.#hold.release();
+    this.#cancelWatch?.();
+    this.#cancelWatch = undefined;
+    this.#received = 0;
+    this.#messageBytes = 0;
   }
 
   /** Reads the prefix, which may arrive in pieces. */

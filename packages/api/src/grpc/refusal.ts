@@ -5,7 +5,7 @@ import { wireStatus } from "../status.ts";
 import { GrpcRefusal } from "./errors.ts";
 
 /** Trailing metadata with the error's stable code. */
-const CODE_METADATA = "strongroom-code";
+export const CODE_METADATA = "strongroom-code";
 /** Trailing metadata with the request id, under which the audit records the call. */
 const REQUEST_ID_METADATA = "strongroom-request-id";
 

@@ -93,7 +93,7 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
     peers,
     options.forwardedFor && new ForwardedFor(options.forwardedFor),
   );
-  const dispatcher = new Dispatcher(grpc, core, parts.logger, responseCounter("grpc", parts.metrics));
+  const dispatcher = new Dispatcher(grpc, core, parts, responseCounter("grpc", parts.metrics));
   addServices(dispatcher, core, parts);
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const server = createListener(options, (socket) => injector.injectConnection(socket));

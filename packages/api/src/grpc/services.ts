@@ -34,6 +34,7 @@ export function addServices(dispatcher: Dispatcher, core: CoreCaller, parts: Cer
   dispatcher.add(TokenService, tokenHandlers(core));
   dispatcher.add(WatchService, watchHandlers(core));
   dispatcher.add(SysService, new SysHandlers(core, parts));
+  dispatcher.addBatches();
   dispatcher.add(Health, healthHandlers(core, dispatcher.services, parts.timers));
 
   const reflection: Handlers<typeof ServerReflection> = {
