@@ -55,6 +55,12 @@ async function failureOf(call: Promise<unknown>): Promise<CallError> {
 }
 
 describe("a call", () => {
+  it("is sent once to a server that has no batches, however busy the client is", async () => {
+    const { nodes, kv } = await start(1, { retry: { maxTries: 1 } });
+    for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 20 }, () => kv.put("a", {})));
+    expect(nodes[0].puts).toHaveLength(100);
+  });
+
   it.each([200, 404])("fails for a web page with status %i, naming its address and content type", async (code) => {
     const web = createServer((_request, response) => {
       response.writeHead(code, { "content-type": "text/html" }).end("<!doctype html><title>Vault</title>");
@@ -113,6 +119,19 @@ describe("a call", () => {
 });
 
 describe("a repeated call", () => {
+  it("goes to any of the other nodes, so that the clients of a failed node spread", async () => {
+    const { nodes } = await start(3);
+    nodes[0].script = [refuse(status.UNAVAILABLE, "unavailable")];
+    const addresses = nodes.map(({ address }) => address);
+    for (const second of [0, 1]) {
+      const draws = [0, second];
+      const parts = { environment: {}, random: { below: () => draws.shift() ?? 0 } };
+      await using client = await StrongroomClient.connect({ addresses, insecure: true, token: "t" }, parts);
+      await client.kv("secret").get("a");
+    }
+    expect(nodes.map(({ tokens }) => tokens.length)).toEqual([2, 1, 1]);
+  });
+
   it.each([
     [status.UNAVAILABLE, "unavailable"],
     [status.UNAVAILABLE, "sealed"],

@@ -30,12 +30,15 @@ export async function openServices(options: ConnectOptions, given: Partial<Clien
   const { auth, signal, onError = (error) => process.emitWarning(error) } = options;
   const settings = settingsFrom(options, given.environment ?? process.env);
   const trust = await trustFrom(settings, timers, signal);
-  const channels = settings.addresses.map((address) => new Channel(address, trust, settings.identity));
+  const backgroundTimers = given.timers ?? nodeBackgroundTimers;
+  const channels = settings.addresses.map(
+    (address) => new Channel(address, trust, settings.identity, { clock, timers, backgroundTimers }),
+  );
   const caller = new Caller({ ...settings, channels }, { clock, timers, random });
   const session = new Session(caller, auth ?? settings.token, {
     clock,
     timers,
-    backgroundTimers: given.timers ?? nodeBackgroundTimers,
+    backgroundTimers,
     random,
     entropy,
     deadlineMs: settings.deadlineMs,

@@ -20,6 +20,7 @@ export class Caller {
   readonly #failover: Failover<Channel>;
   readonly #namespace: string | undefined;
   readonly #parts: CallerParts;
+  #shared: { readonly token: Sender["token"]; readonly metadata: Metadata } | undefined;
 
   constructor(options: CallerOptions, parts: CallerParts) {
     this.#failover = new Failover({ ...options, readFailure }, parts);
@@ -34,11 +35,11 @@ export class Caller {
     kind: CallKind & Sender,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
-    const { clock } = this.#parts;
     const { signal } = options;
-    const metadata = this.#metadata(kind);
+    const batchable = kind.token !== undefined && kind.nodeLocal !== true;
+    const metadata = batchable ? this.#sharedMetadata(kind) : this.#metadata(kind);
     return this.#failover.call(
-      (channel, tryMs) => channel.unary(method, request, { metadata, deadlineWallMs: clock.wallMs() + tryMs, signal }),
+      (channel, timeoutMs) => channel.unary(method, request, { metadata, batchable, timeoutMs, signal }),
       kind,
       options,
     );
@@ -60,6 +61,13 @@ export class Caller {
   /** Running calls fail. Idempotent. */
   close(): void {
     this.#failover.close();
+  }
+
+  /** Returns the same object as long as the token stays the same. */
+  #sharedMetadata({ token }: Sender): Metadata {
+    if (this.#shared === undefined || this.#shared.token !== token)
+      this.#shared = { token, metadata: this.#metadata({ token }) };
+    return this.#shared.metadata;
   }
 
   #metadata({ token, nodeLocal }: Sender): Metadata {

@@ -1,26 +1,37 @@
 /** One node's gRPC listener. grpc-js connects when the first call is made and again whenever the connection was lost. */
 import type { EventEmitter } from "node:events";
-import { type CallOptions, type ClientOptions, Metadata, status } from "@grpc/grpc-js";
+import { type CallOptions, type ClientOptions, connectivityState, type Metadata, status } from "@grpc/grpc-js";
 import {
   create,
   type DescMessage,
   type DescMethod,
+  fromBinary,
   GrpcClient,
   type MessageInitShape,
   type MessageShape,
   methodDefinition,
+  methodName,
+  toBinary,
 } from "@strongroom/proto";
-import { asError, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runtime";
 import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
-import { channelSecurity, type Trust } from "./credentials.ts";
+import { Batcher } from "./batcher.ts";
+import { type ChannelSecurity, channelSecurity, type Trust } from "./credentials.ts";
 import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
 import { onAbort } from "./signals.ts";
+import { tryError } from "./try-error.ts";
 
 /** The largest message that a server accepts. A list of names may be longer. */
 const MAX_SENT_BYTES = 4 * 1024 * 1024;
 const MAX_RECEIVED_BYTES = 64 * 1024 * 1024;
+/** A longer request is a call of its own, so that it delays no others. */
+const BATCHED_BYTES_MAX = 16 * 1024;
+/** Timers and `BatchService` cannot express a longer time limit. */
+const BATCHED_MS_MAX = 2 ** 31 - 1;
+/** The time without a call after which an unreachable node is no longer dialled. */
+const UNUSED_MS = 2000;
 
 const OPTIONS: ClientOptions = {
   // `Caller` retries on other nodes with one idempotency key.
@@ -54,35 +65,71 @@ export type StreamMethod<I extends DescMessage, O extends DescMessage> = DescMet
 
 export interface Try {
   readonly metadata: Metadata;
-  /** Milliseconds since 1970. */
-  readonly deadlineWallMs: number;
+  /** True if the call may share a stream with others that have the same `metadata` object. */
+  readonly batchable: boolean;
+  readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+}
+
+export interface ChannelParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Timers that do not keep the process running. */
+  readonly backgroundTimers: Pick<Timers, "after">;
+}
+
+interface Connection {
+  readonly client: GrpcClient;
+  readonly batcher: Batcher;
 }
 
 export class Channel {
   readonly address: string;
-  readonly #client: GrpcClient;
+  readonly #security: ChannelSecurity;
+  readonly #parts: ChannelParts;
+  #connection: Connection | undefined;
+  #cancelDrop: Cancel | undefined;
+  #closed = false;
 
-  constructor(address: TargetAddress, trust: Trust, identity: Settings["identity"]) {
+  constructor(address: TargetAddress, trust: Trust, identity: Settings["identity"], parts: ChannelParts) {
     this.address = formatAddress(address);
-    const { credentials, options } = channelSecurity(trust, address, identity);
-    this.#client = new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
+    this.#security = channelSecurity(trust, address, identity);
+    this.#parts = parts;
   }
 
   /** Tries a call once. A failure rejects with a `TryError`. */
-  unary<I extends DescMessage, O extends DescMessage>(
+  async unary<I extends DescMessage, O extends DescMessage>(
     method: UnaryMethod<I, O>,
     request: MessageInitShape<I>,
-    { metadata, deadlineWallMs, signal }: Try,
+    attempt: Try,
+  ): Promise<MessageShape<O>> {
+    const { metadata, batchable, timeoutMs, signal } = attempt;
+    const message = create<I>(method.input, request);
+    const deadline = this.#parts.clock.wallMs() + timeoutMs;
+    const { batcher } = this.#connect();
+    const bytes = batchable && batcher.takes(metadata) ? toBinary<I>(method.input, message) : undefined;
+    if (bytes !== undefined && bytes.length <= BATCHED_BYTES_MAX) {
+      const response = await batcher.call(methodName(method), bytes, Math.min(timeoutMs, BATCHED_MS_MAX), signal);
+      if (response !== undefined) return fromBinary<O>(method.output, response);
+      signal?.throwIfAborted();
+    }
+    return this.#alone(method, message, attempt, { deadline });
+  }
+
+  #alone<I extends DescMessage, O extends DescMessage>(
+    method: UnaryMethod<I, O>,
+    message: MessageShape<I>,
+    { metadata, signal }: Try,
+    options: CallOptions,
   ): Promise<MessageShape<O>> {
     const { path, requestSerialize, responseDeserialize } = methodDefinition(method);
-    const options: CallOptions = { deadline: deadlineWallMs };
+    const { client } = this.#connect();
     return new Promise((resolve, reject) => {
-      const call = this.#client.raw.makeUnaryRequest(
+      const call = client.raw.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
-        create(method.input, request),
+        message,
         metadata,
         options,
         (error, response) => {
@@ -91,7 +138,8 @@ export class Channel {
           const failure =
             error ?? Object.assign(new Error("no answer"), { code: status.UNKNOWN, details: "no answer", metadata });
           // Until a call has a stream on a connection, grpc-js names the channel's target as its peer.
-          const sent = call.getPeer() !== this.#client.raw.getChannel().getTarget();
+          const sent = call.getPeer() !== client.raw.getChannel().getTarget();
+          if (!sent) this.#dropIfUnused();
           reject(Object.assign(failure, { sent }, foreign()) satisfies TryError);
         },
       );
@@ -109,7 +157,7 @@ export class Channel {
   ): AsyncGenerator<MessageShape<O>, never> {
     const { path, requestSerialize, responseDeserialize } = methodDefinition(method);
     const message = create(method.input, request);
-    const call = this.#client.raw.makeServerStreamRequest(
+    const call = this.#connect().client.raw.makeServerStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,
@@ -120,7 +168,7 @@ export class Channel {
     call.on("error", () => undefined);
     const foreign = this.#watchContentType(call);
     const unlink = onAbort(signal, () => call.cancel());
-    const timeOut = (): void => void call.destroy(streamError(status.DEADLINE_EXCEEDED, "the stream is silent"));
+    const timeOut = (): void => void call.destroy(tryError(status.DEADLINE_EXCEEDED, "the stream is silent", true));
     let cancelTimer = timers.after(firstMs, timeOut);
     try {
       for await (const response of call) {
@@ -130,8 +178,9 @@ export class Channel {
         yield response as MessageShape<O>;
         cancelTimer = timers.after(silenceMs, timeOut);
       }
-      throw streamError(status.UNAVAILABLE, "the stream ended");
+      throw tryError(status.UNAVAILABLE, "the stream ended", true);
     } catch (error) {
+      this.#dropIfUnused();
       throw Object.assign(asError(error), { sent: true }, foreign());
     } finally {
       cancelTimer();
@@ -141,7 +190,35 @@ export class Channel {
   }
 
   close(): void {
-    this.#client.close();
+    this.#closed = true;
+    this.#disconnect();
+  }
+
+  #connect(): Connection {
+    if (this.#closed) throw tryError(status.UNAVAILABLE, "this client is closed", false);
+    this.#cancelDrop?.();
+    this.#cancelDrop = undefined;
+    if (this.#connection === undefined) {
+      const { credentials, options } = this.#security;
+      const client = new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
+      this.#connection = { client, batcher: new Batcher({ ...this.#parts, client }) };
+    }
+    return this.#connection;
+  }
+
+  /** grpc-js would dial an unreachable node every second for half an hour, although the calls have moved to another. */
+  #dropIfUnused(): void {
+    this.#cancelDrop ??= this.#parts.backgroundTimers.after(UNUSED_MS, () => {
+      this.#cancelDrop = undefined;
+      const state = this.#connection?.client.raw.getChannel().getConnectivityState(false);
+      if (state === connectivityState.TRANSIENT_FAILURE) this.#disconnect();
+    });
+  }
+
+  #disconnect(): void {
+    this.#connection?.batcher.close();
+    this.#connection?.client.close();
+    this.#connection = undefined;
   }
 
   /** Returns a function that explains a failure if the response was not gRPC. grpc-js would blame a web page's length. */
@@ -155,8 +232,4 @@ export class Channel {
         ? {}
         : { details: `${this.address} responded with the content type ${type}, not with gRPC` };
   }
-}
-
-function streamError(code: status, details: string): Error {
-  return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
 }

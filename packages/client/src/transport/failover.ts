@@ -60,14 +60,17 @@ export interface CallKind {
 export class Failover<Channel extends Endpoint> {
   readonly #options: FailoverOptions<Channel>;
   readonly #parts: CallerParts;
-  #preferred: number;
+  /** The channels in an order of this client's own. */
+  readonly #channels: readonly Channel[];
+  #preferred = 0;
   #closed = false;
 
   constructor(options: FailoverOptions<Channel>, parts: CallerParts) {
     this.#options = options;
     this.#parts = parts;
-    // Spreads many clients with the same list over the nodes.
-    this.#preferred = parts.random.below(options.channels.length);
+    // Spreads many clients with the same list over the nodes, and those of a failed node over the others.
+    const rest = [...options.channels];
+    this.#channels = options.channels.flatMap(() => rest.splice(parts.random.below(rest.length), 1));
   }
 
   /** Repeats `attempt`, which must end within `tryMs`. Throws a `CallError` if the call fails. */
@@ -77,7 +80,8 @@ export class Failover<Channel extends Endpoint> {
     { deadlineMs = this.#options.deadlineMs, signal }: CallOptions,
   ): Promise<T> {
     const { clock } = this.#parts;
-    const { channels, readFailure } = this.#options;
+    const { readFailure } = this.#options;
+    const channels = this.#channels;
     const endMs = clock.monotonicMs() + deadlineMs;
     const tries = new Tries(kind, channels.length, this.#options.retry);
     for (;;) {
@@ -109,7 +113,7 @@ export class Failover<Channel extends Endpoint> {
     signal: AbortSignal,
   ): AsyncGenerator<T, never> {
     const index = this.#preferred;
-    const channel = this.#options.channels[index] as Channel;
+    const channel = this.#channels[index] as Channel;
     throwIfAborted(channel.address, signal);
     try {
       return yield* open(channel);
@@ -124,12 +128,12 @@ export class Failover<Channel extends Endpoint> {
   /** Running calls fail. Idempotent. */
   close(): void {
     this.#closed = true;
-    for (const channel of this.#options.channels) channel.close();
+    for (const channel of this.#channels) channel.close();
   }
 
   /** Prefers the next node, unless another call has moved on already. */
   #leave(index: number): void {
-    if (this.#preferred === index) this.#preferred = (index + 1) % this.#options.channels.length;
+    if (this.#preferred === index) this.#preferred = (index + 1) % this.#channels.length;
   }
 }
 

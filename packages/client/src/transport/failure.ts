@@ -13,9 +13,9 @@ import {
 import { status } from "./grpc-status.ts";
 
 /** The trailing metadata with an error's stable code. */
-const CODE_METADATA = "strongroom-code";
+export const CODE_METADATA = "strongroom-code";
 /** The trailing metadata with the request's id in the audit trail. */
-const REQUEST_ID_METADATA = "strongroom-request-id";
+export const REQUEST_ID_METADATA = "strongroom-request-id";
 
 /**
  * The error of an attempt without a response. `sent`: the call had a connection to the node, so the node may have
