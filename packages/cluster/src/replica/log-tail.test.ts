@@ -44,6 +44,16 @@ describe("LogTail", () => {
     expect(tail.entries(toIndex(1), toIndex(3), 1)).toHaveLength(1);
   });
 
+  it("keeps little of what all members have, and everything that one lacks", () => {
+    const tail = empty({ maxBytes: 16_000_000, maxEntries: 1e6 });
+    tail.append(Array.from({ length: 100 }, (_, i) => entry(i + 1, 1, 100_000)));
+    tail.trimShared(toIndex(30));
+    expect(tail.firstIndex()).toBe(31);
+    tail.trimShared(toIndex(100));
+    expect(tail.bytes).toBeLessThanOrEqual(1_000_000);
+    expect(tail.firstIndex()).toBeLessThan(100);
+  });
+
   it("drops only applied entries, and keeps the term before its first entry", () => {
     const tail = empty({ maxBytes: 1e6, maxEntries: 10 });
     tail.append(Array.from({ length: 40 }, (_, i) => entry(i + 1, i < 20 ? 1 : 2)));

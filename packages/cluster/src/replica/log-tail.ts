@@ -1,7 +1,7 @@
 /**
  * The end of the log, in memory, which Raft reads without waiting for a disk. It holds entries from some index on that
  * are durable in the WAL. Followers that are slightly behind are served from here; those further behind get a snapshot.
- * Limited by bytes and by count; only applied entries are dropped.
+ * Limited by bytes and by count; only applied entries are dropped. While no member lags, it is much shorter.
  */
 import {
   CompactedError,
@@ -34,6 +34,9 @@ export interface LogTailStart {
 
 /** Approximate cost of an entry besides its data. */
 const ENTRY_COST_BYTES = 96;
+
+/** The part of the limits that applies to entries which every member has. */
+const SHARED_SHARE = 1 / 16;
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -146,11 +149,21 @@ export class LogTail implements LogStorage {
 
   /** Drops the oldest entries up to `applied` if there are more than the limits allow, down to half of them. */
   trim(applied: Index): void {
-    if (this.#bytes <= this.#limits.maxBytes && this.#entries.length <= this.#limits.maxEntries) return;
+    this.#trim(applied, this.#limits);
+  }
+
+  /** Works like `trim` with much lower limits, for the entries that every member has applied. */
+  trimShared(appliedByAll: Index): void {
+    const { maxBytes, maxEntries } = this.#limits;
+    this.#trim(appliedByAll, { maxBytes: maxBytes * SHARED_SHARE, maxEntries: maxEntries * SHARED_SHARE });
+  }
+
+  #trim(applied: Index, { maxBytes, maxEntries }: LogTailLimits): void {
+    if (this.#bytes <= maxBytes && this.#entries.length <= maxEntries) return;
     let gone = 0;
     for (const entry of this.#entries) {
-      const few = this.#entries.length - gone <= this.#limits.maxEntries / 2;
-      if (entry.index > applied || (few && this.#bytes <= this.#limits.maxBytes / 2)) break;
+      const few = this.#entries.length - gone <= maxEntries / 2;
+      if (entry.index > applied || (few && this.#bytes <= maxBytes / 2)) break;
       this.#bytes -= cost(entry);
       this.#baseIndex = entry.index;
       this.#baseTerm = entry.term;

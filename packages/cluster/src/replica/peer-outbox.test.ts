@@ -1,7 +1,9 @@
 import { type MsgAppResp, toIndex, toNodeId, toTerm } from "@strongroom/raft";
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { PeerMessage } from "../transport/message.ts";
 import { PeerOutbox } from "./peer-outbox.ts";
+import { ReadWitnesses } from "./read-witnesses.ts";
 
 const SELF = toNodeId(1);
 const PEER = toNodeId(2);
@@ -50,5 +52,69 @@ describe("an acknowledgement without news", () => {
       outbox.post(PEER, other);
       expect(sent(outbox)).toEqual([other]);
     }
+  });
+});
+
+describe("a heartbeat for reads", () => {
+  function leader(voters: number[], more = {}) {
+    const conf = { voters: voters.map(toNodeId), votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+    const outbox = new PeerOutbox(new ReadWitnesses(() => ({ ...conf, ...more })));
+    const term = toTerm(1);
+    const receivers = () => outbox.drain().flatMap((effect) => (effect.type === "send" ? [effect.to] : []));
+    return {
+      conf,
+      outbox,
+      receivers,
+      /** Returns the peers that get the heartbeat at once. */
+      ask(readPosition: number, peers = conf.voters.slice(1)) {
+        for (const to of peers)
+          outbox.post(to, { type: "MsgHeartbeat", from: SELF, to, term, commit: toIndex(0), readPosition });
+        return receivers();
+      },
+      answer(readPosition: number, ...peers: number[]) {
+        for (const from of peers)
+          outbox.heard({ type: "MsgHeartbeatResp", from: toNodeId(from), to: SELF, term, readPosition });
+      },
+    };
+  }
+
+  it("goes at once to the majority that answered first, and to the others at the next tick", () => {
+    const { ask, answer, outbox, receivers } = leader([1, 2, 3, 4, 5]);
+    expect(ask(1)).toEqual([2, 3, 4, 5]);
+    answer(1, 5, 3, 2, 4);
+    expect(ask(2)).toEqual([3, 5]);
+    outbox.tick();
+    expect(receivers()).toEqual([2, 4]);
+  });
+
+  it("goes to another follower once its witness is silent", () => {
+    const { ask, answer } = leader([1, 2, 3]);
+    answer(1, 2);
+    expect(ask(2)).toEqual([2]);
+    answer(2, 3);
+    expect(ask(3)).toEqual([3]);
+  });
+
+  it("goes to all if it is a regular one, and while the voters change", () => {
+    const { ask, answer, outbox } = leader([1, 2, 3]);
+    answer(1, 2);
+    expect(ask(0)).toEqual([2, 3]);
+    outbox.tick();
+    expect(ask(2)).toEqual([2, 3]);
+    const joint = leader([1, 2, 3], { votersOutgoing: [1, 3, 4] });
+    joint.answer(1, 2);
+    expect(joint.ask(2)).toEqual([2, 3]);
+  });
+
+  it("always reaches enough voters for a majority, whatever was answered and removed before", () => {
+    const answers = fc.array(fc.tuple(fc.nat(4), fc.integer({ min: 2, max: 7 })));
+    fc.assert(
+      fc.property(answers, fc.subarray([2, 3, 4, 5]), (heard, remaining) => {
+        const { ask, answer, conf } = leader([1, 2, 3, 4, 5]);
+        for (const [position, from] of heard) answer(position, from);
+        conf.voters = [1, ...remaining].map(toNodeId);
+        expect(1 + ask(5).length).toBeGreaterThan(conf.voters.length / 2);
+      }),
+    );
   });
 });

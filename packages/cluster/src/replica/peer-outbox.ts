@@ -1,39 +1,50 @@
 /**
- * The messages to send at the end of the turn, one batch a peer. Raft acknowledges every new commit index; an
- * acknowledgement that repeats the previous one is not urgent, so it waits for the next message or the next tick, in
- * case the first one was lost. Sending costs more than all the work around it.
+ * The messages to send at the end of the turn, one batch a peer. Sending costs more than all the work around it, so two
+ * kinds wait for the next message to their peer or for the next tick. Raft acknowledges every new commit index, and an
+ * acknowledgement that repeats the previous one matters only if that was lost. A heartbeat for reads is urgent only for
+ * a majority.
  */
-import type { MsgAppResp, NodeId } from "@strongroom/raft";
+import type { Message, MsgAppResp, NodeId } from "@strongroom/raft";
 import type { PeerMessage } from "../transport/message.ts";
 import type { Effect } from "./effects.ts";
+import type { ReadWitnesses } from "./read-witnesses.ts";
 
 export class PeerOutbox {
+  readonly #witnesses: ReadWitnesses | undefined;
   readonly #messages = new Map<NodeId, PeerMessage[]>();
   /** The newest acknowledgement to each peer; one of an older term or index is no longer needed. */
   readonly #sent = new Map<NodeId, MsgAppResp>();
-  readonly #late = new Map<NodeId, MsgAppResp>();
+  /** The newest deferred message to each peer, which makes the earlier ones unnecessary. */
+  readonly #late = new Map<NodeId, PeerMessage>();
+  /** True in a turn with a tick, whose heartbeats are regular ones. */
+  #ticked = false;
+
+  /** Without `witnesses` no heartbeat waits. */
+  constructor(witnesses?: ReadWitnesses) {
+    this.#witnesses = witnesses;
+  }
 
   post(to: NodeId, message: PeerMessage): void {
-    if (message.type === "MsgAppResp" && !message.reject) {
-      const previous = this.#sent.get(to);
-      this.#sent.set(to, message);
-      if (previous?.term === message.term && previous.index === message.index && !this.#messages.has(to)) {
-        this.#late.set(to, message);
-        return;
-      }
-    }
+    const canWait = this.#canWait(to, message);
+    if (message.type === "MsgAppResp" && !message.reject) this.#sent.set(to, message);
     const list = this.#messages.get(to);
-    if (list !== undefined) {
-      list.push(message);
-      return;
+    if (list !== undefined) list.push(message);
+    else if (canWait) this.#late.set(to, message);
+    else {
+      const late = this.#late.get(to);
+      this.#late.delete(to);
+      this.#messages.set(to, late === undefined ? [message] : [late, message]);
     }
-    const late = this.#late.get(to);
-    this.#late.delete(to);
-    this.#messages.set(to, late === undefined ? [message] : [late, message]);
+  }
+
+  /** Notes a message from a peer. */
+  heard(message: Message): void {
+    if (message.type === "MsgHeartbeatResp") this.#witnesses?.heard(message);
   }
 
   /** At a tick, deferred messages go out with this turn. (A peer with a deferred message has no others yet.) */
   tick(): void {
+    this.#ticked = true;
     for (const [to, message] of this.#late) this.#messages.set(to, [message]);
     this.#late.clear();
   }
@@ -44,6 +55,16 @@ export class PeerOutbox {
       .sort(([a], [b]) => a - b)
       .map(([to, messages]): Effect => ({ type: "send", to, messages }));
     this.#messages.clear();
+    this.#ticked = false;
     return effects;
+  }
+
+  #canWait(to: NodeId, message: PeerMessage): boolean {
+    if (message.type === "MsgHeartbeat") {
+      return message.readPosition > 0 && !this.#ticked && this.#witnesses?.includes(to) === false;
+    }
+    if (message.type !== "MsgAppResp" || message.reject) return false;
+    const previous = this.#sent.get(to);
+    return previous?.term === message.term && previous.index === message.index;
   }
 }

@@ -115,6 +115,12 @@ export class PeerRegistry {
     return this.#statuses.get(id);
   }
 
+  /** The highest index that all other members have reported as applied; infinity if there are none. */
+  appliedByOthers(): number {
+    const others = [...this.#members].filter((id) => id !== this.#self);
+    return Math.min(...others.map((id) => this.#statuses.get(id)?.appliedIndex ?? 0));
+  }
+
   /** The transport's new peer list, if it may have changed since the last call. */
   announcement(conf: ConfState): Effect | undefined {
     if (!this.#changed) return undefined;

@@ -34,6 +34,7 @@ import { PeerOutbox } from "./peer-outbox.ts";
 import { PeerRegistry } from "./peer-registry.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadService } from "./read-service.ts";
+import { ReadWitnesses } from "./read-witnesses.ts";
 import { StateAgreement } from "./state-agreement.ts";
 import { StorageDriver } from "./storage-driver.ts";
 import { TimeKeeper } from "./time-keeper.ts";
@@ -64,7 +65,7 @@ export class Replica {
   readonly #rules: VerificationRules;
   readonly #verified = new VerifiedEntries();
   readonly #inbox: (() => void)[] = [];
-  readonly #outbox = new PeerOutbox();
+  readonly #outbox = new PeerOutbox(new ReadWitnesses(() => this.#storage.state.confState));
   #effects: Effect[] = [];
   #now: Instant;
   #ticks = 0;
@@ -305,6 +306,7 @@ export class Replica {
     const checks = message.type === "MsgApp" && this.#parts.gate.isOpen;
     const believed = checks ? believedAppend(message, this.#rules, this.#verified) : message;
     if (believed.type !== "forged") {
+      this.#outbox.heard(believed);
       this.#raft.step(believed);
       this.#leadership.heard(from, believed.type);
       return;
@@ -471,6 +473,7 @@ export class Replica {
 
   #sendStatus(): void {
     this.#statusDue = false;
+    this.#storage.trimShared(this.#peers.appliedByOthers());
     const status = this.#control.nodeStatus();
     for (const id of this.#peers.up()) this.#outbox.post(id, status);
   }

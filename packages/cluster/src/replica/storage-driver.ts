@@ -202,6 +202,11 @@ export class StorageDriver {
     emit({ type: "flush", token: this.#flushing.token });
   }
 
+  /** Releases the entries that no member needs any more. */
+  trimShared(appliedByOthers: number): void {
+    this.#parts.tail.trimShared(toIndex(Math.min(appliedByOthers, this.#written.index)));
+  }
+
   flushed(token: number): void {
     const flushing = this.#flushing;
     // Another token belongs to a flush of a table that was replaced since, and says nothing about this one.

@@ -13,7 +13,7 @@ export class FrameError extends StrongroomError {
 export const FRAME_VERSION = 1;
 /** Limit for a whole frame, with its header. */
 export const MAX_FRAME_BYTES = 65_536;
-const FRAME_HEADER_BYTES = 12;
+export const FRAME_HEADER_BYTES = 12;
 export const MAX_FRAME_PAYLOAD_BYTES: number = MAX_FRAME_BYTES - FRAME_HEADER_BYTES;
 /** Limit for a message that is sent in parts: the largest command with some room around it. */
 export const MAX_MESSAGE_BYTES: number = 16 * 1024 * 1024;
@@ -52,9 +52,11 @@ export interface Frame {
 export class FrameBuilder {
   readonly writer: ByteWriter;
 
-  constructor(kind: FrameKind, wallMs: number, capacityBytes: number) {
+  /** `room` is the most bytes of payload, or the memory for the whole frame. */
+  constructor(kind: FrameKind, wallMs: number, room: number | Uint8Array) {
+    const bytes = typeof room === "number" ? slabBytes(FRAME_HEADER_BYTES + room) : room;
     // A placeholder for the length, which is written last.
-    this.writer = new ByteWriter(slabBytes(FRAME_HEADER_BYTES + capacityBytes)).u32(0).u8(FRAME_VERSION);
+    this.writer = new ByteWriter(bytes).u32(0).u8(FRAME_VERSION);
     this.writer.u8(KIND_CODE[kind]).u48(wallMs);
   }
 

@@ -7,7 +7,14 @@
  */
 import { assert, ByteWriter } from "@strongroom/runtime";
 import { encodeMessage, messageBytesBound, type Route } from "./codec.ts";
-import { encodeFrame, FrameBuilder, type FrameKind, MAX_FRAME_PAYLOAD_BYTES, MAX_MESSAGE_BYTES } from "./frame.ts";
+import {
+  encodeFrame,
+  FRAME_HEADER_BYTES,
+  FrameBuilder,
+  type FrameKind,
+  MAX_FRAME_PAYLOAD_BYTES,
+  MAX_MESSAGE_BYTES,
+} from "./frame.ts";
 import type { PeerMessage } from "./message.ts";
 
 /** The subset of `net.Socket` that the outbox uses. */
@@ -39,6 +46,8 @@ export interface OutboxContext {
 interface Parts {
   readonly bytes: Uint8Array;
   offset: number;
+  /** The memory for the remaining frames, from the first frame on. */
+  room?: Uint8Array;
 }
 
 export class Outbox {
@@ -183,14 +192,19 @@ export class Outbox {
 
   #writePart(parts: Parts): void {
     const isFirst = parts.offset === 0;
-    const builder = new FrameBuilder(isFirst ? "first-part" : "next-part", this.#wallMs(), MAX_FRAME_PAYLOAD_BYTES);
+    // One block for all frames returns to the system when it is freed. Many small ones would fragment the heap.
+    const frames = Math.ceil((4 + parts.bytes.length) / MAX_FRAME_PAYLOAD_BYTES);
+    parts.room ??= new Uint8Array(4 + parts.bytes.length + frames * FRAME_HEADER_BYTES);
+    const builder = new FrameBuilder(isFirst ? "first-part" : "next-part", this.#wallMs(), parts.room);
     if (isFirst) builder.writer.u32(parts.bytes.length);
     const end = Math.min(parts.bytes.length, parts.offset + MAX_FRAME_PAYLOAD_BYTES - builder.length);
     builder.writer.raw(parts.bytes.subarray(parts.offset, end));
     this.#waitingBytes -= end - parts.offset;
     parts.offset = end;
     if (end === parts.bytes.length) this.#waiting.shift();
-    this.#write(builder.seal());
+    const frame = builder.seal();
+    parts.room = parts.room.subarray(frame.length);
+    this.#write(frame);
   }
 
   #write(frame: Uint8Array): void {
