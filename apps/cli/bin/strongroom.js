@@ -33,11 +33,11 @@ const FLAGS_OF_SERVICES = new Map([
 
 /**
  * Settings of glibc's allocator for a server, which it reads only when a process starts. By default it keeps freed memory in
- * up to eight areas a core, and ever larger blocks.
+ * up to eight areas a core, and ever larger blocks. Only a block with a mapping of its own always returns to the system.
  */
 const ALLOCATOR = {
   MALLOC_ARENA_MAX: String(Math.max(2, availableParallelism())),
-  MALLOC_MMAP_THRESHOLD_: String(2 ** 20),
+  MALLOC_MMAP_THRESHOLD_: String(2 ** 17),
   MALLOC_TRIM_THRESHOLD_: String(2 ** 20),
 };
 

@@ -3,14 +3,14 @@
  * the next full collection, which a thread without requests may not reach for hours.
  */
 import { performance } from "node:perf_hooks";
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapStatistics } from "node:v8";
 import type { Cancel, Timers } from "@strongroom/runtime";
+import { collector } from "./collector.ts";
 
 export interface ThreadHeap {
   /** Share of the time since the last call in which the thread had work, from 0 to 1. */
   utilization(): number;
-  /** Memory that the heap occupies, garbage and free space included. */
+  /** Memory that the heap and its buffers occupy, garbage and free space included. */
   committedBytes(): number;
   /** Blocks the thread for some tens of milliseconds, at the end of this turn. */
   collect(): void;
@@ -20,6 +20,7 @@ const INTERVAL_MS = 15_000;
 const IDLE_UTILIZATION = 0.1;
 /** Less is not worth a collection. */
 const GROWTH_BYTES = 6 * 1024 * 1024;
+const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
 
 /** Looks every 15 seconds until the returned function is called. */
 export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): Cancel {
@@ -36,10 +37,17 @@ export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): C
   });
 }
 
+/**
+ * The heap of the calling thread, for one that must not pause without need. It counts only buffers, and only those
+ * beyond what such a thread always has.
+ */
+export function heapOfBuffers(): ThreadHeap {
+  return { ...threadHeap(), committedBytes: () => getHeapStatistics().external_memory - USUAL_BUFFER_BYTES };
+}
+
 /** The heap of the calling thread. */
 export function threadHeap(): ThreadHeap {
-  // Contexts that are created from now on offer the collection. The flag belongs to all threads, so it stays set.
-  setFlagsFromString("--expose-gc");
+  const collect = collector();
   let last = performance.eventLoopUtilization();
   return {
     utilization() {
@@ -48,10 +56,10 @@ export function threadHeap(): ThreadHeap {
       last = now;
       return utilization;
     },
-    committedBytes: () => getHeapStatistics().total_physical_size,
-    collect() {
-      // Without a live tick, V8 discards the shape of Node's tick objects, and `nextTick` stays four times slower.
-      process.nextTick(() => (runInNewContext("globalThis.gc") as (() => void) | undefined)?.());
+    committedBytes() {
+      const { total_physical_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+      return heapBytes + bufferBytes;
     },
+    collect: () => collect("major"),
   };
 }

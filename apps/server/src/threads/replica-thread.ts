@@ -5,6 +5,8 @@ import { openThreadWal, portChannel, withDiskAdvice } from "@strongroom/cluster"
 import { asError, MetricsRegistry, present, StrongroomError } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
+import { freeDeadBuffers } from "../node/dead-buffers.ts";
+import { heapOfBuffers, trimIdleHeap } from "../node/idle-heap.ts";
 import { AwaitsMemberError, ReplicaHost } from "../node/replica-host.ts";
 import type { FromReplicaThread, ReplicaThreadData, ToReplicaThread } from "../node/thread-messages.ts";
 import { SharedLog } from "../shared-log.ts";
@@ -56,6 +58,8 @@ try {
         return;
     }
   });
+  trimIdleHeap(nodeTimers, heapOfBuffers());
+  freeDeadBuffers(nodeTimers);
   tell({ type: "ready" });
 } catch (error) {
   const reason = withDiskAdvice(asError(error));

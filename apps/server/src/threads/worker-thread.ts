@@ -7,6 +7,7 @@ import type { Subsystem } from "@strongroom/core";
 import { asError, MetricsRegistry, type MetricsSnapshot, present } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
+import { freeDeadBuffers } from "../node/dead-buffers.ts";
 import { trimIdleHeap } from "../node/idle-heap.ts";
 import type { FromWorkerThread, ToWorkerThread, WorkerThreadData } from "../node/thread-messages.ts";
 import { WorkerHost } from "../node/worker-host.ts";
@@ -114,6 +115,7 @@ try {
     }
   });
   trimIdleHeap(nodeTimers);
+  freeDeadBuffers(nodeTimers);
   tell({ type: "ready", addresses: host.addresses });
 } catch (error) {
   logger.error("a worker cannot start", { error: asError(error) });
