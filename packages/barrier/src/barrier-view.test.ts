@@ -339,6 +339,20 @@ describe("decoded rows", () => {
     expect(cache.kept.size).toBe(0);
   });
 
+  it("serve a transaction that has written other rows, but not one that it has deleted", async () => {
+    const store = await storeOf(["a"]);
+    const cache = rows();
+    const { seen, decode } = decoding();
+    for (const _ of [1, 2]) {
+      const view = barrier.view(new Transaction(store.localSnapshot()), TEST_SCOPE, { decodedRows: cache });
+      view.put("other", value);
+      expect(view.decoded("a", decode)).toEqual({ text: "a" });
+      view.delete("a");
+      expect(view.decoded("a", decode)).toBeUndefined();
+    }
+    expect(seen).toEqual(["a"]);
+  });
+
   it("are not cached if they are large", async () => {
     const store = new MemoryStore();
     const large = new Uint8Array(MAX_DECODED_BYTES);

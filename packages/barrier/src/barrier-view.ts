@@ -77,13 +77,13 @@ export class BarrierView {
    */
   decoded<T>(path: string, decode: (value: Uint8Array) => T): T | undefined {
     const { tx, decodedRows, names, scope, sealer } = this.#parts;
+    sealer.assertOpen();
+    const { key: storageKey, id } = names.leaf(scope, path);
     // This transaction's own writes are not cached.
-    if (decodedRows === undefined || tx.dirty) {
+    if (decodedRows === undefined || tx.hasWritten(id)) {
       const value = this.get(path);
       return value === undefined ? undefined : decode(value);
     }
-    sealer.assertOpen();
-    const { key: storageKey, id } = names.leaf(scope, path);
     const known = decodedRows.get(id, tx.appliedIndex);
     if (known !== undefined) {
       tx.know(storageKey, known.row, id);

@@ -262,6 +262,7 @@ export class Core {
     mounts.onInvalidation(event);
     policies.onInvalidation(event);
     auditTable.onInvalidation(event);
+    this.#services.clusterVersion.onInvalidation(event);
     this.#services.feed.onInvalidation(event);
   }
 

@@ -7,6 +7,7 @@ import { HoldReporter } from "./background/hold.ts";
 import { BackupKeeper } from "./backup/backup-keeper.ts";
 import { LoadedSnapshots } from "./backup/loaded-snapshots.ts";
 import { Schedules } from "./backup/schedules.ts";
+import { CachedClusterVersion } from "./common/cached-cluster-version.ts";
 import { createScheduler, ownersOf } from "./create-scheduler.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
@@ -174,6 +175,7 @@ export function createServices(
     identities,
     quotas: new QuotaStore({ store, barrier }),
     leaseQuotas,
+    clusterVersion: new CachedClusterVersion(),
     limiter: new RateLimiter(),
     tokens,
     roles: new TokenRoles(keys),

@@ -13,6 +13,8 @@ interface Block {
 }
 
 export class Networks {
+  /** Most lists are empty, and a `BlockList` is a native object that takes microseconds to create. */
+  static readonly #EMPTY = new Networks([]);
   /** The networks as written by the client, and as stored. */
   readonly texts: readonly string[];
   readonly #blocks = new BlockList();
@@ -26,6 +28,7 @@ export class Networks {
   /** Undefined if one of `texts` is no network, or if there are too many. */
   static parse(texts: readonly string[]): Networks | undefined {
     if (texts.length > MAX_NETWORKS) return undefined;
+    if (texts.length === 0) return Networks.#EMPTY;
     const networks = new Networks(texts);
     return texts.every((text) => networks.#add(text)) ? networks : undefined;
   }

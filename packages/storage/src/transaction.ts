@@ -54,6 +54,11 @@ export class Transaction {
     return this.#writes.size > 0;
   }
 
+  /** True if the transaction puts or deletes the row whose key has this `mapKey`. */
+  hasWritten(id: string): boolean {
+    return this.#writes.has(id);
+  }
+
   /** Reads and guards the row. A row that this transaction itself wrote has `ABSENT_REVISION` and needs no guard. */
   get(key: Uint8Array): Row | undefined {
     return this.#get(mapKey(key), key);

@@ -54,7 +54,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
     return { kind: "refusal", error: new LogicalError("invalid_request", text) };
   };
   // A client with correct credentials in the wrong network is not guessing, and must not lock the role for others.
-  const outside = refused(unauthorized(request));
+  const outside = (): LogicalError => refused(unauthorized(request));
   if (found === undefined) {
     // The same work and response as for an existing role that requires a secret id.
     if (secretId === "") throw missingSecretId();
@@ -62,13 +62,13 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
     return refusal("invalid role or secret ID");
   }
   const { name, role } = found;
-  if (!admits(role.secretIdBoundCidrs, request)) throw outside;
+  if (!admits(role.secretIdBoundCidrs, request)) throw outside();
   if (!role.bindSecretId) return grant(context, request, { name, role, roleId, secret: undefined }, lockout);
   if (secretId === "") throw missingSecretId();
   const hash = hashSecretId(context.storage, role, secretId);
   const secret = readSecretId(context.storage, role, hash);
   if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");
-  if (!admits(secret.cidrList, request)) throw outside;
+  if (!admits(secret.cidrList, request)) throw outside();
   takeUse(context, role, hash, secret);
   return grant(context, request, { name, role, roleId, secret }, lockout);
 }

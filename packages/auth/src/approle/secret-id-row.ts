@@ -35,11 +35,11 @@ export function createHmacKey({ storage, entropy }: RequestContext): void {
 
 /** The storage name of a role's secret id: 64 hexadecimal digits. */
 export function hashSecretId(
-  storage: Pick<LogicalStorage, "get">,
+  storage: Pick<LogicalStorage, "decoded">,
   role: Pick<RoleRow, "number">,
   secretId: string,
 ): string {
-  const row = KEY.read(storage, KEY_PATH);
+  const row = KEY.readCached(storage, KEY_PATH);
   assert(row !== undefined, "the mount was created with a key");
   return createHmac("sha256", fromHex(row.key)).update(role.number).update("\0").update(secretId).digest("hex");
 }

@@ -22,14 +22,14 @@ const UNCONFIRMED = "lockout/unconfirmed/";
 const ROW = new JsonRow<Failures | { readonly names: readonly Failures[] }>("a row of failed logins", { version: 1 });
 
 export class Lockout {
-  readonly #context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "get"> };
+  readonly #context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "decoded"> };
   readonly #path: string;
   readonly #name: string;
   readonly #settings: Required<UserLockout>;
 
   /** `exists`: whether there is such a user or role. */
   constructor(
-    context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "get"> },
+    context: Pick<RequestContext, "nowMs" | "mount"> & { readonly storage: Pick<LogicalStorage, "decoded"> },
     name: string,
     exists: boolean | "unconfirmed",
   ) {
@@ -111,8 +111,8 @@ export function unlockUnconfirmed(context: RequestContext, name: string): void {
   new Lockout(context, name, "unconfirmed").succeeded(context.storage);
 }
 
-function readFailures(storage: Pick<LogicalStorage, "get">, path: string): readonly Failures[] {
-  const row = ROW.read(storage, path) ?? { names: [] };
+function readFailures(storage: Pick<LogicalStorage, "decoded">, path: string): readonly Failures[] {
+  const row = ROW.readCached(storage, path) ?? { names: [] };
   return "names" in row ? row.names : [row];
 }
 

@@ -19,7 +19,7 @@ import {
   UNAUTHENTICATED_JSON_LIMITS,
 } from "@strongroom/logical";
 import { NEXT_STAGE, present } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
 import { renderFor } from "../identity/identities.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
@@ -339,7 +339,7 @@ export class Attempt {
       client: entry && { displayName: entry.displayName, entityId: entry.entityId },
       delegate: (names: readonly string[]) =>
         delegate(policies, tx, present(this.#bearer, "a login delegates nothing").entry, names),
-      clusterVersion: () => clusterVersionOf(tx),
+      clusterVersion: () => this.#services.clusterVersion.of(tx),
     };
     return prepared === undefined ? context : { ...context, prepared: prepared.value };
   }
