@@ -19,8 +19,8 @@ export interface LevelCheckOptions {
 
 /** A check counts for this long, which bounds the cost of rows that every request reads. */
 const FRESH_MS = 10;
-/** Checks before reads are limited to this rate, which costs about a hundredth of a core. */
-const PRECHECKS_PER_MS = 0.25;
+/** Checks of a file before a read are limited to this rate, which costs less than a hundredth of a core. */
+const PRECHECKS_PER_MS = 0.05;
 const MAX_PRECHECKS = 256;
 const MAX_MEMORY_BYTES = 16 * 1024 * 1024;
 const MAX_DOUBTS = 1024;
@@ -63,9 +63,10 @@ export class LevelCheck {
     const nowMs = this.#clock.monotonicMs();
     this.#prechecks = Math.min(MAX_PRECHECKS, this.#prechecks + (nowMs - this.#precheckMs) * PRECHECKS_PER_MS);
     this.#precheckMs = nowMs;
-    if (this.#prechecks >= 1) this.#prechecks--;
-    else if (!this.#hasMetDamage) return;
-    this.confirmRange(key, key);
+    if (this.#prechecks < 1 && !this.#hasMetDamage) return;
+    const covering = this.#covering(key, key, nowMs);
+    if (!this.#hasMetDamage) this.#prechecks -= covering.length;
+    for (const listed of covering) this.#check(listed, key, key, nowMs);
   }
 
   /** Call it after a read of `key`. Throws `TableReadError` if the result cannot be trusted. */
