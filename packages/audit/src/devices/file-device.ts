@@ -49,7 +49,7 @@ export class FileDevice implements AuditDevice {
     await this.#parts.slots.use(signal, async () => {
       try {
         const { handle } = await this.#current();
-        const bytes = lines.length === 1 && lines[0] !== undefined ? lines[0] : Buffer.concat(lines);
+        const bytes = joined(lines);
         let written = 0;
         while (written < bytes.length) {
           written += (await handle.write(bytes, written, bytes.length - written)).bytesWritten;
@@ -126,4 +126,16 @@ export class FileDevice implements AuditDevice {
     this.#file = undefined;
     await file?.handle.close().catch(() => undefined);
   }
+}
+
+/** Lines are usually adjacent views of what was read from the stream, and then need no copy. */
+function joined(lines: readonly Uint8Array[]): Uint8Array {
+  const [first] = lines;
+  if (first === undefined) return new Uint8Array(0);
+  let end = first.byteOffset;
+  for (const { buffer, byteOffset, length } of lines) {
+    if (buffer !== first.buffer || byteOffset !== end) return Buffer.concat(lines);
+    end += length;
+  }
+  return new Uint8Array(first.buffer, first.byteOffset, end - first.byteOffset);
 }
