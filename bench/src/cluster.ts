@@ -3,12 +3,12 @@
  * and linearizable reads by 1, 16 and 64 clients over HTTPS and gRPC, then the time without an acknowledged write after
  * `kill -9` of the leader. The load comes from the same machine, so the figures include the clients.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { type FailoverResult, failover } from "./failover.ts";
-import { grpcLoad } from "./grpc-load.ts";
+import { libraryLoad } from "./library-load.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { type LoadResult, requireWrk, wrkLoad } from "./wrk.ts";
@@ -84,9 +84,12 @@ async function throughput(
       );
     }
   }
+  const addresses = cluster.nodes.map(({ grpcAddress }) => grpcAddress);
+  const access = { addresses, ca: readFileSync(cluster.caCertificateFile, "utf8"), token: cluster.rootToken };
   for (const operation of ["write", "read"] as const) {
-    for (const clients of CLIENTS)
-      await measure("grpc", operation, clients, () => grpcLoad(cluster, { clients, seconds, operation }));
+    const load = libraryLoad(access, operation);
+    await load({ clients: 48, seconds: Math.ceil(warmUp / 4) });
+    for (const clients of CLIENTS) await measure("grpc", operation, clients, () => load({ clients, seconds }));
   }
   return rows;
 }

@@ -1,29 +1,48 @@
-/** Several servers under the same load, row by row, with what each request costs them. */
-import { present } from "@strongroom/runtime";
+/** Several servers under the same load, in alternating rounds, with what each request costs them. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { median } from "./median.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import type { Servers } from "./subject.ts";
 import { type LoadResult, type Recipe, wrkRecipe } from "./wrk.ts";
 
-export interface Row extends LoadResult {
-  readonly subject: string;
-  readonly work: string;
-  readonly clients: number;
+export interface Round extends LoadResult {
   /** CPU of all servers over the run, per request. */
   readonly serverCpuUs: number;
 }
+
+/** The medians of the rounds, with the failures of all. */
+export interface Row extends Round {
+  readonly subject: string;
+  readonly work: string;
+  readonly clients: number;
+  readonly rounds: readonly Round[];
+}
+
+/** Keeps so many requests in flight for so long. */
+export type Load = (size: { readonly clients: number; readonly seconds: number }) => Promise<LoadResult>;
 
 /** A server that takes part in the comparison. */
 export interface Entrant {
   readonly subject: Servers;
   readonly work: string;
-  readonly recipe: Recipe;
+  /** The request for wrk, or another client. */
+  readonly recipe: Recipe | Load;
+}
+
+/** The median and the range of a ratio over the rounds. */
+export interface Ratio {
+  readonly median: number;
+  readonly min: number;
+  readonly max: number;
 }
 
 export const HEADER =
   "server      work           clients   per second      p50 ms      p99 ms  server µs/request  failures";
 
 /** For a server without a just-in-time compiler, to fill its caches. */
-const PEER_WARM_UP_SECONDS = 3;
+const PEER_WARM_UP_SECONDS = 5;
+/** The time for a paused cluster to hear its members again. */
+const RESUME_MS = 300;
 
 export interface ContestOptions {
   readonly clients: readonly number[];
@@ -36,35 +55,73 @@ export interface ContestOptions {
 
 /** Prints and returns a row for each server and number of clients. The servers take turns. */
 export async function contest(entrants: readonly Entrant[], options: ContestOptions): Promise<readonly Row[]> {
+  const alone = turnsOf(entrants);
   const rows: Row[] = [];
-  for (const { subject, recipe } of entrants) {
-    const seconds = subject.name === "strongroom" ? options.warmUpSeconds : PEER_WARM_UP_SECONDS;
-    await wrkRecipe({ targets: subject.targets, clients: 32, seconds, recipe });
-  }
-  for (const clients of options.clients) {
-    const runs = new Map<Entrant, Row[]>(entrants.map((entrant) => [entrant, []]));
-    for (let round = 0; round < (options.rounds ?? 1); round++) {
-      for (const [entrant, own] of runs) own.push(await run(entrant, clients, options.seconds));
+  try {
+    for (const entrant of entrants) {
+      // Another client than wrk runs mostly the server's code that wrk has warmed up.
+      const own = typeof entrant.recipe === "function" ? Math.ceil(options.warmUpSeconds / 3) : options.warmUpSeconds;
+      await alone(entrant.subject);
+      await run(entrant, 32, isStrongroom(entrant.subject) ? own : PEER_WARM_UP_SECONDS);
     }
-    const medians = [...runs.values()].map(medianRow);
-    process.stdout.write(`${medians.map(line).join("\n")}\n`);
-    rows.push(...medians);
+    for (const clients of options.clients) {
+      const runs = new Map<Entrant, Round[]>(entrants.map((entrant) => [entrant, []]));
+      for (let round = 0; round < (options.rounds ?? 1); round++) {
+        for (const [entrant, own] of round % 2 === 0 ? runs : [...runs].toReversed()) {
+          await alone(entrant.subject);
+          own.push(await run(entrant, clients, options.seconds));
+        }
+      }
+      const medians = [...runs].map(([entrant, rounds]) => medianRow(entrant, clients, rounds));
+      process.stdout.write(`${medians.map(line).join("\n")}\n`);
+      rows.push(...medians);
+    }
+  } finally {
+    await alone(undefined);
   }
   return rows;
 }
 
-async function run({ subject, work, recipe }: Entrant, clients: number, seconds: number): Promise<Row> {
-  const cpu = (): number => subject.pids().reduce((sum, pid) => sum + processCpuUs(pid), 0);
-  const before = cpu();
-  const result = await wrkRecipe({ targets: subject.targets, clients, seconds, recipe });
-  const serverCpuUs = (cpu() - before) / Math.max(1, result.perSecond * seconds);
-  return { subject: subject.name, work, clients, ...result, serverCpuUs };
+/**
+ * Returns a function that pauses all clusters of Strongroom but one, or none. Their heartbeats would take CPU time from
+ * the peer. OpenBao uses little while idle, and would elect another leader after a pause.
+ */
+function turnsOf(entrants: readonly Entrant[]): (running: Servers | undefined) => Promise<void> {
+  const clusters = new Set(entrants.map(({ subject }) => subject).filter(isStrongroom));
+  return async (running) => {
+    for (const subject of clusters) {
+      for (const pid of subject.pids()) process.kill(pid, (running ?? subject) === subject ? "SIGCONT" : "SIGSTOP");
+    }
+    await sleep(RESUME_MS);
+  };
 }
 
-/** The round with the median CPU time, and the failures of all rounds. */
-function medianRow(rounds: readonly Row[]): Row {
-  const middle = rounds.toSorted((a, b) => a.serverCpuUs - b.serverCpuUs)[Math.floor(rounds.length / 2)];
-  return { ...present(middle, "a contest has a round"), failures: rounds.reduce((sum, row) => sum + row.failures, 0) };
+function isStrongroom({ name }: Servers): boolean {
+  return name === "strongroom" || name === "baseline";
+}
+
+async function run({ subject, recipe }: Entrant, clients: number, seconds: number): Promise<Round> {
+  const cpu = (): number => subject.pids().reduce((sum, pid) => sum + processCpuUs(pid), 0);
+  const before = cpu();
+  const result = await (typeof recipe === "function"
+    ? recipe({ clients, seconds })
+    : wrkRecipe({ targets: subject.targets, clients, seconds, recipe }));
+  return { ...result, serverCpuUs: (cpu() - before) / Math.max(1, result.perSecond * seconds) };
+}
+
+function medianRow({ subject, work }: Entrant, clients: number, rounds: readonly Round[]): Row {
+  const middle = (key: keyof Round): number => median(rounds.map((round) => round[key]));
+  return {
+    subject: subject.name,
+    work,
+    clients,
+    perSecond: middle("perSecond"),
+    p50Ms: middle("p50Ms"),
+    p99Ms: middle("p99Ms"),
+    serverCpuUs: middle("serverCpuUs"),
+    failures: rounds.reduce((sum, round) => sum + round.failures, 0),
+    rounds,
+  };
 }
 
 function line({ subject, work, clients, perSecond, p50Ms, p99Ms, serverCpuUs, failures }: Row): string {
@@ -72,22 +129,41 @@ function line({ subject, work, clients, perSecond, p50Ms, p99Ms, serverCpuUs, fa
   return `${subject.padEnd(11)} ${work.padEnd(14)} ${String(clients).padStart(7)} ${numbers.join(" ")} ${serverCpuUs.toFixed(0).padStart(18)} ${String(failures).padStart(9)}`;
 }
 
-/** By work and clients: the multiple of the peer's throughput, and of its work for each server core-second. */
-export function comparison(rows: readonly Row[]): string {
-  const lines = rows
-    .filter(({ subject }) => subject === "strongroom")
-    .flatMap((own) => {
-      const peer = rowOf(rows, "openbao", own.work, own.clients);
-      if (peer === undefined) return [];
-      const speed = (own.perSecond / peer.perSecond).toFixed(1);
-      const work = (peer.serverCpuUs / own.serverCpuUs).toFixed(1);
-      return [
-        `${own.work.padEnd(14)} ${String(own.clients).padStart(7)} ${`${speed}×`.padStart(14)} ${`${work}×`.padStart(28)}`,
-      ];
-    });
+/** One row's throughput, and its work for a second of the servers' CPU, as multiples of another's in the same rounds. */
+export interface Multiple {
+  readonly work: string;
+  readonly clients: number;
+  readonly throughput: Ratio;
+  readonly efficiency: Ratio;
+}
+
+/** Compares each row of Strongroom with the row that `other` finds for it, by default OpenBao's. */
+export function multiples(
+  rows: readonly Row[],
+  other = ({ work, clients }: Row): Row | undefined => rowOf(rows, "openbao", work, clients),
+): Multiple[] {
+  return rows.flatMap((own) => {
+    const peer = own.subject === "strongroom" ? other(own) : undefined;
+    if (peer === undefined) return [];
+    const ratio = (of: (round: Round) => number): Ratio => {
+      const ratios = own.rounds.map((round, i) => of(round) / of(peer.rounds[i] as Round));
+      return { median: median(ratios), min: Math.min(...ratios), max: Math.max(...ratios) };
+    };
+    const [throughput, efficiency] = [ratio(({ perSecond }) => perSecond), ratio(({ serverCpuUs }) => 1 / serverCpuUs)];
+    return [{ work: own.work, clients: own.clients, throughput, efficiency }];
+  });
+}
+
+/** Formats `multiples` as a table; empty if there are none. */
+export function comparison(...args: Parameters<typeof multiples>): string {
+  const text = ({ median, min, max }: Ratio): string => `${median.toFixed(2)}× (${min.toFixed(2)}–${max.toFixed(2)})`;
+  const lines = multiples(...args).map(
+    ({ work, clients, throughput, efficiency }) =>
+      `${work.padEnd(14)} ${String(clients).padStart(7)} ${text(throughput).padStart(22)} ${text(efficiency).padStart(27)}\n`,
+  );
   return lines.length === 0
     ? ""
-    : `work           clients     throughput   work a server core-second\n${lines.join("\n")}\n`;
+    : `work           clients             throughput   work a server core-second\n${lines.join("")}`;
 }
 
 export function rowOf(rows: readonly Row[], subject: string, work: string, clients: number): Row | undefined {

@@ -24,7 +24,7 @@ export async function memoryBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
     nodes: [1, "in the cluster"],
     workers: [availableParallelism(), "of each node"],
-    quiet: [90, "seconds without requests before a figure is taken"],
+    quiet: [60, "seconds without requests before a figure is taken"],
     seconds: [20, "of writes, and of reads"],
     launcher: ["", "of the servers, such as lib/bin/strongroom.js; by default this checkout's sources run"],
     "base-port": [18_500, "first of the nodes' ports"],

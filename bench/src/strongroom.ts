@@ -5,7 +5,10 @@ import { LocalCluster, ServerApi } from "@strongroom/cli";
 import type { Network } from "./network/network.ts";
 import { type Call, type ClusterOptions, prepare, type Servers, type Subject } from "./subject.ts";
 
-export async function startStrongroom(options: ClusterOptions & { readonly launcher?: string }): Promise<Subject> {
+/** The result's `addresses` are those of the gRPC listeners. */
+export async function startStrongroom(
+  options: ClusterOptions & { readonly launcher?: string },
+): Promise<Subject & { readonly addresses: readonly string[] }> {
   const { network, nodes = 3, ...common } = options;
   const cluster = await LocalCluster.create({ ...common, nodes });
   try {
@@ -13,7 +16,8 @@ export async function startStrongroom(options: ClusterOptions & { readonly launc
     await cluster.up();
     // One path for all nodes: each appends whole lines.
     const prepared = await prepare(callOf(cluster, 0), join(options.directory, "audit.log"));
-    return { ...serversOf(cluster), ca: readFileSync(cluster.caCertificateFile, "utf8"), ...prepared };
+    const addresses = cluster.nodes.map(({ grpcAddress }) => grpcAddress);
+    return { ...serversOf(cluster), addresses, ca: readFileSync(cluster.caCertificateFile, "utf8"), ...prepared };
   } catch (error) {
     await cluster.close();
     throw error;

@@ -1,36 +1,47 @@
 /**
- * `npm run bench -- vault --peer bao`: typical application load, with every access written to a file by an audit
- * device: KV reads and durable KV writes, AppRole logins, new tokens. The same client puts the same load on Strongroom
- * and its peer, each as three nodes over TLS on the same machine, and on a bare `node:https` server as the limit. They
- * take turns row by row, so that a slow minute of the machine affects all of them.
+ * `npm run bench -- vault`: typical application load, with every access written to a file by an audit device: KV reads
+ * and durable KV writes, AppRole logins, new tokens. The same load goes to Strongroom and its peer, each as three nodes
+ * over TLS on the same machine, and to a bare `node:https` server as the limit. The rows "library" use our client library
+ * for Strongroom and node-vault for the peer. All take turns, so that a slow minute of the machine affects all of them.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { startBao } from "./bao.ts";
 import { startBareServer } from "./bare-server.ts";
-import { comparison, contest, HEADER, type Row, rowOf } from "./contest.ts";
+import { chartOf } from "./chart.ts";
+import { comparison, contest, type Entrant, HEADER, multiples, type Row, rowOf } from "./contest.ts";
+import { inParallel } from "./in-parallel.ts";
+import { libraryLoad, nodeVaultLoad } from "./library-load.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { startStrongroom } from "./strongroom.ts";
 import type { Servers, Subject } from "./subject.ts";
-import { kvBody, type Recipe, requireWrk } from "./wrk.ts";
+import { KEYS, kvBody, type Recipe, requireWrk } from "./wrk.ts";
 
-const CLIENTS = [1, 16, 64];
 const KV = "/v1/secret/data/bench/%d";
-/** Writes come first because they create what is read. */
 const WORKS = ["KV write", "KV read", "AppRole login", "token create"] as const;
+type Work = (typeof WORKS)[number];
+
 export async function vaultBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
     peer: ["bao", "what runs beside: bao, or none"],
-    seconds: [8, "of load for each row"],
+    baseline: ["", "the launcher of another release, which then runs beside too"],
+    clients: ["1,64", "the numbers of requests in flight"],
+    seconds: [3, "of load in each round"],
+    rounds: [5, "for each row, which shows the median"],
     "warm-up": [60, "seconds of writes before; a quarter of it of each other work"],
     "base-port": [18_400, "first of the nodes' ports"],
     json: ["bench/results/vault.json", "where the figures are written"],
+    chart: ["docs/performance.svg", "where the chart is written"],
   });
   if (values.peer !== "bao" && values.peer !== "none") throw new UsageError("--peer is bao or none");
+  if (!/^[1-9]\d*(?:,[1-9]\d*)*$/.test(values.clients)) throw new UsageError("--clients is a list such as 1,16,64");
   requireWrk();
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
-  const port = values["base-port"];
+  const place = (name: string, offset: number) => ({
+    directory: join(directory, name),
+    basePort: values["base-port"] + offset,
+  });
   const rows: Row[] = [];
   const open: Servers[] = [];
   const started = async <S extends Servers>(starting: Promise<S>): Promise<S> => {
@@ -40,31 +51,67 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
   };
   process.stdout.write(`${HEADER}\n`);
   try {
-    const bare = await started(startBareServer({ directory, port: port + 90 }));
-    const peers = [await started(startStrongroom({ directory: join(directory, "strongroom"), basePort: port }))];
-    if (values.peer === "bao") {
-      peers.push(await started(startBao({ directory: join(directory, "bao"), basePort: port + 40 })));
+    const bare = await started(startBareServer({ directory, port: values["base-port"] + 90 }));
+    const own = await started(startStrongroom(place("strongroom", 0)));
+    const bao = values.peer === "bao" ? [await started(startBao(place("bao", 40)))] : [];
+    const subjects: Subject[] = [own, ...bao];
+    if (values.baseline !== "") {
+      const baseline = await started(
+        startStrongroom({ ...place("baseline", 100), launcher: resolve(values.baseline) }),
+      );
+      subjects.unshift({ ...baseline, name: "baseline" });
     }
+    for (const { asRoot } of subjects) {
+      await inParallel(KEYS, (key) => asRoot("POST", `secret/data/bench/${key}`, JSON.parse(kvBody()) as object));
+    }
+    const libraries = (operation: "read" | "write"): Entrant[] => [
+      { subject: own, work: `library ${operation}`, recipe: libraryLoad(own, operation) },
+      ...bao.map((subject) => ({ subject, work: `library ${operation}`, recipe: nodeVaultLoad(subject, operation) })),
+    ];
+    const others: Partial<Record<Work, readonly Entrant[]>> = {
+      "KV write": libraries("write"),
+      "KV read": [...libraries("read"), { subject: bare, work: "bare https", recipe: { method: "GET", path: KV } }],
+    };
     for (const [i, work] of WORKS.entries()) {
-      const entrants = peers.map((subject) => ({ subject, work, recipe: recipeOf(work, subject) }));
-      const limit = { subject: bare, work: "bare https", recipe: { method: "GET", path: KV } } as const;
+      const entrants = subjects.map((subject) => ({ subject, work, recipe: recipeOf(work, subject) }));
       // V8 compiles during the first minute of a process.
-      const warmUp = i === 0 ? values["warm-up"] : Math.round(values["warm-up"] / 4);
-      const options = { clients: CLIENTS, seconds: values.seconds, warmUpSeconds: warmUp };
-      rows.push(...(await contest(work === "KV read" ? [limit, ...entrants] : entrants, options)));
+      const warmUpSeconds = Math.ceil(values["warm-up"] / (i === 0 ? 1 : 4));
+      const { seconds, rounds } = values;
+      const options = { clients: values.clients.split(",").map(Number), seconds, rounds, warmUpSeconds };
+      rows.push(...(await contest([...entrants, ...(others[work] ?? [])], options)));
     }
-    process.stdout.write(`\n${comparison(rows)}${aboveBare(rows)}`);
-    mkdirSync(join(values.json, ".."), { recursive: true });
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
-    writeFileSync(values.json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
-    process.stdout.write(`\nWritten to ${values.json}\n`);
+    report(rows, values);
   } finally {
     await Promise.all(open.map((subject) => subject.close()));
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-function recipeOf(work: (typeof WORKS)[number], { token, roleId, secretId }: Subject): Recipe {
+function report(rows: readonly Row[], { json, chart }: { readonly json: string; readonly chart: string }): void {
+  const overHttps = ({ work, clients }: Row): Row | undefined =>
+    work.startsWith("library") ? rowOf(rows, "strongroom", work.replace("library", "KV"), clients) : undefined;
+  const tables = {
+    "OpenBao's": comparison(rows),
+    "its own over HTTPS": comparison(rows, overHttps),
+    "the baseline's": comparison(rows, ({ work, clients }) => rowOf(rows, "baseline", work, clients)),
+  };
+  for (const [other, table] of Object.entries(tables)) {
+    if (table !== "")
+      process.stdout.write(`\nStrongroom's figures as multiples of ${other}, median (range):\n${table}`);
+  }
+  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
+  const write = (file: string, text: string): void => {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+    process.stdout.write(`Written to ${file}\n`);
+  };
+  process.stdout.write(`${aboveBare(rows)}\n`);
+  write(json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
+  const bars = multiples(rows).sort((a, b) => b.clients - a.clients || b.throughput.median - a.throughput.median);
+  if (bars.length > 0) write(chart, chartOf(bars));
+}
+
+function recipeOf(work: Work, { token, roleId, secretId }: Subject): Recipe {
   switch (work) {
     case "KV write":
       return { method: "POST", path: KV, body: kvBody(), token };

@@ -34,7 +34,8 @@ export interface LoadResult {
 
 /** In thousandths: 0.5 % steps, and finer where the tail is. */
 const PERCENTILES = [...Array.from({ length: 199 }, (_, i) => (i + 1) * 0.5), 99.9];
-const KEYS = 1000;
+/** The number of secrets that a load writes and reads. */
+export const KEYS = 1000;
 const VALUE_BYTES = 512;
 
 /** Requires wrk, and installs Debian's package if possible. */
