@@ -18,8 +18,15 @@ export interface Row extends Round {
   readonly rounds: readonly Round[];
 }
 
+export interface LoadSize {
+  readonly clients: number;
+  readonly seconds: number;
+  /** The first of the `seconds`, which the rate leaves out. */
+  readonly leadInSeconds?: number;
+}
+
 /** Keeps so many requests in flight for so long. */
-export type Load = (size: { readonly clients: number; readonly seconds: number }) => Promise<LoadResult>;
+export type Load = (size: LoadSize) => Promise<LoadResult>;
 
 /** A server that takes part in the comparison. */
 export interface Entrant {
@@ -41,6 +48,8 @@ export const HEADER =
 
 /** For a server without a just-in-time compiler, to fill its caches. */
 const PEER_WARM_UP_SECONDS = 5;
+/** Many TLS handshakes would take a tenth of a round, and favour a client that needs few connections. */
+const LEAD_IN_SECONDS = 1;
 /** The time for a paused cluster to hear its members again. */
 const RESUME_MS = 300;
 
@@ -102,10 +111,12 @@ function isStrongroom({ name }: Servers): boolean {
 
 async function run({ subject, recipe }: Entrant, clients: number, seconds: number): Promise<Round> {
   const cpu = (): number => subject.pids().reduce((sum, pid) => sum + processCpuUs(pid), 0);
-  const before = cpu();
-  const result = await (typeof recipe === "function"
-    ? recipe({ clients, seconds })
-    : wrkRecipe({ targets: subject.targets, clients, seconds, recipe }));
+  const leadInSeconds = clients > 1 ? LEAD_IN_SECONDS : 0;
+  const size = { clients, seconds: leadInSeconds + seconds, leadInSeconds };
+  const [before, result] = await Promise.all([
+    sleep(leadInSeconds * 1000).then(cpu),
+    typeof recipe === "function" ? recipe(size) : wrkRecipe({ ...size, targets: subject.targets, recipe }),
+  ]);
   return { ...result, serverCpuUs: (cpu() - before) / Math.max(1, result.perSecond * seconds) };
 }
 

@@ -4,7 +4,7 @@
  */
 import { StrongroomClient } from "@strongroom/client";
 import nodeVault from "node-vault";
-import type { Load } from "./contest.ts";
+import type { Load, LoadSize } from "./contest.ts";
 import { quantile } from "./quantile.ts";
 import type { Subject } from "./subject.ts";
 import { KEYS, type LoadResult } from "./wrk.ts";
@@ -47,24 +47,26 @@ export function nodeVaultLoad({ targets, ca, token }: Subject, operation: Operat
 
 async function closedLoop(
   requests: readonly Request[],
-  { clients, seconds }: Parameters<Load>[0],
+  { clients, seconds, leadInSeconds = 0 }: LoadSize,
 ): Promise<LoadResult> {
   const latenciesMs: number[] = [];
   let failures = 0;
   let next = 0;
-  const beginMs = performance.now();
+  const fromMs = performance.now() + leadInSeconds * 1000;
+  const toMs = performance.now() + seconds * 1000;
   const work = async (request: Request): Promise<void> => {
-    for (let startMs = beginMs; startMs < beginMs + seconds * 1000; startMs = performance.now()) {
+    for (let startMs = performance.now(); startMs < toMs; startMs = performance.now()) {
       try {
         await request(`bench/${next++ % KEYS}`);
-        latenciesMs.push(performance.now() - startMs);
+        const endMs = performance.now();
+        if (endMs >= fromMs && endMs < toMs) latenciesMs.push(endMs - startMs);
       } catch {
         failures++;
       }
     }
   };
   await Promise.all(Array.from({ length: clients }, (_, index) => work(requests[index % requests.length] as Request)));
-  const perSecond = (latenciesMs.length * 1000) / (performance.now() - beginMs);
+  const perSecond = latenciesMs.length / (seconds - leadInSeconds);
   return { perSecond, p50Ms: quantile(latenciesMs, 0.5), p99Ms: quantile(latenciesMs, 0.99), failures };
 }
 

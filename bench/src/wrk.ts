@@ -61,14 +61,21 @@ export function kvBody(): string {
   return `{"data":{"value":"${"v".repeat(VALUE_BYTES - 32)}%d"}}`;
 }
 
-/** Clients are spread evenly over the targets. `core`: pins the client to this core. */
+/**
+ * Clients are spread evenly over the targets. `core`: pins the client to this core. `leadInSeconds`: the rate leaves
+ * out so many of the first `seconds`, in which the clients connect.
+ */
 export async function wrkRecipe(
-  load: Omit<Load, "operation" | "token"> & { readonly recipe: Recipe; readonly core?: number },
+  load: Omit<Load, "operation" | "token"> & {
+    readonly recipe: Recipe;
+    readonly core?: number;
+    readonly leadInSeconds?: number;
+  },
 ): Promise<LoadResult> {
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
   try {
     const script = join(directory, "load.lua");
-    writeFileSync(script, luaScript(load.recipe), { mode: 0o600 });
+    writeFileSync(script, luaScript(load.recipe, load.leadInSeconds ?? 0), { mode: 0o600 });
     const shares = load.targets.map((_, index) =>
       Math.floor((load.clients + load.targets.length - 1 - index) / load.targets.length),
     );
@@ -82,7 +89,7 @@ export async function wrkRecipe(
   }
 }
 
-function luaScript({ method, path, body, token, numbers = KEYS }: Recipe): string {
+function luaScript({ method, path, body, token, numbers = KEYS }: Recipe, leadInSeconds: number): string {
   const filled = (text: string): string => {
     const [before = "", after] = text.split("%d");
     return after === undefined ? quoted(before) : `${quoted(before)} .. (counter % ${numbers}) .. ${quoted(after)}`;
@@ -94,13 +101,28 @@ function luaScript({ method, path, body, token, numbers = KEYS }: Recipe): strin
   return `
 local counter = math.floor(os.clock() * 1e6) % ${KEYS}
 local headers = { ${headers.join(", ")} }
+local ffi = require("ffi")
+ffi.cdef("int clock_gettime(int clock, long *time);")
+local time = ffi.new("long[2]")
+local function seconds()
+  ffi.C.clock_gettime(1, time)
+  return tonumber(time[0]) + tonumber(time[1]) / 1e9
+end
+local worker, countFrom
+setup = function(thread) worker = thread end
+init = function(args)
+  early, connections = 0, args[1]
+  countFrom = seconds() + ${leadInSeconds}
+end
 request = function()
   counter = counter + 1
+  if countFrom and seconds() < countFrom then early = early + 1 else countFrom = nil end
   return wrk.format("${method}", ${filled(path)}, headers${body === undefined ? "" : `, ${filled(body)}`})
 end
 done = function(summary, latency)
+  local answeredEarly = math.max(0, worker:get("early") - tonumber(worker:get("connections")))
   local failed = summary.errors.connect + summary.errors.read + summary.errors.write + summary.errors.timeout + summary.errors.status
-  io.write(string.format("RESULT %d %d %d", summary.requests, summary.duration, failed))
+  io.write(string.format("RESULT %d %d %d", math.max(0, summary.requests - answeredEarly), summary.duration - ${leadInSeconds * 1e6}, failed))
   for _, p in ipairs({${PERCENTILES.join(",")}}) do io.write(string.format(" %d", latency:percentile(p))) end
   io.write("\\n")
 end
@@ -117,7 +139,19 @@ function runWrk(
   { clients, seconds, core }: { readonly clients: number; readonly seconds: number; readonly core?: number },
   script: string,
 ): Promise<string> {
-  const wrk = ["wrk", "-t1", `-c${clients}`, `-d${seconds}s`, "--timeout", "10s", "-s", script, target];
+  const wrk = [
+    "wrk",
+    "-t1",
+    `-c${clients}`,
+    `-d${seconds}s`,
+    "--timeout",
+    "10s",
+    "-s",
+    script,
+    target,
+    "--",
+    String(clients),
+  ];
   const [program = "", ...args] = core === undefined ? wrk : ["taskset", "-c", String(core), ...wrk];
   return new Promise((resolve, reject) => {
     execFile(program, args, { maxBuffer: 1 << 24 }, (error, stdout) =>
