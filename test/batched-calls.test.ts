@@ -271,6 +271,17 @@ describe("the client library", () => {
     expect(listener.wasBatched(listener.requests.at(-1))).toBe(true);
   });
 
+  it("batches most of the calls with which it starts", async () => {
+    const listener = await listen();
+    const clock = { monotonicMs: () => 0, wallMs: () => Date.now() };
+    const options = { address: listener.address, insecure: true, token: node.rootToken, deadlineMs: 60_000 };
+    await using client = await StrongroomClient.connect(options, { environment: {}, clock });
+    const kv = client.kv("secret");
+    await Promise.all(Array.from({ length: 600 }, () => kv.get("a")));
+    expect(listener.requests).toHaveLength(600);
+    expect(listener.requests.filter((request) => !listener.wasBatched(request))).toHaveLength(32);
+  });
+
   it("reports the errors of batched calls as those of unary ones, and sends a long request alone", async () => {
     const listener = await listen();
     const { kv, requestId } = await busyClient(listener);

@@ -55,10 +55,17 @@ async function failureOf(call: Promise<unknown>): Promise<CallError> {
 }
 
 describe("a call", () => {
+  it("does not wait for ever for a batch stream that gets no response", async () => {
+    const { nodes, kv } = await start(1, { deadlineMs: 60_000 });
+    nodes[0].ignoreBatches();
+    await Promise.all(Array.from({ length: 50 }, () => kv.put("a", {})));
+    expect(nodes[0].puts).toHaveLength(50);
+  });
+
   it("is sent once to a server that has no batches, however busy the client is", async () => {
     const { nodes, kv } = await start(1, { retry: { maxTries: 1 } });
-    for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 20 }, () => kv.put("a", {})));
-    expect(nodes[0].puts).toHaveLength(100);
+    for (let round = 0; round < 5; round++) await Promise.all(Array.from({ length: 50 }, () => kv.put("a", {})));
+    expect(nodes[0].puts).toHaveLength(250);
   });
 
   it.each([200, 404])("fails for a web page with status %i, naming its address and content type", async (code) => {

@@ -1,6 +1,7 @@
 /** A gRPC server with the API's methods and scripted responses, for tests of the client. */
 import { Metadata, Server, ServerCredentials, type sendUnaryData, type status } from "@grpc/grpc-js";
 import {
+  BatchService,
   create,
   type GetRequest,
   GetResponseSchema,
@@ -37,6 +38,8 @@ export interface FakeNode {
    * it hangs.
    */
   script: (() => unknown)[];
+  /** Accepts streams of `BatchService` and never responds, like a proxy that buffers. By default it has no such service. */
+  ignoreBatches(): void;
   close(): void;
 }
 
@@ -49,7 +52,7 @@ export async function startFakeNode(
   secure?: { readonly cert: string; readonly key: string },
   port = 0,
 ): Promise<FakeNode> {
-  const node: Omit<FakeNode, "address" | "close"> = { puts: [], tokens: [], script: [] };
+  const node: Omit<FakeNode, "address" | "ignoreBatches" | "close"> = { puts: [], tokens: [], script: [] };
   const answer = <I, O>(run: (request: I) => O) => {
     return (call: GrpcCall<I>, reply: sendUnaryData<O>): void => {
       node.tokens.push(call.metadata.get("x-vault-token")[0]?.toString());
@@ -103,5 +106,9 @@ export async function startFakeNode(
       error === null ? resolve(actual) : reject(error),
     );
   });
-  return Object.assign(node, { address: `127.0.0.1:${bound}`, close: () => server.forceShutdown() });
+  return Object.assign(node, {
+    address: `127.0.0.1:${bound}`,
+    ignoreBatches: () => server.addService(serviceDefinition(BatchService), { run: () => undefined }),
+    close: () => server.forceShutdown(),
+  });
 }

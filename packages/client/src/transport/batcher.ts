@@ -1,6 +1,6 @@
 /**
  * Sends the calls of a busy client to one node on a stream of `BatchService`, those of one turn in one message (ADR 41).
- * Calls are unary until a stream has got a response, so an older server or a proxy without streams loses no call.
+ * No call is sent that way until a stream has got a response, so an older server or a proxy without streams loses none.
  */
 import { Metadata, status } from "@grpc/grpc-js";
 import type { BatchedResult, GrpcClient } from "@strongroom/proto";
@@ -20,6 +20,9 @@ const IDLE_MS = 100;
 const STREAM_MS = 10_000;
 /** The time until a stream is tried again after one failed without a response. */
 const RETRY_MS = 10_000;
+/** While a first stream has no response, calls beyond so many unary ones wait for it, at most for so long. */
+const UNARY_CALLS = 32;
+const RESPONSE_MS = 1000;
 
 export class Batcher {
   readonly #parts: BatcherParts;
@@ -39,8 +42,8 @@ export class Batcher {
     this.#parts = parts;
   }
 
-  /** Notes the start of a call, and returns true if it should go to `call`. */
-  takes(metadata: Metadata): boolean {
+  /** Notes the start of a call, and returns true if it should go to `call`. `unaryCalls` are running meanwhile. */
+  takes(metadata: Metadata, unaryCalls: number): boolean {
     const nowMs = this.#parts.clock.monotonicMs();
     const isBusy = this.#stream !== undefined || nowMs - this.#lastCallMs < IDLE_MS;
     this.#lastCallMs = nowMs;
@@ -51,7 +54,7 @@ export class Batcher {
     }
     if (!isBusy || nowMs < this.#retryAtMs) return false;
     this.#open(metadata, nowMs);
-    return this.#works;
+    return this.#works || unaryCalls >= UNARY_CALLS;
   }
 
   /** Resolves with the response, or with undefined if no server has started the call. Rejects with a `TryError`. */
@@ -109,7 +112,7 @@ export class Batcher {
     const stream: BatchStream = new BatchStream(metadata, { ...this.#parts, onChange: () => this.#changed(stream) });
     this.#stream = stream;
     this.#openedMs = nowMs;
-    this.#cancelIdle ??= this.#parts.timers.every(IDLE_MS, () => this.#closeIfIdle());
+    this.#cancelIdle ??= this.#parts.timers.every(IDLE_MS, () => this.#closeIfUseless());
     return stream;
   }
 
@@ -134,7 +137,7 @@ export class Batcher {
   }
 
   #flush(): void {
-    if (this.#metadata === undefined || this.#waiting.length === 0) return;
+    if (this.#metadata === undefined || !this.#works || this.#waiting.length === 0) return;
     const nowMs = this.#parts.clock.monotonicMs();
     const stream = this.#open(this.#metadata, nowMs);
     while (stream.room > 0 && this.#waiting.length > 0) {
@@ -145,8 +148,14 @@ export class Batcher {
     }
   }
 
-  #closeIfIdle(): void {
-    const isQuiet = this.#parts.clock.monotonicMs() - this.#lastCallMs >= IDLE_MS;
+  #closeIfUseless(): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (!this.#works && nowMs - this.#openedMs >= RESPONSE_MS) {
+      this.#retryAtMs = nowMs + RETRY_MS;
+      this.close();
+      return;
+    }
+    const isQuiet = nowMs - this.#lastCallMs >= IDLE_MS;
     if (isQuiet && this.#stream?.isIdle !== false && this.#waiting.every(({ settled }) => settled)) this.close();
   }
 }

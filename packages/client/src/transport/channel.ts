@@ -89,6 +89,7 @@ export class Channel {
   readonly #parts: ChannelParts;
   #connection: Connection | undefined;
   #cancelDrop: Cancel | undefined;
+  #unaryCalls = 0;
   #closed = false;
 
   constructor(address: TargetAddress, trust: Trust, identity: Settings["identity"], parts: ChannelParts) {
@@ -107,13 +108,19 @@ export class Channel {
     const message = create<I>(method.input, request);
     const deadline = this.#parts.clock.wallMs() + timeoutMs;
     const { batcher } = this.#connect();
-    const bytes = batchable && batcher.takes(metadata) ? toBinary<I>(method.input, message) : undefined;
+    const bytes =
+      batchable && batcher.takes(metadata, this.#unaryCalls) ? toBinary<I>(method.input, message) : undefined;
     if (bytes !== undefined && bytes.length <= BATCHED_BYTES_MAX) {
       const response = await batcher.call(methodName(method), bytes, Math.min(timeoutMs, BATCHED_MS_MAX), signal);
       if (response !== undefined) return fromBinary<O>(method.output, response);
       signal?.throwIfAborted();
     }
-    return this.#alone(method, message, attempt, { deadline });
+    this.#unaryCalls++;
+    try {
+      return await this.#alone(method, message, attempt, { deadline });
+    } finally {
+      this.#unaryCalls--;
+    }
   }
 
   #alone<I extends DescMessage, O extends DescMessage>(

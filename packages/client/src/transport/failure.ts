@@ -86,6 +86,8 @@ export async function ifFound<T>(response: Promise<T>): Promise<T | undefined> {
   }
 }
 
+/** The text that grpc-js gives a call whose stream was reset with ENHANCE_YOUR_CALM. */
+const RESET_BY_LIMIT = "Bandwidth exhausted";
 /** Statuses that grpc-js gives a call whose connection broke. */
 const BROKEN: ReadonlySet<number> = new Set([status.CANCELLED, status.UNKNOWN, status.INTERNAL]);
 
@@ -102,7 +104,8 @@ function unspoken(thrown: TryError, address: string): Failure {
   if (grpcStatus === status.DEADLINE_EXCEEDED) {
     return { error: unavailable(`${address} did not answer in time`), kind };
   }
-  if (BROKEN.has(grpcStatus)) {
+  // Node's HTTP/2 server can reset a stream that opens just as another closes at the connection's limit.
+  if (BROKEN.has(grpcStatus) || details.startsWith(RESET_BY_LIMIT)) {
     return { error: unavailable(`the connection to ${address} broke: ${details}`), kind };
   }
   return { error: new CallError(details, { code: "refused", address, grpcStatus, cause: thrown }), kind: "final" };
