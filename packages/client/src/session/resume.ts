@@ -19,6 +19,10 @@ type Open<Message> = (limits: StreamLimits & { readonly token: string | undefine
 /** A node sends a message at least every 10 s. */
 const SILENCE_MS = 25_000;
 const BACKOFF_MS_MAX = 2000;
+/** An attempt that takes this long to fail has met a node that hangs, or one that a fleet of clients overloads. */
+const SLOW_MS = 5000;
+/** The limit of the pause doubles with each further slow failure, so that the clients of a fleet return in turn. */
+const SLOW_BACKOFF_MS_MAX = 30_000;
 
 /** Yields the messages of one connection after another. Ends when the session closes, and throws if a node refuses. */
 export async function* resume<Message>(
@@ -32,6 +36,9 @@ export async function* resume<Message>(
   const stop = linkedController(closed, options.signal);
   const { signal } = stop;
   let failures = 0;
+  let slowFailures = 0;
+  /** The start of the current attempt; undefined once it has connected. */
+  let attemptMs: number | undefined;
   /** Undefined while the stream is connected. */
   let giveUpMs: number | undefined;
   const leftMs = (): number => {
@@ -42,10 +49,11 @@ export async function* resume<Message>(
   /** Streams from one node. Returns if the token was replaced, and throws after any other end. */
   async function* connect(): AsyncGenerator<Message, void> {
     const { token } = session;
+    attemptMs = clock.monotonicMs();
     const firstMs = Math.min(leftMs(), context.deadlineMs, SILENCE_MS);
     try {
       for await (const message of open({ token, signal, firstMs, silenceMs: SILENCE_MS })) {
-        failures = 0;
+        [failures, slowFailures, attemptMs] = [0, 0, undefined];
         giveUpMs = undefined;
         yield message;
       }
@@ -61,7 +69,11 @@ export async function* resume<Message>(
         yield* connect();
       } catch (error) {
         if (closed.aborted) return;
-        const pauseMs = backoffMs(context, { failures: failures++, maxMs: BACKOFF_MS_MAX });
+        const isSlow = attemptMs !== undefined && clock.monotonicMs() - attemptMs >= SLOW_MS;
+        const pauseMs =
+          isSlow && ++slowFailures > 1
+            ? context.random.below(Math.min(SLOW_BACKOFF_MS_MAX, SLOW_MS * 2 ** (slowFailures - 2), 1 + leftMs() / 2))
+            : backoffMs(context, { failures: failures++, maxMs: BACKOFF_MS_MAX });
         if (!isRetryable(error) || pauseMs >= leftMs()) throw error;
         await sleep(timers, pauseMs, signal);
       }
