@@ -1,6 +1,8 @@
 /** A process with many instances of the client library, each with its own token and connection, that watch one secret. */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { StrongroomClient } from "@strongroom/client";
+import type { Timers } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import { inParallel } from "../in-parallel.ts";
 import { type Command, type Report, SECRET, sharedClockMs } from "./watchers.ts";
 
@@ -10,6 +12,25 @@ const POLL_MS = 50;
 const seenMs = new Map<number, number[]>();
 const faults: Record<string, number> = {};
 
+let turn: Promise<void> = Promise.resolve();
+/**
+ * Runs the timers of one client in each turn of the event loop. Clients on machines of their own do not block each other,
+ * whereas a thousand reconnects in one turn would make the keepalives of all others in this process time out.
+ */
+const timers: Timers = {
+  ...nodeTimers,
+  after(delayMs, callback) {
+    let cancelled = false;
+    const cancel = nodeTimers.after(delayMs, () => {
+      turn = turn.then(() => setImmediate()).then(() => (cancelled ? undefined : callback()));
+    });
+    return () => {
+      cancelled = true;
+      cancel();
+    };
+  },
+};
+
 process.on("message", (command: Command) => void obey(command).then((report) => process.send?.(report)));
 process.on("disconnect", () => process.exit());
 
@@ -17,7 +38,7 @@ async function obey(command: Command): Promise<Report> {
   if (command.type === "connect") {
     const { tokens, addresses, caCert } = command;
     await inParallel(tokens.length, async (index) => {
-      const client = await StrongroomClient.connect({ addresses, caCert, token: tokens[index] });
+      const client = await StrongroomClient.connect({ addresses, caCert, token: tokens[index] }, { timers });
       await new Promise<void>((connected) => void watch(client, connected));
     });
     return { seenMs: [], faults };
