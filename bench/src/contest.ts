@@ -5,7 +5,7 @@ import { processCpuUs } from "./process-cpu.ts";
 import type { Servers } from "./subject.ts";
 import { type LoadResult, type Recipe, wrkRecipe } from "./wrk.ts";
 
-export interface Round extends LoadResult {
+interface Round extends LoadResult {
   /** CPU of all servers over the run, per request. */
   readonly serverCpuUs: number;
 }
@@ -37,7 +37,7 @@ export interface Entrant {
 }
 
 /** The median and the range of a ratio over the rounds. */
-export interface Ratio {
+interface Ratio {
   readonly median: number;
   readonly min: number;
   readonly max: number;

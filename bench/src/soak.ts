@@ -60,7 +60,17 @@ export async function soakBench(args: readonly string[]): Promise<void> {
     const load = new MixedLoad({ ...access, targets: () => failovers.targets }, client, tally);
     const save = (figures: object): void => {
       const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
-      const all = { machine, minutes, writes, reads, failover, ...tally, lost: load.lost, ...figures };
+      const all = {
+        machine,
+        minutes,
+        writes,
+        reads,
+        failover,
+        done: tally.done,
+        errors: tally.errors,
+        lost: load.lost,
+        ...figures,
+      };
       mkdirSync(dirname(json), { recursive: true });
       writeFileSync(json, `${JSON.stringify(all, undefined, 2)}\n`);
     };

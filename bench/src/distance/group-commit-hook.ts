@@ -9,15 +9,15 @@ import type { GroupCounts } from "./group-commit-switch.ts";
 
 interface GroupCommit {
   readonly deadlineMs: number | undefined;
-  waits(this: GroupCommit, nowMs: number): boolean;
-  taken(this: GroupCommit, nowMs: number): void;
+  waits: (this: GroupCommit, nowMs: number) => boolean;
+  taken: (this: GroupCommit, nowMs: number) => void;
 }
 
 const directory = new URL(import.meta.url).searchParams.get("directory") ?? "";
 // The package does not export the class.
 const source = new URL("./replica/group-commit.ts", import.meta.resolve("@strongroom/cluster"));
 const { prototype } = ((await import(source.href)) as { GroupCommit: { prototype: GroupCommit } }).GroupCommit;
-const { waits, taken } = { waits: prototype.waits, taken: prototype.taken };
+const { waits, taken } = prototype;
 
 let enabled = true;
 let counts = { groups: 0, waited: 0 } satisfies GroupCounts;

@@ -35,7 +35,7 @@ export class Batcher {
   #works = false;
   #retryAtMs = 0;
   #waiting: PendingCall[] = [];
-  #cancelFlush: Cancel | undefined;
+  #flushes = false;
   #cancelIdle: Cancel | undefined;
 
   constructor(parts: BatcherParts) {
@@ -130,8 +130,10 @@ export class Batcher {
   }
 
   #scheduleFlush(): void {
-    this.#cancelFlush ??= this.#parts.timers.immediate(() => {
-      this.#cancelFlush = undefined;
+    if (this.#flushes) return;
+    this.#flushes = true;
+    this.#parts.timers.immediate(() => {
+      this.#flushes = false;
       this.#flush();
     });
   }

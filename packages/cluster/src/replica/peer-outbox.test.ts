@@ -66,12 +66,12 @@ describe("a heartbeat for reads", () => {
       outbox,
       receivers,
       /** Returns the peers that get the heartbeat at once. */
-      ask(readPosition: number, peers = conf.voters.slice(1)) {
-        for (const to of peers)
+      ask: (readPosition: number) => {
+        for (const to of conf.voters.slice(1))
           outbox.post(to, { type: "MsgHeartbeat", from: SELF, to, term, commit: toIndex(0), readPosition });
         return receivers();
       },
-      answer(readPosition: number, ...peers: number[]) {
+      answer: (readPosition: number, ...peers: number[]) => {
         for (const from of peers)
           outbox.heard({ type: "MsgHeartbeatResp", from: toNodeId(from), to: SELF, term, readPosition });
       },
