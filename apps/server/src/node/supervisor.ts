@@ -69,6 +69,8 @@ interface RunningWorker {
 const BODY_TOKEN_COUNTERS = 4096;
 /** A request's objects are garbage once the response is sent: a large young generation frees them without copying. */
 const YOUNG_GENERATION_MB = 64;
+/** A leader allocates for its heartbeats even when idle, so V8 never shrinks its young generation. */
+const REPLICA_YOUNG_GENERATION_MB = 16;
 /**
  * How much the old generation may grow before V8 marks it again. By default it is about a third, and also depends on
  * the bytes outside the heap. A replica keeps tens of mebibytes of log there, so under writes it was marked twice a
@@ -380,7 +382,9 @@ export class Supervisor {
       workerData,
       transferList: [...transferList],
       name,
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+      resourceLimits: {
+        maxYoungGenerationSizeMb: name === "replica-thread" ? REPLICA_YOUNG_GENERATION_MB : YOUNG_GENERATION_MB,
+      },
     });
     thread.on("error", (error) => this.#threadFailed(thread, asError(error)));
     return thread;
