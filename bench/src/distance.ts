@@ -20,7 +20,7 @@ const OPTIONS = {
   delays: ["1,10,30", "milliseconds between two nodes, in each direction"],
   rate: [100, "writes a second, and as many reads"],
   seconds: [4, "of that load in each of two rounds"],
-  "group-rate": [1000, "writes a second in the comparison of group commit"],
+  "group-rate": [400, "writes a second in the comparison of group commit"],
   "group-seconds": [1.5, "of that load in each of four rounds"],
   "warm-up": [15, "seconds of load on Strongroom before, while V8 compiles"],
   "base-port": [25_600, "first of the nodes' ports"],
