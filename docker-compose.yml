@@ -1,7 +1,7 @@
 # Three nodes on one machine, to try out a cluster. docs/operate/install.md says how to start and unseal them.
 x-node: &node
   build: .
-  image: strongroom:0.3.0
+  image: strongroom:0.4.0
   restart: unless-stopped
   init: true
   read_only: true

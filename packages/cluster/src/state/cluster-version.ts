@@ -14,6 +14,7 @@
  * | 6 | entities, groups, namespaces and quotas decide about requests; changes enter a feed |
  * | 7 | scheduled work has an index; writes guard only the settings that they depend on |
  * | 8 | secrets rotate, and backups run, on a schedule; a restored cluster can hold such work |
+ * | 9 | links and webhooks have owners; batch tokens can be ended; jobs record their interrupted runs |
  */
 import { equalBytes } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, type Command, decodeClusterVersion } from "@strongroom/storage";
@@ -22,7 +23,7 @@ import { ReplicaFatalError } from "./errors.ts";
 export { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion } from "@strongroom/storage";
 
 /** The newest version that this software supports. */
-export const SUPPORTED_VERSION = 8;
+export const SUPPORTED_VERSION = 9;
 
 /** The cluster version that each feature needs. */
 export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8 } as const;
