@@ -5,7 +5,6 @@ import { startGrpcServer } from "@strongroom/api";
 import { testBodies } from "@strongroom/api/testing";
 import { type ConnectOptions, StrongroomClient } from "@strongroom/client";
 import type { CoreRequest } from "@strongroom/core";
-import { setClusterVersion, TestNode } from "@strongroom/core/testing";
 import {
   BATCH_CALLS_MAX,
   type BatchedResult,
@@ -22,6 +21,7 @@ import {
 import { fromUtf8, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
+import { setClusterVersion, TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 

@@ -1,10 +1,11 @@
 /** `sys/expiring` and its metric, on a node with all engines. */
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/core/testing";
+
 import { metricsText } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { Receiver } from "@strongroom/secrets/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 type Body = Record<string, unknown>;

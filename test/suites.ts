@@ -13,7 +13,7 @@ const WITH_SERVICES = [
   "packages/audit/src/consumer/devices.test.ts",
   "packages/backup/src/store/bucket-store.test.ts",
   "packages/cloud/src/tokens/azure-credentials.test.ts",
-  "packages/core/src/system/rekey/pgp-keys.test.ts",
+  "packages/system/src/rekey/pgp-keys.test.ts",
   "packages/network/src/{client-tls,http,pool}.test.ts",
   "packages/seal/src/**/{key-service-transport,pgp,root-token}.test.ts",
   "packages/secrets/src/{aws/aws,rabbitmq/rabbitmq}.test.ts",

@@ -37,7 +37,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "client", "cloud"],
-  core: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup"],
+  core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit", "backup"],
+  system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
   console: [],
@@ -77,6 +78,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "auth",
     "client",
     "core",
+    "system",
     "api",
   ],
 };
@@ -125,7 +127,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "streams",
     "expiring",
     "backup",
-    "system",
+    "endpoint",
     "pipeline",
   ],
   "packages/api": [

@@ -12,7 +12,7 @@ import {
   fillLeases,
   fillLog,
   type IdentityFillOptions,
-} from "@strongroom/core/testing";
+} from "@strongroom/system/testing";
 import { certificateRowPath } from "./pki/mount.ts";
 
 export interface FillRequest {
@@ -30,9 +30,9 @@ const LOOK_MS = 200;
 
 if (file !== "") {
   const open = Core.open.bind(Core);
-  Core.open = (dependencies) => {
+  Core.open = (dependencies, endpoints) => {
     watch(dependencies);
-    return open(dependencies);
+    return open(dependencies, endpoints);
   };
 }
 

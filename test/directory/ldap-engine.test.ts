@@ -1,5 +1,5 @@
-import { authOf, bodyOf } from "@strongroom/core/testing";
 import { eventually } from "@strongroom/runtime/testing";
+import { authOf, bodyOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
 import { World } from "./world.ts";

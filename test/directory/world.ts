@@ -1,10 +1,10 @@
 /** An in-memory node with the directory methods and the LDAP engine mounted. Its time starts now and is virtual. */
 
-import { authOf, bodyOf, type CallOptions, TestNode } from "@strongroom/core/testing";
 import type { Operation } from "@strongroom/logical";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { authOf, bodyOf, type CallOptions, TestNode } from "@strongroom/system/testing";
 
 export class World {
   readonly time = new VirtualTime(Date.now());

@@ -1,9 +1,10 @@
 /** A node with a KV mount, whose scheduler runs when the test says so. */
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/core/testing";
+
 import type { Operation } from "@strongroom/logical";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
 
 export type Body = Record<string, unknown>;
 

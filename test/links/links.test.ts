@@ -1,9 +1,9 @@
 /** Links in a whole core, against servers that answer as Google and Azure document it. */
 import { AzureServer, GoogleServer, type VaultServer } from "@strongroom/cloud/testing";
-import { authOf } from "@strongroom/core/testing";
 import { encodeJson } from "@strongroom/logical";
 import { fromUtf8, metricsText } from "@strongroom/runtime";
 import { HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { authOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ALL_DATA, type Body, LinkWorld, rule } from "./link-world.ts";
 

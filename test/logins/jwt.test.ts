@@ -1,6 +1,6 @@
 import { generateKeyPairSync, sign } from "node:crypto";
-import { bodyOf } from "@strongroom/core/testing";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
+import { bodyOf } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Data, type LoginMount, openMount, serve } from "./login-mount.ts";

@@ -1,4 +1,4 @@
-import { wireCode } from "@strongroom/core/testing";
+import { wireCode } from "@strongroom/system/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { Kdc, SERVICE } from "../directory/kdc.ts";
 import { Slapd } from "../directory/slapd.ts";

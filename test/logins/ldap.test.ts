@@ -1,4 +1,4 @@
-import { wireCode } from "@strongroom/core/testing";
+import { wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { dnOf, group, membership, PASSWORD, PEOPLE, person, Slapd } from "../directory/slapd.ts";

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { certFactory, jwtFactory, oidcFactory } from "@strongroom/auth";
-import { authOf, bodyOf, type CallOptions, TokenWorld } from "@strongroom/core/testing";
 import { VirtualTime } from "@strongroom/runtime/testing";
+import { authOf, bodyOf, type CallOptions, TokenWorld } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 export type Data = Readonly<Record<string, string>>;

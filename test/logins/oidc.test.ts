@@ -1,5 +1,5 @@
-import { authOf } from "@strongroom/core/testing";
 import { fromUtf8 } from "@strongroom/runtime";
+import { authOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Data, type LoginMount, openMount } from "./login-mount.ts";
 import { browse, hiddenFields, LOOPBACK_CALLBACK, startProvider } from "./oidc-provider.ts";

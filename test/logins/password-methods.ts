@@ -1,11 +1,11 @@
 /** Two nodes in memory with `userpass`, `approle`, a secret, and the policy `reader` that grants it. */
 import { createHash } from "node:crypto";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
-import { openPair, type Role, type TestNode, wireCode } from "@strongroom/core/testing";
 import type { PasswordHasher } from "@strongroom/logical";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { openPair, type Role, type TestNode, wireCode } from "@strongroom/system/testing";
 
 const digest = (password: Uint8Array): string => createHash("sha256").update(password).digest("hex");
 

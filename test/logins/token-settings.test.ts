@@ -1,8 +1,8 @@
 /** Token settings of roles and users, from the request that sets them to the token of a login. */
 import { approleFactory, userpassFactory } from "@strongroom/auth";
-import { authOf, bodyOf, openPair, ROLES, type TestNode, wireCode } from "@strongroom/core/testing";
 import type { PasswordHasher } from "@strongroom/logical";
 import { kvFactory } from "@strongroom/secrets";
+import { authOf, bodyOf, openPair, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 /** Replaces the slow hash. */

@@ -1,5 +1,5 @@
-import { bodyOf, ROLES, type TestNode, wireCode } from "@strongroom/core/testing";
 import type { VirtualTime } from "@strongroom/runtime/testing";
+import { bodyOf, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type CountingHasher, login, openPasswordMethods, readWith, refusal } from "./password-methods.ts";
 

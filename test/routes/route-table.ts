@@ -3,12 +3,12 @@
  * covers new endpoints without being changed.
  */
 import { wireStatus } from "@strongroom/api";
-import { bodyOf, setClusterVersion, TestNode } from "@strongroom/core/testing";
 import type { Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
 import { asError, type Cancel, fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME } from "./samples.ts";
 
 export interface Route {

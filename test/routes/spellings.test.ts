@@ -3,9 +3,9 @@
  * stop the other. A route that normalizes a name without declaring it in `names` or `caseless` fails here.
  */
 
-import { authOf } from "@strongroom/core/testing";
 import type { Operation } from "@strongroom/logical";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { authOf } from "@strongroom/system/testing";
 import { beforeAll, describe, expect, it } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
 import { capturesOf, MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";

@@ -4,7 +4,6 @@
  * 7 and switches during the run; until then, some commands look like those of an earlier release.
  */
 import { decodeAppliedIndex, REPLICA_STATE_KEY } from "@strongroom/cluster";
-import { type BarrierViews, hasNarrowEpochs, NARROW_EPOCHS, PolicyStore } from "@strongroom/core/testing";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import {
   type CommandDraft,
@@ -18,6 +17,7 @@ import {
   type SnapshotReader,
   Transaction,
 } from "@strongroom/storage";
+import { type BarrierViews, hasNarrowEpochs, NARROW_EPOCHS, PolicyStore } from "@strongroom/system/testing";
 import type { SimulatedTable } from "./replica-table.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 import { violated } from "./violation.ts";

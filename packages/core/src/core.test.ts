@@ -1,9 +1,8 @@
 import { present } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
 import { KEY_KIND, runTransaction } from "@strongroom/storage";
+import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, TestNode } from "./testing/test-node.ts";
-import { wireCode } from "./testing/wire-code.ts";
 
 let node: TestNode;
 

@@ -11,6 +11,12 @@ import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
 import { readLocally } from "./common/read-locally.ts";
 import { createServices } from "./create-services.ts";
+import { isOpenedByListener, withCeremonyAdvice } from "./endpoint/ceremony-access.ts";
+import type { CoreDependencies } from "./endpoint/dependencies.ts";
+import type { Endpoints } from "./endpoint/endpoints.ts";
+import type { CoreServices } from "./endpoint/services.ts";
+import { isOpen, type SystemBackend, type SystemPath } from "./endpoint/system-path.ts";
+import { systemTarget } from "./endpoint/target.ts";
 import { type MountEntry, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import { mountEntryAt } from "./mounts/mounts.ts";
 import { type BrowserSettings, readBrowserSettings } from "./node/browser-settings.ts";
@@ -23,13 +29,6 @@ import { type CoreRequest, type CoreResult, namespacePrefix } from "./request/re
 import { requestDurations } from "./request/request-metrics.ts";
 import { systemResult } from "./request/result.ts";
 import { type RunningRequest, RunningRequests } from "./request/running-requests.ts";
-import { isOpenedByListener, withCeremonyAdvice } from "./system/ceremony/ceremony-access.ts";
-import type { CoreDependencies } from "./system/dependencies.ts";
-import { metricsResponse } from "./system/node/metrics.ts";
-import type { CoreServices } from "./system/services.ts";
-import { systemBackends } from "./system/system-backend.ts";
-import { isOpen, type SystemBackend, type SystemPath } from "./system/system-path.ts";
-import { systemTarget } from "./system/target.ts";
 
 /** Codes of errors that are caused by a stored row with wrong contents. */
 const DAMAGE: ReadonlySet<string> = new Set(["table_read_failed", "corrupt_row", "integrity"]);
@@ -46,6 +45,7 @@ export type BodyRule = "public" | "authenticated" | "ignored" | "streamed";
 
 export class Core {
   readonly #dependencies: CoreDependencies;
+  readonly #endpoints: Endpoints;
   readonly #services: CoreServices;
   /** Starts with `start`, which one worker of each node calls. */
   readonly background: BackgroundWork;
@@ -62,13 +62,14 @@ export class Core {
   #underWay = 0;
   #onIdle: (() => void) | undefined;
 
-  private constructor(dependencies: CoreDependencies) {
+  private constructor(dependencies: CoreDependencies, endpoints: Endpoints) {
     const { store, barrier, timers, logger, metrics } = dependencies;
     this.#dependencies = dependencies;
+    this.#endpoints = endpoints;
     this.background = new BackgroundWork({ store, barrier, logger, metrics });
     const services = createServices(dependencies, this.background, (request) => this.handle(request));
     this.#services = services;
-    this.systems = systemBackends(services);
+    this.systems = endpoints.backends(services);
     this.#pipeline = new Pipeline(services, this.systems);
     this.#demand = new DemandExchange({ ...dependencies, limiter: services.limiter });
     this.#durations = requestDurations(metrics);
@@ -81,8 +82,8 @@ export class Core {
     this.#unsubscribe = store.onInvalidation((event) => this.#invalidate(event));
   }
 
-  static open(dependencies: CoreDependencies): Core {
-    return new Core(dependencies);
+  static open(dependencies: CoreDependencies, endpoints: Endpoints): Core {
+    return new Core(dependencies, endpoints);
   }
 
   /** How a listener must treat the body of a write to `path`, before anything else is known of the request. */
@@ -142,7 +143,8 @@ export class Core {
 
   /** `sys/metrics` for listeners that serve it without a token, sealed or not. */
   async openMetrics(request: CoreRequest): Promise<CoreResult> {
-    return systemResult(await metricsResponse(this.#dependencies, request), SYSTEM_MOUNT.type, "text");
+    const response = await this.#endpoints.metrics(this.#dependencies, request);
+    return systemResult(response, SYSTEM_MOUNT.type, "text");
   }
 
   /**

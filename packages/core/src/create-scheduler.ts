@@ -6,6 +6,7 @@ import type { BackgroundTask } from "./background/background-work.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { enterNamespace, isBehindSeal, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
+import type { CoreServices } from "./endpoint/services.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
 import { jobMetrics } from "./jobs/job-metrics.ts";
 import type { CoreJobKind, JobOwner, JobOwners } from "./jobs/job-owner.ts";
@@ -18,7 +19,6 @@ import { EngineWork } from "./mounts/engine-work.ts";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import type { Mount } from "./mounts/mount-table.ts";
 import { delegatedPermissions } from "./policies/delegation.ts";
-import type { CoreServices } from "./system/services.ts";
 
 export interface SchedulerServices
   extends Pick<

@@ -1,9 +1,8 @@
 import { present } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
 import { KEY_KIND, runTransaction } from "@strongroom/storage";
+import { TestNode, wireCode } from "@strongroom/system/testing";
 import { expect, it } from "vitest";
-import { TestNode } from "./testing/test-node.ts";
-import { wireCode } from "./testing/wire-code.ts";
 
 it("returns 503 for a read of a damaged row, and starts a check of all rows", async () => {
   const node = new TestNode([kvFactory]);

@@ -11,9 +11,8 @@ import type {
   WaitOptions,
 } from "@strongroom/storage";
 import type { MemoryStore } from "@strongroom/storage/testing";
+import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { bodyOf, TestNode } from "./testing/test-node.ts";
-import { wireCode } from "./testing/wire-code.ts";
 
 /**
  * Another node's view of a store. While it lags, it shows an old state and has reported no newer keys, like a worker

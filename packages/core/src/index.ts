@@ -11,6 +11,7 @@ export { randomUuid } from "./common/base62.ts";
 export type { Ttl, TtlQuestion } from "./common/ttl.ts";
 export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS } from "./common/ttl.ts";
 export { Core } from "./core.ts";
+export type { AuditDevicesView, CoreDependencies } from "./endpoint/dependencies.ts";
 export type { Lease, LeaseStore, NewLease, TokenExpiry } from "./lease/lease-store.ts";
 export type { AuditMembers } from "./node/audit-members.ts";
 export type { AutopilotSettings } from "./node/autopilot-settings.ts";
@@ -45,6 +46,5 @@ export type { AuthInfo, CoreRequest, CoreResult, JsonMembers, LeaseInfo, WrapInf
 export type { RunningRequest } from "./request/running-requests.ts";
 export type { LiveMessage } from "./streams/live-stream.ts";
 export { encodeMessage, LiveStream, lineOf } from "./streams/live-stream.ts";
-export type { AuditDevicesView, CoreDependencies } from "./system/dependencies.ts";
 export { generateRootToken } from "./token/root-token.ts";
 export type { TokenEntry } from "./token/token-entry.ts";

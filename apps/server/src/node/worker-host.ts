@@ -13,9 +13,11 @@ import {
   WorkerPort,
   WorkerStore,
 } from "@strongroom/cluster";
+import type { CoreDependencies } from "@strongroom/core";
 import { Core, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
+import { ENDPOINTS } from "@strongroom/system";
 import { BACKENDS } from "../backends.ts";
 import { DEFAULT_PASSWORD_THREAD, PasswordThread } from "../passwords/password-hasher.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
@@ -102,7 +104,7 @@ export class WorkerHost {
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
     const auditMembers = new NodeAuditMembers({ ...parts, cluster, nodeId: store.nodeId, disk: audit.disk, barrier });
     const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
-    const core: Core = Core.open({
+    const dependencies: CoreDependencies = {
       store,
       barrier,
       seal,
@@ -136,7 +138,8 @@ export class WorkerHost {
       version: VERSION,
       buildDate: readBuild().date,
       commit: readBuild().commit,
-    });
+    };
+    const core: Core = Core.open(dependencies, ENDPOINTS);
     const closers: (() => Promise<void> | void)[] = [];
     if (parts.index === 0)
       closers.push(

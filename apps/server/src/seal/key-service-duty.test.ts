@@ -1,10 +1,10 @@
 import { createKeyWrap } from "@strongroom/barrier";
-import { TestNode } from "@strongroom/core/testing";
 import { MetricsRegistry, silentLogger } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { createSeal, KEY_SERVICE_KINDS, type KeyService, KeyServiceSettings, KeyServices } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { TestNode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { KeyServiceDuty } from "./key-service-duty.ts";
 

@@ -1,9 +1,9 @@
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
-import { TestNode } from "@strongroom/core/testing";
 import { GrpcClient, KvService } from "@strongroom/proto";
 import { silentLogger, toHex, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
+import { TestNode } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { testBodies } from "../testing/test-bodies.ts";
 import { type GrpcServer, startGrpcServer } from "./server.ts";

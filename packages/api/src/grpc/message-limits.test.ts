@@ -1,9 +1,9 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { status } from "@grpc/grpc-js";
-import { TestNode } from "@strongroom/core/testing";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
+import { TestNode } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { testBodies } from "../testing/test-bodies.ts";
 import { type GrpcServer, startGrpcServer } from "./server.ts";

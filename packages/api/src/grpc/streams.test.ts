@@ -1,5 +1,4 @@
 import { type ClientReadableStream, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
-import { bodyOf, TestNode } from "@strongroom/core/testing";
 import {
   ChangeKind,
   create,
@@ -16,6 +15,7 @@ import {
 import { fromUtf8, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { testBodies } from "../testing/test-bodies.ts";
 import { type GrpcServer, startGrpcServer } from "./server.ts";

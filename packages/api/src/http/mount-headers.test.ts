@@ -1,4 +1,4 @@
-import { echoEngine } from "@strongroom/core/testing";
+import { echoEngine } from "@strongroom/system/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestServer, type TestServer } from "./testing/test-server.ts";
 

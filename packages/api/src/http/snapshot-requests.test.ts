@@ -1,5 +1,5 @@
-import { setClusterVersion } from "@strongroom/core/testing";
 import { kvFactory } from "@strongroom/secrets";
+import { setClusterVersion } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { startTestServer, type TestServer } from "./testing/test-server.ts";
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
-import { bodyOf } from "@strongroom/core/testing";
 import { kvFactory } from "@strongroom/secrets";
+import { bodyOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { startTestServer, type TestServer } from "../http/testing/test-server.ts";

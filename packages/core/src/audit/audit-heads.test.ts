@@ -1,8 +1,8 @@
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { AuditHeadWriter } from "./audit-heads.ts";
 
 async function open() {

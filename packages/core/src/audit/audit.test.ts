@@ -1,10 +1,8 @@
 import { userpassFactory } from "@strongroom/auth";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
+import { bodyOf, openPair, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { openPair, ROLES } from "../testing/node-pair.ts";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 type AuditRecord = Record<string, unknown> & {
   readonly type: string;

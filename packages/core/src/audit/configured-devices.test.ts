@@ -1,6 +1,6 @@
+import { TestNode } from "@strongroom/system/testing";
 import { afterEach, describe, expect, it } from "vitest";
-import { Core } from "../core.ts";
-import { TestNode } from "../testing/test-node.ts";
+import type { Core } from "../core.ts";
 import type { ConfiguredAuditDevice } from "./configured-devices.ts";
 
 const TASK = "configured-audit-devices";
@@ -18,7 +18,7 @@ afterEach(async () => {
 });
 
 function configured(node: TestNode, devices: readonly ConfiguredAuditDevice[]): Core {
-  const core = Core.open({ ...node.dependencies, configuredAuditDevices: devices });
+  const core = node.openCore({ configuredAuditDevices: devices });
   cores.push(core);
   return core;
 }

@@ -1,8 +1,8 @@
 import { KEY_KIND } from "@strongroom/storage";
+import { type Message, StreamWorld } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
-import { type Message, StreamWorld } from "../testing/stream-world.ts";
 import { FeedSweeper } from "./feed-sweeper.ts";
 import { RETENTION_MS } from "./recordings.ts";
 

@@ -4,14 +4,13 @@ import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { type CommandDraft, KEY_KIND, OutcomeUnknownError, runTransaction, type Verdict } from "@strongroom/storage";
 import { type CommitFailure, MemoryStore } from "@strongroom/storage/testing";
+import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { BackgroundWork } from "../background/background-work.ts";
-import { Core } from "../core.ts";
+import type { Core } from "../core.ts";
 import { NAMESPACES } from "../node/cluster-view.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 import { createRootToken } from "../token/root-token.ts";
 import { Idempotency } from "./idempotency.ts";
 import { IdempotencySweeper } from "./idempotency-sweeper.ts";
@@ -52,7 +51,7 @@ const freshNode = async (): Promise<void> => {
   node = new TestNode([kvFactory], { store, background: false });
   await node.initialize();
   await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
-  other = Core.open(node.dependencies);
+  other = node.openCore();
 };
 
 beforeEach(freshNode);

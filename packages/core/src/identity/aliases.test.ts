@@ -3,10 +3,9 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import { jwtFactory } from "@strongroom/auth";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction } from "@strongroom/storage";
+import { authOf, IdentityWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { SWITCH_KEY } from "../jobs/job-keys.ts";
-import { IdentityWorld } from "../testing/identity-world.ts";
-import { authOf } from "../testing/test-node.ts";
 
 const { privateKey, publicKey } = generateKeyPairSync("ed25519");
 const KEYS = { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] };

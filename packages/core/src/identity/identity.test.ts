@@ -1,7 +1,6 @@
 import { runTransaction, type Transaction } from "@strongroom/storage";
+import { authOf, IdentityWorld } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { IdentityWorld } from "../testing/identity-world.ts";
-import { authOf } from "../testing/test-node.ts";
 import { Identities } from "./identities.ts";
 import { IdentityRows } from "./identity-rows.ts";
 

@@ -1,8 +1,8 @@
 import { metricsText } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, runTransaction, type Transaction } from "@strongroom/storage";
+import type { TestNode } from "@strongroom/system/testing";
+import { SealWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { SealWorld } from "../testing/seal-world.ts";
-import type { TestNode } from "../testing/test-node.ts";
 import { SWITCH_KEY } from "./job-keys.ts";
 
 let seals: SealWorld;

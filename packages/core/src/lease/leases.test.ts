@@ -1,6 +1,6 @@
+import { LeaseWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { Mounts } from "../mounts/mounts.ts";
-import { LeaseWorld } from "../testing/lease-world.ts";
 import { addLeaseTask } from "./lease-tasks.ts";
 
 const HOUR_MS = 3_600_000;

@@ -1,12 +1,9 @@
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { runTransaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { leaseEngine, OutsideWorld, TestNode, wireCode, withoutMount } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { Mounts } from "../mounts/mounts.ts";
-import { withoutMount } from "../system/mounts/mount-change.ts";
-import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
-import { TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 let time: VirtualTime;
 let store: MemoryStore;

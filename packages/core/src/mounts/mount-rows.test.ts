@@ -1,8 +1,8 @@
 import { kvFactory } from "@strongroom/secrets";
 import { KEY_KIND, runTransaction, type Transaction } from "@strongroom/storage";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { type MountEntry, type MountTableState, PLAIN_MOUNT } from "./mount-entry.ts";
 import { Mounts } from "./mounts.ts";
 

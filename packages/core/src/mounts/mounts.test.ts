@@ -1,9 +1,8 @@
 import type { BackendFactory } from "@strongroom/logical";
 import { kvFactory } from "@strongroom/secrets";
 import { runTransaction } from "@strongroom/storage";
+import { TestNode, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 import { type MountEntry, PLAIN_MOUNT } from "./mount-entry.ts";
 import { findMount, Mounts } from "./mounts.ts";
 

@@ -1,7 +1,6 @@
+import { bodyOf, TenantWorld } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { bodyOf } from "../testing/test-node.ts";
 
 /** With names that begin alike, and one name at two levels. */
 const PREFIXES = ["", "a/", "ab/", "a/b/", "a/b/a/", "b/"];

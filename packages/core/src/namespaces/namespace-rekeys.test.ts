@@ -1,6 +1,6 @@
 import { OutcomeUnknownError } from "@strongroom/storage";
+import { SealWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { SealWorld } from "../testing/seal-world.ts";
 
 const NUMBERS = { secret_shares: 4, secret_threshold: 2 };
 

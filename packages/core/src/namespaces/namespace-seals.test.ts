@@ -1,13 +1,12 @@
 import { IntegrityError } from "@strongroom/barrier";
 import { present } from "@strongroom/runtime";
 import { KEY_KIND, runTransaction, type Transaction } from "@strongroom/storage";
+import type { TenantWorld } from "@strongroom/system/testing";
+import { SealWorld, type TestNode, wrapOf } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { readLocally } from "../common/read-locally.ts";
 import { LiveStream } from "../streams/live-stream.ts";
-import { SealWorld } from "../testing/seal-world.ts";
-import type { TenantWorld } from "../testing/tenant-world.ts";
-import { type TestNode, wrapOf } from "../testing/test-node.ts";
 import { NamespaceStore } from "./namespace-store.ts";
 import { VolatileSecrets } from "./volatile-secrets.ts";
 

@@ -1,6 +1,5 @@
+import { TenantWorld, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DENIED = /^permission_denied/;
 

@@ -1,7 +1,5 @@
+import { TenantWorld, wireCode, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { wrapOf } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DENIED = /^permission_denied/;
 

@@ -1,8 +1,7 @@
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DAY_MS = 86_400_000;
 

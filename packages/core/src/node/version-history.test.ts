@@ -1,8 +1,6 @@
+import { bodyOf, openPair, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
 import { afterEach, describe, expect, it } from "vitest";
-import { Core } from "../core.ts";
-import { openPair, ROLES } from "../testing/node-pair.ts";
-import { bodyOf, TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
+import type { Core } from "../core.ts";
 
 const cores: Core[] = [];
 
@@ -12,7 +10,7 @@ afterEach(async () => {
 
 /** The same node after an upgrade of its program. */
 function upgraded(node: TestNode, version: string): Core {
-  const core = Core.open({ ...node.dependencies, version, buildDate: "2031-01-01T00:00:00Z" });
+  const core = node.openCore({ version, buildDate: "2031-01-01T00:00:00Z" });
   cores.push(core);
   return core;
 }

@@ -20,16 +20,9 @@ import {
 } from "@strongroom/logical";
 import { NEXT_STAGE, present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
-import { renderFor } from "../identity/identities.ts";
-import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
-import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
-import { delegate } from "../policies/delegation.ts";
-import type { CoreResult, ExpectedEngine } from "../request/request.ts";
-import { engineResult, systemResult } from "../request/result.ts";
-import type { CoreServices } from "../system/services.ts";
-import { SystemContext } from "../system/system-context.ts";
-import { accessOf, type SystemBackend } from "../system/system-path.ts";
+import type { CoreServices } from "../endpoint/services.ts";
+import { SystemContext } from "../endpoint/system-context.ts";
+import { accessOf, type SystemBackend } from "../endpoint/system-path.ts";
 import {
   aclPathOf,
   declaredOf,
@@ -38,7 +31,14 @@ import {
   type Target,
   takesPolicy,
   targetOf,
-} from "../system/target.ts";
+} from "../endpoint/target.ts";
+import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
+import { renderFor } from "../identity/identities.ts";
+import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
+import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import { delegate } from "../policies/delegation.ts";
+import type { CoreResult, ExpectedEngine } from "../request/request.ts";
+import { engineResult, systemResult } from "../request/result.ts";
 import { type Bearer, callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";

@@ -2,10 +2,10 @@
 import { isScan, type JsonObject, type Operation } from "@strongroom/logical";
 import type { AclQuery, CompiledAcl, Decision } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
+import type { CoreServices } from "../endpoint/services.ts";
+import { aclPathOf, type Target } from "../endpoint/target.ts";
 import { deniedByPolicy } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
-import type { CoreServices } from "../system/services.ts";
-import { aclPathOf, type Target } from "../system/target.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
 

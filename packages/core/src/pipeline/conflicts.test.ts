@@ -10,10 +10,8 @@ import {
   runTransaction,
 } from "@strongroom/storage";
 import { DistantStore } from "@strongroom/storage/testing";
+import { TenantWorld, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { Core } from "../core.ts";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DELAY_MS = 30;
 const ALLOW = { policy: 'path "*" { capabilities = ["create", "read", "update"] }' };
@@ -30,7 +28,7 @@ async function cluster(version = 7) {
   await world.tenant("b/");
   const alice = await world.tenant("a/team/");
   const link = new DistantStore(store, DELAY_MS);
-  const core = Core.open({ ...node.dependencies, store: link });
+  const core = node.openCore({ store: link });
   const far = (operation: Operation, path: string, body: object = {}, token = alice): Promise<string> =>
     wireCode(node.call(operation, `a/team/${path}`, { body, token, core }));
   const sleep = (ms: number) => new Promise<void>((resolve) => time.after(ms, resolve));

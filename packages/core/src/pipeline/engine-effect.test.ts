@@ -9,11 +9,9 @@ import {
   NoEffectError,
 } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
+import { ROLES, TokenWorld, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { CoreResult } from "../request/request.ts";
-import { ROLES } from "../testing/node-pair.ts";
-import { wrapOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
 
 const DOWN = new LogicalError("external_error", "the directory is down");
 

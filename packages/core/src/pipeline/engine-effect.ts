@@ -6,11 +6,11 @@
 import { type EffectResult, NoEffectError, refused } from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
 import type { Transaction, WaitOptions } from "@strongroom/storage";
+import type { CoreServices } from "../endpoint/services.ts";
 import { EngineTimeoutError, withDeadline } from "../mounts/engine-deadline.ts";
 import { EngineWork } from "../mounts/engine-work.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
-import type { CoreServices } from "../system/services.ts";
 import type { GrantedLease } from "./grants.ts";
 import { requestCommands } from "./request-commands.ts";
 import type { BegunEffect, RequestState } from "./request-state.ts";

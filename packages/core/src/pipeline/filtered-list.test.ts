@@ -1,7 +1,6 @@
+import { setClusterVersion, TenantWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { LIST_FILTERS } from "../node/cluster-view.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
-import { TenantWorld } from "../testing/tenant-world.ts";
 
 const listing = (pattern: string, filter = "{{ .path }}{{ .key }}") =>
   `path "${pattern}" { capabilities = ["list", "scan"] list_scan_response_keys_filter_path = ${JSON.stringify(filter)} }\n`;

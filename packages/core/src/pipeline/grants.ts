@@ -10,9 +10,9 @@ import {
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { calculateTtl } from "../common/ttl.ts";
+import type { CoreServices } from "../endpoint/services.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
-import type { CoreServices } from "../system/services.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { type LoginRequest, logIn } from "../token/mfa-login.ts";
 import type { TokenServices } from "../token/token-services.ts";

@@ -1,5 +1,5 @@
 import { type Metrics, StrongroomError } from "@strongroom/runtime";
-import type { Target } from "../system/target.ts";
+import type { Target } from "../endpoint/target.ts";
 
 /** The paths of auth methods that check a credential. The other open ones, such as a poll, fail in normal use. */
 const LOGIN_PATH = /^(?:login|cel\/login|oidc\/callback)(?:\/|$)/;

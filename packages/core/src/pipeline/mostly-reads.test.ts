@@ -1,7 +1,7 @@
 import { type BackendFactory, defineBackend, definePath } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { TokenWorld } from "@strongroom/system/testing";
 import { expect, it } from "vitest";
-import { TokenWorld } from "../testing/token-world.ts";
 
 /** An engine whose one path calls `during` while it runs, and writes only on request. */
 function engine(

@@ -1,9 +1,6 @@
+import { bodyOf, echoEngine, openPair, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { TOKEN_MOUNT } from "../mounts/mount-entry.ts";
-import { echoEngine } from "../testing/echo-engine.ts";
-import { openPair, ROLES } from "../testing/node-pair.ts";
-import { bodyOf, type TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 import { answeredHeaders } from "./mount-headers.ts";
 
 let node: TestNode;

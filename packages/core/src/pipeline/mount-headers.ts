@@ -3,10 +3,10 @@
  * never the request's own token (CVE-2026-4525), since it authorizes more than this engine.
  */
 
+import { isLogin, type Target } from "../endpoint/target.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { CoreRequest } from "../request/request.ts";
 import { FIELD_VALUE } from "../request/result.ts";
-import { isLogin, type Target } from "../system/target.ts";
 
 export const MFA_HEADER = "x-vault-mfa";
 const BEARER = /^bearer /i;

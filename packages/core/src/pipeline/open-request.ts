@@ -5,12 +5,12 @@
 import { dispatch, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
+import type { CoreServices } from "../endpoint/services.ts";
+import { SystemContext } from "../endpoint/system-context.ts";
+import { declaredOf, type SystemTarget } from "../endpoint/target.ts";
 import { SYSTEM_MOUNT } from "../mounts/mount-entry.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { systemResult } from "../request/result.ts";
-import type { CoreServices } from "../system/services.ts";
-import { SystemContext } from "../system/system-context.ts";
-import { declaredOf, type SystemTarget } from "../system/target.ts";
 import { RequestBody } from "./request-body.ts";
 import { changesState } from "./request-state.ts";
 

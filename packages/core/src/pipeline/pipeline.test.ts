@@ -9,11 +9,8 @@ import {
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
+import { authOf, bodyOf, ROLES, TokenWorld, wireCode, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { ROLES } from "../testing/node-pair.ts";
-import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const GRANT: TokenGrant = {
   displayName: "alice",

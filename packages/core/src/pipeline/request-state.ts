@@ -1,11 +1,11 @@
 /** The state of one request: determined once and valid for each run of its transaction. */
 import type { EffectResponse, LogicalRequest, MountInfo, Operation } from "@strongroom/logical";
 import type { Revision } from "@strongroom/storage";
+import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
+import type { SystemTarget } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { CoreResult } from "../request/request.ts";
-import type { AfterCommit, SystemContext } from "../system/system-context.ts";
-import type { SystemTarget } from "../system/target.ts";
 import type { GrantedLease } from "./grants.ts";
 import type { RoutedRequest } from "./route.ts";
 

@@ -2,11 +2,16 @@
 import { userpassFactory } from "@strongroom/auth";
 import { type BackendFactory, codeOf, defineBackend, definePath, fromBase32, LogicalError } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import {
+  authOf,
+  bodyOf,
+  type CallOptions,
+  PLAIN_KDF,
+  TenantWorld,
+  TestNode,
+  wireCode,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { PLAIN_KDF } from "../testing/identity-world.ts";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { authOf, bodyOf, type CallOptions, TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const LOGIN = { token: null, body: { password: "pw" } } as const;
 const DENIED = /^permission_denied/;

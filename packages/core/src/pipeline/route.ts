@@ -6,13 +6,13 @@ import { DEFAULT_JSON_LIMITS, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace, type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import type { CoreServices } from "../endpoint/services.ts";
+import type { SystemBackend } from "../endpoint/system-path.ts";
+import { type SystemTarget, sealableSystemTarget, systemTarget } from "../endpoint/target.ts";
 import { leaseOwner } from "../lease/lease-paths.ts";
 import { NamespaceNotFoundError, requireUnlocked } from "../namespaces/errors.ts";
 import type { NamespacedPath, NamespaceTree } from "../namespaces/namespace-tree.ts";
 import type { CoreRequest } from "../request/request.ts";
-import type { CoreServices } from "../system/services.ts";
-import type { SystemBackend } from "../system/system-path.ts";
-import { type SystemTarget, sealableSystemTarget, systemTarget } from "../system/target.ts";
 import type { Presented } from "../token/authenticator.ts";
 import type { RequestBody } from "./request-body.ts";
 

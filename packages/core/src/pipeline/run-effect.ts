@@ -1,8 +1,8 @@
 /** Runs a system handler once, without a transaction; the token was already checked. */
 import { dispatch } from "@strongroom/logical";
+import { declaredOf } from "../endpoint/target.ts";
 import type { CoreResult } from "../request/request.ts";
 import { systemResult } from "../request/result.ts";
-import { declaredOf } from "../system/target.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
 import type { Outcome, RequestState } from "./request-state.ts";

@@ -1,10 +1,10 @@
 import { type CompiledAcl, MixedRootPolicyError, NO_IDENTITY, type TemplateContext } from "@strongroom/policy";
 import { runTransaction, type Transaction } from "@strongroom/storage";
+import { TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { Identities } from "../identity/identities.ts";
 import { IdentityRows } from "../identity/identity-rows.ts";
-import { TestNode } from "../testing/test-node.ts";
 import { PolicyStore } from "./policy-store.ts";
 
 let node: TestNode;

@@ -1,9 +1,7 @@
 import { metricsText } from "@strongroom/runtime";
+import { authOf, TenantWorld, type TestNode, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { TenantWorld } from "../testing/tenant-world.ts";
-import { authOf, type TestNode } from "../testing/test-node.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const QUOTA = "sys/quotas/lease-count/q";
 const FULL = /^overloaded: .*lease count quota exceeded/;

@@ -1,6 +1,5 @@
+import { IdentityWorld, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { IdentityWorld } from "../testing/identity-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 interface Burst {
   readonly path?: string;

@@ -1,7 +1,5 @@
+import { authOf, bodyOf, ROLES, TokenWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { ROLES } from "../testing/node-pair.ts";
-import { authOf, bodyOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
 
 let world: TokenWorld;
 

@@ -1,9 +1,6 @@
 import { KEY_KIND } from "@strongroom/storage";
+import { bodyOf, ROLES, TokenWorld, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { ROLES } from "../testing/node-pair.ts";
-import { bodyOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DENIED = "permission_denied: permission denied";
 const POLICY_DENIED = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";

@@ -1,11 +1,8 @@
 import { tokenRowKey } from "@strongroom/barrier";
 import { utf8 } from "@strongroom/runtime";
 import { KEY_KIND, runTransaction } from "@strongroom/storage";
+import { authOf, bodyOf, ROLES, TokenWorld, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { ROLES } from "../testing/node-pair.ts";
-import { authOf, bodyOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const DENIED = "permission_denied: permission denied";
 const POLICY_DENIED = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";

@@ -1,10 +1,7 @@
 import { KEY_KIND } from "@strongroom/storage";
+import { authOf, bodyOf, ROLES, TokenWorld, wireCode, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { CoreResult } from "../request/request.ts";
-import { ROLES } from "../testing/node-pair.ts";
-import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
-import { TokenWorld } from "../testing/token-world.ts";
-import { wireCode } from "../testing/wire-code.ts";
 
 const USED = "invalid_request: wrapping token is not valid or does not exist";
 

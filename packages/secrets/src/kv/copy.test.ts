@@ -1,5 +1,5 @@
 /** `copy/` and `move/` in a whole core, since they depend on policies and on other mounts. */
-import { bodyOf, TestNode } from "@strongroom/core/testing";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { kvFactory } from "./backend.ts";

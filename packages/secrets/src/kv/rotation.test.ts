@@ -1,10 +1,10 @@
 /** Rotations in a whole core, since they depend on policies and on the scheduler. */
 import { createHmac } from "node:crypto";
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/core/testing";
 import { encodeJson, type Operation } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
+import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { kvFactory } from "./backend.ts";

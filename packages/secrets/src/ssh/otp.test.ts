@@ -1,4 +1,4 @@
-import { bodyOf, TestNode } from "@strongroom/core/testing";
+import { bodyOf, TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { TestMount } from "../testing/test-mount.ts";
 import { sshFactory } from "./backend.ts";

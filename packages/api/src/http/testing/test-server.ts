@@ -1,8 +1,9 @@
 /** A node in memory behind a real listener on loopback, with KV at `secret/`. */
-import { TestNode } from "@strongroom/core/testing";
+
 import type { BackendFactory } from "@strongroom/logical";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
+import { TestNode } from "@strongroom/system/testing";
 import { testBodies } from "../../testing/test-bodies.ts";
 import { WebSockets } from "../../websocket/web-sockets.ts";
 import { type HttpServer, type HttpServerOptions, startHttpServer } from "../server.ts";

@@ -2,9 +2,8 @@
 import { codeOf, fromBase32 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
+import { authOf, TenantWorld } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { TenantWorld } from "../../testing/tenant-world.ts";
-import { authOf } from "../../testing/test-node.ts";
 
 const RULE = "identity/mfa/login-enforcement/all";
 

@@ -1,9 +1,7 @@
 import { codeOf, fromBase32 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { authOf, IdentityWorld, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { IdentityWorld } from "../../testing/identity-world.ts";
-import { authOf } from "../../testing/test-node.ts";
-import { wireCode } from "../../testing/wire-code.ts";
 
 let world: IdentityWorld;
 let methodId: string;

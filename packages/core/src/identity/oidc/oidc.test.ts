@@ -1,7 +1,7 @@
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from "node:crypto";
+import type { TestNode } from "@strongroom/system/testing";
+import { IdentityWorld } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { IdentityWorld } from "../../testing/identity-world.ts";
-import type { TestNode } from "../../testing/test-node.ts";
 
 type Members = Readonly<Record<string, unknown>>;
 

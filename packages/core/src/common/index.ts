@@ -1,0 +1,22 @@
+/** The names of this folder that `@strongroom/system` uses. */
+
+export { randomBase62, randomUuid } from "./base62.ts";
+export { hasNarrowEpochs, NARROW_EPOCHS } from "./epochs.ts";
+export {
+  enclosingOwner,
+  enterNamespace,
+  inNamespace,
+  isBehindSeal,
+  isSealable,
+  isWithin,
+  lockedBy,
+  type Namespace,
+  namespaceOf,
+  ownedBy,
+  ownerId,
+  ROOT_NAMESPACE,
+  type SealableNamespace,
+} from "./namespace.ts";
+export { base64Json, hexJson, textJson } from "./secret-json.ts";
+export { type BarrierViews, SYSTEM_SCOPE, scopeOf, scopesOf } from "./system-scope.ts";
+export { calculateTtl, secondsLeft } from "./ttl.ts";

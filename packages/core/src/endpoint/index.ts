@@ -1,0 +1,16 @@
+/** The names of this folder that `@strongroom/system` uses. */
+
+export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
+export type { Endpoints } from "./endpoints.ts";
+export type { CoreServices } from "./services.ts";
+export { SystemContext } from "./system-context.ts";
+export {
+  accessOf,
+  defineSystemPath,
+  isOpen,
+  type SystemBackend,
+  type SystemOperation,
+  type SystemPath,
+} from "./system-path.ts";
+export { aclPathOf, type Target, takesPolicy, targetOf } from "./target.ts";
+export { withoutTrailingSlash } from "./trailing-slash.ts";

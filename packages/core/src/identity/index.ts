@@ -1,0 +1,32 @@
+/** The names of this folder that `@strongroom/system` uses. */
+
+export type { BindingCheck, ReportedName } from "./alias-names.ts";
+export type { Alias, Entity } from "./entity.ts";
+export { aliasInUse } from "./entity-store.ts";
+export { ExpiringRows } from "./expiring-rows.ts";
+export type { Group, GroupAlias } from "./group.ts";
+export { GroupStore } from "./group-store.ts";
+export { Identities } from "./identities.ts";
+export { EMPTY_IDENTITY, type Identity } from "./identity.ts";
+export { IdentityRows } from "./identity-rows.ts";
+export { entityOfLogin, freeName, newEntity, PLAIN_ENTITY, syncGroups } from "./login-entity.ts";
+export { type Merge, mergeEntities } from "./merge-entities.ts";
+export { MFA_PROVIDERS, type ProviderMethod, type ProviderType, parseUsernameFormat } from "./mfa/approvals.ts";
+export type { Enforcement, MfaMethod, Passcodes, TotpMethod } from "./mfa/mfa-store.ts";
+export { openAccessToken, sealAccessToken } from "./oidc/access-tokens.ts";
+export { checkedTemplate, claimsOf } from "./oidc/claims-template.ts";
+export type { Assignment, OidcClient, Provider } from "./oidc/oidc-store.ts";
+export {
+  ALGORITHMS,
+  type Algorithm,
+  allows,
+  createPrivate,
+  digestName,
+  type PublicKey,
+  publicKeys,
+  rotated,
+  type SigningKey,
+  signToken,
+  verifiedClaims,
+} from "./oidc/signing-key.ts";
+export { allPolicies, withIdentity } from "./token-identity.ts";

@@ -1,0 +1,3 @@
+/** The names of this folder that `@strongroom/system` uses. */
+
+export { DUE_JOBS, isHeldJob, mountOfJob } from "./job-keys.ts";

@@ -1,0 +1,17 @@
+/** The names of this folder that `@strongroom/system` uses. */
+
+export type { Bearer } from "./authenticator.ts";
+export { decideToken, type TokenWish } from "./create-token.ts";
+export { liveAccessors, liveTokens } from "./live-accessors.ts";
+export { completeLogin } from "./mfa-login.ts";
+export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.ts";
+export { renewToken } from "./renew-token.ts";
+export { createRootToken, generateRootToken } from "./root-token.ts";
+export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
+export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
+export { matcher } from "./token-policies.ts";
+export type { Closing } from "./token-revoker.ts";
+export { NEW_ROLE, type TokenRole } from "./token-role.ts";
+export type { TokenServices } from "./token-services.ts";
+export { TokenStore } from "./token-store.ts";
+export { TokenTidier } from "./token-tidier.ts";

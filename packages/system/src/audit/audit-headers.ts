@@ -1,0 +1,110 @@
+/** `sys/config/auditing/request-headers`: the request headers that are audited. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError, refused } from "@strongroom/logical";
+import { canonicalHeaderName } from "../config/header-name.ts";
+
+const MAX_HEADERS = 64;
+/** Their values are credentials, which a reader of the audit log could use. */
+const CREDENTIALS: ReadonlySet<string> = new Set([
+  "authorization",
+  "cookie",
+  "proxy-authorization",
+  "x-vault-token",
+  "x-vault-accessor",
+]);
+
+export function auditHeadersPath({ auditTable }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "config/auditing/request-headers",
+    access: "sudo",
+    run: "transaction",
+    reply: "top-level",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show all audited headers.",
+        handler: (context) => {
+          const { headers } = auditTable.settings(context.transaction);
+          return {
+            kind: "data",
+            data: { headers: Object.fromEntries(headers.map(({ name, hmac }) => [name, { hmac }])) },
+          };
+        },
+      },
+    },
+    synopsis: "List the request headers that are audited.",
+    description: "No header is audited by default.",
+  });
+}
+
+export function auditHeaderPath({ auditTable }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "config/auditing/request-headers/:header",
+    caseless: true,
+    keepsSpelling: true,
+    access: "sudo",
+    run: "transaction",
+    reply: "top-level",
+    fields: {
+      header: { type: "string", description: "The header; case-insensitive." },
+      hmac: { type: "bool", description: "Record its values as HMACs.", default: false },
+    },
+    operations: {
+      read: {
+        summary: "Show the setting of one header, spelled as in the request.",
+        handler: (context, fields) => {
+          const name = nameOf(fields.get("header"));
+          const { headers } = auditTable.settings(context.transaction);
+          const found = headers.find((header) => header.name === name);
+          if (found === undefined) {
+            throw refused("Could not find header in config");
+          }
+          return { kind: "data", data: { [fields.get("header") ?? name]: { hmac: found.hmac } } };
+        },
+      },
+      update: {
+        summary: "Audit the header.",
+        handler: (context, fields) => {
+          const name = nameOf(fields.get("header"));
+          const hmac = fields.get("hmac");
+          if (!hmac && CREDENTIALS.has(name)) {
+            throw new LogicalError(
+              "invalid_request",
+              `${name} carries a credential: it is recorded with hmac=true only`,
+            );
+          }
+          auditTable.change(context.transaction, (state) => {
+            const others = state.headers.filter((header) => header.name !== name);
+            if (others.length >= MAX_HEADERS) {
+              throw refused(`${MAX_HEADERS} headers are recorded already`);
+            }
+            return { ...state, headers: [...others, { name, hmac }] };
+          });
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Stop auditing the header.",
+        handler: (context, fields) => {
+          const name = nameOf(fields.get("header"));
+          const { transaction } = context;
+          if (auditTable.settings(transaction).headers.every((header) => header.name !== name))
+            return { kind: "empty" };
+          auditTable.change(transaction, (state) => ({
+            ...state,
+            headers: state.headers.filter((header) => header.name !== name),
+          }));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Configure the request headers that are audited.",
+    description: "Headers with credentials can only be recorded as HMACs.",
+  });
+}
+
+function nameOf(text: string | undefined): string {
+  return canonicalHeaderName(text).toLowerCase();
+}

@@ -1,0 +1,159 @@
+/** `sys/audit` and `sys/audit/:path`: the cluster's audit devices. */
+
+import { type DeviceConfig, DeviceOptionError, parseDevice } from "@strongroom/audit";
+import { randomUuid } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { type JsonMember, type JsonNode, type JsonValue, LogicalError, refused } from "@strongroom/logical";
+import { asError } from "@strongroom/runtime";
+
+const PATH = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
+const MAX_PATH_LENGTH = 256;
+const MAX_DEVICES = 64;
+const MAX_DESCRIPTION_LENGTH = 1024;
+
+export function auditPath({ auditTable }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "audit",
+    access: "sudo",
+    run: "transaction",
+    reply: "top-level",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show all audit devices.",
+        handler: (context) => {
+          const { devices } = auditTable.settings(context.transaction);
+          return { kind: "data", data: Object.fromEntries(devices.map((device) => [device.path, deviceBody(device)])) };
+        },
+      },
+    },
+    synopsis: "List audit devices.",
+    description:
+      "Each node writes a stream of its own and delivers it to the devices; a device that fails blocks no request and loses no record.",
+  });
+}
+
+export function auditDevicePath({ auditTable, dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "audit/*path",
+    names: { path: withoutTrailingSlash },
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      path: { type: "string", description: "The device's name, such as file." },
+      type: { type: "string", description: '"file", "socket", "syslog" or "http".', default: "" },
+      description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
+      options: {
+        type: "json",
+        size: "large",
+        description: "Options of the type, such as file_path: an object of strings, numbers and booleans.",
+      },
+      local: {
+        type: "bool",
+        description: "This setting is stored and returned, but has no effect: there is only one cluster.",
+        default: false,
+      },
+    },
+    operations: {
+      update: {
+        summary: "Enable an audit device.",
+        prepare: async (_context, fields) => {
+          const { type, options } = deviceOf(fields.get("type"), fields.get("options"));
+          if (["true", "1"].includes(options["skip_test"] ?? "")) return;
+          try {
+            await dependencies.auditDevices.probe(type, options);
+          } catch (error) {
+            if (error instanceof DeviceOptionError) throw error;
+            throw new LogicalError(
+              "invalid_request",
+              `the device does not accept records (${asError(error).message}); the option skip_test=true enables it anyway`,
+            );
+          }
+        },
+        handler: (context, fields) => {
+          const { transaction, nowMs, entropy } = context;
+          const at = devicePath(fields.get("path"));
+          const { type, options } = deviceOf(fields.get("type"), fields.get("options"));
+          const device: DeviceConfig = {
+            path: at,
+            type,
+            description: fields.get("description").slice(0, MAX_DESCRIPTION_LENGTH),
+            options,
+            local: fields.get("local"),
+            uuid: randomUuid(entropy),
+            enabledMs: nowMs,
+          };
+          auditTable.change(transaction, (state) => {
+            const taken = state.devices.find(({ path }) => path.startsWith(at) || at.startsWith(path));
+            if (taken !== undefined) throw conflict(`path already in use: ${taken.path}`);
+            if (state.devices.length >= MAX_DEVICES) throw conflict(`there are ${MAX_DEVICES} audit devices already`);
+            return { ...state, devices: [...state.devices, device] };
+          });
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Disable an audit device.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const at = devicePath(fields.get("path"));
+          if (auditTable.settings(transaction).devices.every(({ path }) => path !== at)) return { kind: "empty" };
+          auditTable.change(transaction, (state) => ({
+            ...state,
+            devices: state.devices.filter(({ path }) => path !== at),
+          }));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Enable and disable audit devices.",
+    description:
+      "A device is tested on the node that gets the request, and enabled on all nodes. It gets the records from then on. A node on which " +
+      "it fails keeps the records for it, up to the retention limit.",
+  });
+}
+
+/** A device in Vault's format. The names of its HTTP headers are shown, but not their values, which can be secret. */
+function deviceBody({ path, type, description, options, local }: DeviceConfig): JsonValue {
+  const { headers, ...shown } = options;
+  const redacted = headers === undefined || headers === "" ? {} : { headers: "[redacted]" };
+  return { type, description, options: { ...shown, ...redacted }, local, path };
+}
+
+function deviceOf(
+  type: string,
+  options: JsonNode | undefined,
+): { readonly type: string; readonly options: Readonly<Record<string, string>> } {
+  if (type === "") throw new LogicalError("invalid_request", "audit device type must be specified as a string");
+  const given = Object.fromEntries((options === undefined ? [] : optionMembers(options)).map(asTexts));
+  parseDevice(type, given);
+  return { type, options: given };
+}
+
+function optionMembers(options: JsonNode): readonly JsonMember[] {
+  if (options.isNull()) return [];
+  if (!options.isObject()) throw new LogicalError("invalid_field", "options must be an object");
+  return options.members();
+}
+
+/** Clients send `true` as well as `"true"`. */
+function asTexts({ key, value }: JsonMember): readonly [string, string] {
+  const text = value.asString() ?? value.asNumberText() ?? value.asBoolean()?.toString();
+  if (text === undefined) throw new LogicalError("invalid_field", "each option must be a string, number or boolean");
+  return [key, text];
+}
+
+/** Validates the path of a device, and returns it with a trailing slash. */
+export function devicePath(text: string | undefined): string {
+  const path = (text ?? "").replace(/\/$/, "");
+  if (path.length > MAX_PATH_LENGTH || !PATH.test(path) || path.split("/").some((part) => /^\.+$/.test(part))) {
+    throw new LogicalError("invalid_request", "the path of an audit device consists of letters, digits, -, _ and .");
+  }
+  return `${path}/`;
+}
+
+function conflict(message: string): LogicalError {
+  return refused(message);
+}

@@ -1,0 +1,126 @@
+/** The settings of a backup schedule, under the names of Vault Enterprise. */
+import { isAbsolute } from "node:path";
+import type { Destination, ScheduleSettings } from "@strongroom/core/backup";
+import type { JsonMembers } from "@strongroom/core/request";
+import { type Fields, invalid } from "@strongroom/logical";
+
+export const SCHEDULE_FIELDS = {
+  name: { type: "string", description: "The schedule's name.", default: "" },
+  interval: { type: "duration", description: "The time between two backups, at least one second." },
+  retain: { type: "int", description: "The number of backups to keep (default 1)." },
+  storage_type: { type: "string", description: "local or aws-s3." },
+  path_prefix: { type: "string", description: "The folder of the backups: an absolute path, or one in the bucket." },
+  file_prefix: { type: "string", description: "The start of each file's name (default vault-snapshot)." },
+  autoload_enabled: { type: "bool", description: "Must be false: a backup is loaded only on request." },
+  local_max_space: { type: "int", description: "The bytes that the schedule's files may take; 0 for no limit." },
+  aws_s3_bucket: { type: "string", description: "The bucket." },
+  aws_s3_region: {
+    type: "string",
+    description: "The bucket's region (default: AWS_REGION of the node, or us-east-1).",
+  },
+  aws_s3_endpoint: { type: "string", description: "The address of the store, if it is not AWS." },
+  aws_s3_disable_tls: { type: "bool", description: "Use HTTP for an endpoint without a scheme." },
+  aws_s3_force_path_style: { type: "bool", description: "Name the bucket in the path, not in the host name." },
+  aws_access_key_id: { type: "string", description: "The ID of an access key (default: the node's credentials)." },
+  aws_secret_access_key: { type: "string", description: "The secret of the access key. It is never shown." },
+  aws_session_token: {
+    type: "string",
+    size: "medium",
+    description: "The token of a temporary key. It is never shown.",
+  },
+  aws_s3_server_side_encryption: { type: "bool", description: "Ask the store to encrypt each file with AES256." },
+  aws_s3_enable_kms: { type: "bool", description: "Ask the store to encrypt each file with KMS." },
+  aws_s3_kms_key: { type: "string", description: "The KMS key, if it is not the bucket's default." },
+} as const;
+
+type ScheduleFields = Fields<typeof SCHEDULE_FIELDS>;
+type Bucket = Extract<Destination, { readonly type: "aws-s3" }>;
+
+const MAX_INTERVAL_SECONDS = 366 * 86_400;
+
+/** `before` with the fields of the request. Throws `LogicalError`. */
+export function changedSettings(before: ScheduleSettings | undefined, fields: ScheduleFields): ScheduleSettings {
+  const intervalSeconds = fields.get("interval") ?? before?.intervalSeconds ?? 0;
+  const retain = fields.get("retain") ?? before?.retain ?? 1;
+  const filePrefix = (fields.get("file_prefix") ?? before?.filePrefix) || "vault-snapshot";
+  if (intervalSeconds < 1 || intervalSeconds > MAX_INTERVAL_SECONDS) {
+    throw invalid("interval is required, and must be between one second and one year");
+  }
+  if (retain < 1) throw invalid("retain must be 1 or more");
+  if (!/^\w[\w.-]{0,127}$/.test(filePrefix)) {
+    throw invalid("file_prefix has at most 128 letters, digits, dots, hyphens and underscores, and no slash");
+  }
+  if (fields.get("autoload_enabled") === true) {
+    throw invalid("autoload_enabled is not supported: load a backup with snapshot-auto/snapshot-load/NAME");
+  }
+  return { intervalSeconds, retain, filePrefix, destination: changedDestination(before?.destination, fields) };
+}
+
+/** The settings without the secret key and the session token. */
+export function settingsBody({ intervalSeconds, retain, filePrefix, destination }: ScheduleSettings): JsonMembers {
+  const common = {
+    autoload_enabled: false,
+    file_prefix: filePrefix,
+    interval: intervalSeconds,
+    path_prefix: destination.pathPrefix,
+    retain,
+    storage_type: destination.type,
+  };
+  if (destination.type === "local") return { ...common, local_max_space: destination.maxBytes };
+  return {
+    ...common,
+    aws_access_key_id: destination.accessKey ?? "",
+    aws_s3_bucket: destination.bucket,
+    aws_s3_disable_tls: destination.disableTls === true,
+    aws_s3_enable_kms: destination.encryption === "aws:kms",
+    aws_s3_endpoint: destination.endpoint ?? "",
+    aws_s3_force_path_style: destination.forcePathStyle === true,
+    aws_s3_kms_key: destination.kmsKey ?? "",
+    aws_s3_region: destination.region ?? "",
+    aws_s3_server_side_encryption: destination.encryption === "AES256",
+  };
+}
+
+function changedDestination(before: Destination | undefined, fields: ScheduleFields): Destination {
+  const type = fields.get("storage_type") ?? before?.type;
+  if (type !== "local" && type !== "aws-s3") throw invalid("storage_type must be local or aws-s3");
+  const kept = before?.type === type ? before : undefined;
+  const pathPrefix = fields.get("path_prefix") ?? kept?.pathPrefix;
+  if (pathPrefix === undefined) throw invalid("path_prefix is required");
+  if (/\p{Cc}/u.test(pathPrefix) || pathPrefix.split("/").some((segment) => segment === "." || segment === "..")) {
+    throw invalid('path_prefix cannot contain control characters or the segments "." and ".."');
+  }
+  if (type === "aws-s3") return changedBucket(kept?.type === type ? kept : undefined, pathPrefix, fields);
+  const maxBytes = fields.get("local_max_space") ?? (kept?.type === type ? kept.maxBytes : 0);
+  if (!isAbsolute(pathPrefix)) throw invalid("path_prefix must be an absolute path");
+  if (maxBytes < 0) throw invalid("local_max_space must be 0 or more");
+  return { type, pathPrefix, maxBytes };
+}
+
+function changedBucket(before: Bucket | undefined, pathPrefix: string, fields: ScheduleFields): Bucket {
+  const bucket = fields.get("aws_s3_bucket") ?? before?.bucket ?? "";
+  const accessKey = fields.get("aws_access_key_id")?.trim() ?? before?.accessKey ?? "";
+  const sameKey = accessKey === before?.accessKey ? before : undefined;
+  const secretKey = fields.get("aws_secret_access_key")?.trim() ?? sameKey?.secretKey ?? "";
+  const usesKms = fields.get("aws_s3_enable_kms") ?? before?.encryption === "aws:kms";
+  const usesAes = fields.get("aws_s3_server_side_encryption") ?? before?.encryption === "AES256";
+  if (bucket === "") throw invalid("aws_s3_bucket is required");
+  if ((accessKey === "") !== (secretKey === "")) {
+    throw invalid("aws_access_key_id and aws_secret_access_key must be given together");
+  }
+  if (usesKms && usesAes) throw invalid("aws_s3_enable_kms and aws_s3_server_side_encryption exclude each other");
+  return {
+    type: "aws-s3",
+    pathPrefix,
+    bucket,
+    region: fields.get("aws_s3_region") ?? before?.region,
+    endpoint: fields.get("aws_s3_endpoint") ?? before?.endpoint,
+    disableTls: fields.get("aws_s3_disable_tls") ?? before?.disableTls,
+    forcePathStyle: fields.get("aws_s3_force_path_style") ?? before?.forcePathStyle,
+    accessKey,
+    secretKey,
+    sessionToken: fields.get("aws_session_token")?.trim() ?? sameKey?.sessionToken,
+    encryption: usesKms ? "aws:kms" : usesAes ? "AES256" : undefined,
+    kmsKey: fields.get("aws_s3_kms_key") ?? before?.kmsKey,
+  };
+}

@@ -1,0 +1,42 @@
+import { afterEach, describe, expect, it } from "vitest";
+import { setClusterVersion, TestNode } from "../testing/index.ts";
+
+const CONFIG = "sys/storage/raft/snapshot-auto/config";
+const BUCKET = { storage_type: "aws-s3", interval: "1h", path_prefix: "site", aws_s3_bucket: "backups" };
+let node: TestNode;
+
+/** No background work runs, so no store is called. */
+async function start(clusterVersion: number): Promise<void> {
+  node = new TestNode([], { background: false });
+  await node.initialize();
+  await setClusterVersion(node, clusterVersion);
+}
+
+afterEach(() => node.core.close());
+
+describe("backup schedules", () => {
+  it("wait until all members know them", async () => {
+    await start(7);
+    await expect(node.call("update", `${CONFIG}/a`, { body: BUCKET })).rejects.toThrow("older version");
+    expect(await node.call("list", `${CONFIG}/`)).toMatchObject({ kind: "not-found" });
+  });
+
+  it("keep the fields that a write leaves out, and show no secret", async () => {
+    await start(8);
+    const keys = { aws_access_key_id: "id", aws_secret_access_key: "hidden-key", aws_session_token: "hidden-token" };
+    await node.call("update", `${CONFIG}/a`, { body: { ...BUCKET, ...keys } });
+    await node.call("update", `${CONFIG}/a`, { body: { retain: "5" } });
+    const shown = await node.call("read", `${CONFIG}/a`);
+    expect(shown).toMatchObject({ data: { interval: 3600, retain: 5, aws_access_key_id: "id", path_prefix: "site" } });
+    expect(JSON.stringify([shown, node.auditRecords()])).not.toContain("hidden-");
+    await expect(node.call("update", `${CONFIG}/a`, { body: { aws_access_key_id: "new" } })).rejects.toThrow(
+      "together",
+    );
+  });
+
+  it("are limited in number", async () => {
+    await start(8);
+    for (let index = 0; index < 32; index++) await node.call("update", `${CONFIG}/s${index}`, { body: BUCKET });
+    await expect(node.call("update", `${CONFIG}/more`, { body: BUCKET })).rejects.toThrow("at most 32");
+  });
+});

@@ -1,0 +1,128 @@
+/** `sys/storage/raft/snapshot-auto`: the schedules of backups, and the outcome of their runs. */
+import { join } from "node:path";
+import { ageSeconds, type Destination, type Schedule, storeAt } from "@strongroom/core/backup";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { BackupHost } from "@strongroom/core/node";
+import type { JsonMembers } from "@strongroom/core/request";
+import { formatTimestamp, invalid, listResponse } from "@strongroom/logical";
+import { StrongroomError } from "@strongroom/runtime";
+import { changedSettings, SCHEDULE_FIELDS, settingsBody } from "./schedule-fields.ts";
+
+const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
+
+export function snapshotAutoPaths(services: CoreServices): readonly SystemPath[] {
+  return [schedulesPath(services), schedulePath(services), statusPath(services)];
+}
+
+function schedulesPath({ schedules }: CoreServices): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "storage/raft/snapshot-auto/config",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List the names of the backup schedules.",
+        handler: ({ transaction }) => listResponse([...schedules.names(transaction)]),
+      },
+    },
+    synopsis: "The names of all backup schedules.",
+    description: "Each schedule writes to one folder or bucket.",
+  });
+}
+
+function schedulePath({ schedules, dependencies: { backups } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "storage/raft/snapshot-auto/config/:name",
+    fields: SCHEDULE_FIELDS,
+    operations: {
+      read: {
+        summary: "Show a backup schedule.",
+        handler: ({ transaction }, fields) => {
+          const schedule = schedules.get(transaction, fields.get("name"));
+          return schedule === undefined ? { kind: "not-found" } : { kind: "data", data: settingsBody(schedule) };
+        },
+      },
+      update: {
+        summary: "Create or change a backup schedule.",
+        handler: ({ transaction, nowMs }, fields) => {
+          const name = fields.get("name");
+          if (!/^\w[\w.-]{0,127}$/.test(name)) {
+            throw invalid("a schedule's name has at most 128 letters, digits, dots, hyphens and underscores");
+          }
+          const before = schedules.get(transaction, name);
+          const settings = changedSettings(before, fields);
+          const urlOf = checkedUrls(settings.destination, backups);
+          const createdMs = Math.floor(nowMs);
+          const { verified } = before ?? {};
+          // A place without a backup gets one at once.
+          const lastMs =
+            verified && urlOf(verified.file) === verified.url ? verified.startMs : Number.NEGATIVE_INFINITY;
+          const dueMs = Math.max(createdMs, lastMs + settings.intervalSeconds * 1000);
+          schedules.put(transaction, name, { createdMs, errors: 0, ...before, ...settings, dueMs });
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Delete a backup schedule. Its files stay.",
+        handler: ({ transaction }, fields) => {
+          schedules.delete(transaction, fields.get("name"));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Take backups at an interval.",
+    description:
+      "The leader streams a snapshot to a folder or a bucket, reads it back, and then removes the schedule's oldest backups. " +
+      "The first backup begins at once.",
+  });
+}
+
+function statusPath({ schedules }: CoreServices): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "storage/raft/snapshot-auto/status/:name",
+    fields: { name: SCHEDULE_FIELDS.name },
+    operations: {
+      read: {
+        summary: "Show the outcome of a schedule's last run.",
+        handler: ({ transaction, nowMs }, fields) => {
+          const schedule = schedules.get(transaction, fields.get("name"));
+          return schedule === undefined ? { kind: "not-found" } : { kind: "data", data: statusBody(schedule, nowMs) };
+        },
+      },
+    },
+    synopsis: "The state of a backup schedule.",
+    description: "Every node gives the same answer. A time or an address is empty if there is no such run.",
+  });
+}
+
+function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
+  const { running, last, verified } = schedule;
+  const time = (ms: number | undefined): string => (ms === undefined ? "" : formatTimestamp(ms));
+  return {
+    age_seconds: ageSeconds(schedule, nowMs),
+    consecutive_errors: schedule.errors,
+    last_snapshot_end: time(last?.endMs),
+    last_snapshot_error: last?.error ?? "",
+    last_snapshot_start: time(last?.startMs),
+    last_snapshot_url: verified?.url ?? "",
+    last_success_bytes: verified?.bytes ?? 0,
+    last_success_start: time(verified?.startMs),
+    next_snapshot_start: time(schedule.dueMs),
+    snapshot_start: time((running ?? last)?.startMs),
+    snapshot_url: (running ?? last)?.url ?? "",
+  };
+}
+
+/** Returns the addresses of files at a destination. Throws `LogicalError` if this node cannot use it. */
+function checkedUrls(destination: Destination, host: BackupHost): (file: string) => string {
+  try {
+    if (destination.type === "local") host.checkPath(join(destination.pathPrefix, "backup"));
+    const store = storeAt(destination, host);
+    return (file) => store.url(file);
+  } catch (error) {
+    throw error instanceof StrongroomError ? invalid(error.message) : error;
+  }
+}

@@ -1,0 +1,131 @@
+/** `sys/storage/raft/snapshot-load`: makes a backup available for reads and recoveries, without restoring it. */
+import { parseBackupName } from "@strongroom/backup";
+import type { LoadedSnapshot } from "@strongroom/core/backup";
+import { storeAt } from "@strongroom/core/backup";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { formatTimestamp, invalid, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { runTransaction } from "@strongroom/storage";
+
+const DOWNLOAD_LIMIT_MS = 12 * 3_600_000;
+
+export function snapshotLoadPaths(services: CoreServices): readonly SystemPath[] {
+  return [uploadPath(services), loadedPath(services), loadFromStorePath(services)];
+}
+
+function uploadPath({ loadedSnapshots, dependencies: { store } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/snapshot-load",
+    access: "policy",
+    run: "effect",
+    reply: "envelope",
+    body: "streamed",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List the id of the loaded snapshot.",
+        handler: async ({ request: { deadlineMs } }) => {
+          const read = await runTransaction(store, (tx) => loadedSnapshots.current(tx), { mode: "read", deadlineMs });
+          return listResponse(read.result === undefined ? [] : [read.result.id]);
+        },
+      },
+      update: {
+        summary: "Load the snapshot in the request's body.",
+        handler: async ({ request: { upload } }) => {
+          if (upload === undefined) throw invalid("send the snapshot's file as the body of an HTTP request");
+          return describe(await loadedSnapshots.load(upload));
+        },
+      },
+    },
+    synopsis: "Load a snapshot to recover secrets from it.",
+    description:
+      "The snapshot must be signed with this cluster's keyring. It stays loaded for 72 hours, and changes nothing by itself. " +
+      "Reads and lists then take read_snapshot_id, and writes take recover_snapshot_id.",
+  });
+}
+
+function loadedPath({ loadedSnapshots, dependencies: { backups } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/snapshot-load/:snapshot_id",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      snapshot_id: { type: "string", description: "The id of the loaded snapshot.", default: "" },
+      force: { type: "bool", description: "Accepted for Vault's clients. An unload never waits." },
+    },
+    operations: {
+      read: {
+        summary: "Show a loaded snapshot.",
+        handler: ({ transaction }, fields) => {
+          const loaded = loadedSnapshots.current(transaction);
+          return loaded?.id === fields.get("snapshot_id") ? describe(loaded) : { kind: "not-found" };
+        },
+      },
+      delete: {
+        summary: "Unload a snapshot.",
+        handler: (context, fields) => {
+          const loaded = loadedSnapshots.current(context.transaction);
+          if (loaded?.id !== fields.get("snapshot_id")) return { kind: "empty" };
+          loadedSnapshots.delete(context.transaction);
+          context.doAfterCommit(() => backups.unload(loaded));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "The loaded snapshot.",
+    description:
+      "Its rows are on the node that loaded it. If that node is lost, unload the snapshot and load it again.",
+  });
+}
+
+function loadFromStorePath({ loadedSnapshots, schedules, dependencies: { store, backups } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/snapshot-auto/snapshot-load/:name",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {
+      name: { type: "string", description: "The schedule's name.", default: "" },
+      url: { type: "string", description: "The address or name of a file of the schedule (default: the newest)." },
+    },
+    operations: {
+      update: {
+        summary: "Load a backup from the folder or bucket of a schedule.",
+        handler: async ({ request: { deadlineMs } }, fields) => {
+          const name = fields.get("name");
+          const read = await runTransaction(store, (tx) => schedules.get(tx, name), { mode: "read", deadlineMs });
+          if (read.result === undefined) throw refused(`unknown backup schedule: ${name}`);
+          const files = storeAt(read.result.destination, backups);
+          const given = fields.get("url") || (read.result.verified?.url ?? "");
+          const file = given.slice(given.lastIndexOf("/") + 1);
+          if (parseBackupName(file) === undefined || (given !== file && given !== files.url(file))) {
+            throw invalid("url must name a backup in the folder of the schedule, like last_snapshot_url of its status");
+          }
+          const content = files.read(file, AbortSignal.timeout(DOWNLOAD_LIMIT_MS));
+          return describe(await loadedSnapshots.load(content, { schedule: name, url: files.url(file) }));
+        },
+      },
+    },
+    synopsis: "Load a scheduled backup to recover secrets from it.",
+    description:
+      "It works like sys/storage/raft/snapshot-load. The node fetches the file with the schedule's settings.",
+  });
+}
+
+function describe({ id, nodeId, clusterId, logTimeMs, createdMs, expiresMs, origin }: LoadedSnapshot): LogicalResponse {
+  return {
+    kind: "data",
+    data: {
+      ...(origin && { auto_snapshot_config: origin.schedule, url: origin.url }),
+      cluster_id: clusterId,
+      created_at: formatTimestamp(createdMs),
+      expires_at: formatTimestamp(expiresMs),
+      node_id: String(nodeId),
+      saved_at: formatTimestamp(logTimeMs),
+      snapshot_id: id,
+      // The response to a load waits until the snapshot is verified.
+      status: "ready",
+    },
+  };
+}

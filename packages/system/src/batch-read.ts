@@ -1,0 +1,137 @@
+/** `sys/batch-read`: reads many KV secrets on one state. Each read is a request of its own, with the caller's token. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Batch, CoreRequest, CoreResult } from "@strongroom/core/request";
+import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/logical";
+import { StrongroomError } from "@strongroom/runtime";
+import type { SnapshotReader } from "@strongroom/storage";
+
+const MAX_READS = 1000;
+const MAX_DATA_MIB = 8;
+/** The reads of a group share a write of the audit stream. The worker serves other requests while they wait for it. */
+const GROUP_READS = 64;
+const NO_QUERY: CoreRequest["query"] = new Map();
+
+/** The errors that concern one path. Any other is a failure of the node, and the client should ask another one. */
+const ERRORS_OF_A_PATH: ReadonlySet<string> = new Set([
+  "permission_denied",
+  "invalid_request",
+  "invalid_path",
+  "invalid_field",
+  "unsupported_path",
+  "unsupported_operation",
+  "overloaded",
+  "value_too_large",
+  "namespace_not_found",
+  "namespace_locked",
+  "namespace_sealed",
+]);
+
+interface Read {
+  readonly path: string;
+  /** 0 stands for the newest. */
+  readonly version: number;
+}
+
+export function batchReadPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "batch-read",
+    access: "authenticated",
+    follows: "token",
+    run: "effect",
+    reply: "envelope",
+    batch: true,
+    omitsAuditedData: true,
+    fields: {
+      paths: {
+        type: "string-slice",
+        description: `Up to ${MAX_READS} paths of KV mounts as in the API, such as secret/data/app.`,
+      },
+      versions: {
+        type: "comma-int-slice",
+        description: "The version to read of each path, or 0 for the newest. Default: the newest of all.",
+      },
+    },
+    operations: {
+      update: {
+        summary: "Read many secrets on one state.",
+        handler: async ({ request, bearer }, fields) => {
+          // Spending a use and wrapping are writes, which cannot share a state.
+          if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot read a batch");
+          if (request.wrapTtlSeconds !== undefined) throw invalid("a batch cannot be wrapped");
+          const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"));
+          const snapshot = await services.dependencies.store.linearizableSnapshot(request);
+          try {
+            return { kind: "data", data: { results: await new BatchRead(services, request, snapshot).of(reads) } };
+          } finally {
+            snapshot.release();
+          }
+        },
+      },
+    },
+    synopsis: "Many secrets as they were at one moment.",
+    description:
+      "It needs no rule of its own. Each path is authorized, limited and audited like a single read, and fails alone. " +
+      `The results have at most ${MAX_DATA_MIB} MiB of data.`,
+  });
+}
+
+function readsOf(paths: readonly string[], versions: readonly number[] | undefined): readonly Read[] {
+  if (paths.length === 0 || paths.length > MAX_READS) throw invalid(`paths must have 1 to ${MAX_READS} entries`);
+  if (versions !== undefined && (versions.length !== paths.length || versions.some((version) => version < 0))) {
+    throw invalid("versions must have a number of 0 or more for each path");
+  }
+  return paths.map((path, index) => ({ path, version: versions?.[index] ?? 0 }));
+}
+
+class BatchRead implements Batch {
+  readonly snapshot: SnapshotReader;
+  readonly path: string;
+  readonly #services: CoreServices;
+  readonly #request: CoreRequest;
+  #freeBytes = MAX_DATA_MIB * 1024 * 1024;
+
+  constructor(services: CoreServices, request: CoreRequest, snapshot: SnapshotReader) {
+    const { body: _, answerHeaders: __, idempotencyKey: ___, ...shared } = request;
+    this.#services = services;
+    this.#request = { ...shared, operation: "read", query: NO_QUERY, batch: this };
+    this.snapshot = snapshot;
+    this.path = request.path;
+  }
+
+  async of(reads: readonly Read[]): Promise<JsonValue[]> {
+    const results: JsonValue[] = [];
+    while (results.length < reads.length) {
+      const start = results.length;
+      const group = reads.slice(start, start + GROUP_READS).map((read, index) => this.#read(read, start + index + 1));
+      // All reads must have ended before a failure releases the snapshot.
+      await Promise.allSettled(group);
+      results.push(...(await Promise.all(group)));
+    }
+    return results;
+  }
+
+  accept(result: CoreResult): void {
+    if (result.kind === "data") this.#freeBytes -= encodeJson(result.data).length;
+    this.#requireRoom();
+  }
+
+  #requireRoom(): void {
+    if (this.#freeBytes >= 0) return;
+    throw new LogicalError("value_too_large", `the batch exceeds ${MAX_DATA_MIB} MiB: read this path in another one`);
+  }
+
+  async #read({ path, version }: Read, number: number): Promise<JsonValue> {
+    const id = `${this.#request.id}.${number}`;
+    const query = version === 0 ? NO_QUERY : new Map([["version", [String(version)]]]);
+    try {
+      this.#requireRoom();
+      const result = await this.#services.handle({ ...this.#request, id, path, query });
+      return { path, data: result.kind === "data" ? result.data : null };
+    } catch (error) {
+      if (!(error instanceof StrongroomError && ERRORS_OF_A_PATH.has(error.code))) throw error;
+      return { path, error: { code: error.code, message: error.message } };
+    }
+  }
+}

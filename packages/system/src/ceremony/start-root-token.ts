@@ -1,0 +1,61 @@
+/** `sys/ceremony/generate-root`: starts the generation of a root token with a key share in place of a token. */
+import { SealedError } from "@strongroom/barrier";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { present } from "@strongroom/runtime";
+import { decodeSealRecord, findCommitment, WrongShareError } from "@strongroom/seal";
+import { SEAL_RECORD_KEY } from "@strongroom/storage";
+import { generateRootBody } from "../generate-root/generate-root-body.ts";
+import { TOKEN_ENCODING_FIELDS, tokenEncodingOf } from "../generate-root/token-encoding.ts";
+import { nonceOf } from "../seal/nonce.ts";
+import { shareOf } from "../seal/share-field.ts";
+
+export function startRootTokenPath({ dependencies }: CoreServices): SystemPath {
+  const { seal, store, barrier, entropy } = dependencies;
+  const { operations } = seal;
+
+  /** Throws `WrongShareError` unless this node's seal has a commitment to the share. */
+  const checkShare = (share: Uint8Array): void => {
+    const snapshot = store.localSnapshot();
+    try {
+      const row = present(snapshot.get(SEAL_RECORD_KEY), "an unsealed cluster has a seal");
+      const record = decodeSealRecord(row.value);
+      if (findCommitment(share, record, record.commitments) === undefined) throw new WrongShareError();
+    } finally {
+      snapshot.release();
+    }
+  };
+
+  return defineSystemPath({
+    pattern: "ceremony/generate-root",
+    access: "open",
+    run: "effect",
+    reply: "plain",
+    fields: {
+      key: { type: "json", description: "One current share, in hexadecimal or base64. It counts as the first one." },
+      ...TOKEN_ENCODING_FIELDS,
+    },
+    operations: {
+      update: {
+        summary: "Start to generate a root token, without a token.",
+        handler: async (_context, fields) => {
+          if (barrier.sealed) throw new SealedError();
+          const share = shareOf(fields.get("key"));
+          try {
+            checkShare(share);
+            const { encoding, otp } = await tokenEncodingOf(fields.get("otp"), fields.get("pgp_key"), entropy);
+            const { id, nonce } = await operations.beginRootToken(encoding);
+            const view = await operations.giveRootTokenShare(nonceOf(nonce, "generation"), share);
+            return { kind: "data", data: { ...generateRootBody(view, view.required), otp, ceremony_id: id } };
+          } finally {
+            share.fill(0);
+          }
+        },
+      },
+    },
+    synopsis: "Start to generate a root token with a key share.",
+    description:
+      "This path serves clusters whose tokens with sudo are lost. Apart from the key, fields and response are those of " +
+      "sys/generate-root/attempt.",
+  });
+}

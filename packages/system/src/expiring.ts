@@ -1,0 +1,66 @@
+/** `sys/expiring`: the secrets, rotations, certificates and tokens that need attention, as far as the token may see them. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import type { Entry, Viewer } from "@strongroom/core/expiring";
+import { formatTimestamp, withWarnings } from "@strongroom/logical";
+import { policyCheckOf } from "./policies/policy-body.ts";
+
+const DEFAULT_WITHIN_S = 720 * 3600;
+const MOST_ITEMS = 10_000;
+
+export function expiringPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+  return defineSystemPath({
+    pattern: "expiring",
+    access: "authenticated",
+    run: "transaction",
+    reply: "envelope",
+    fields: { within: { type: "duration", description: "How far to look ahead (default: 720h)." } },
+    operations: {
+      read: {
+        summary: "List what has failed, is due, or expires soon.",
+        async handler({ transaction: tx, token, namespace, nowMs }, fields) {
+          const check = (path: string) => policyCheckOf(services, systems(), tx, { token, path });
+          const viewer: Viewer = {
+            may(operation, path) {
+              const { acl, asked } = check(path);
+              const query = { ...asked, operation };
+              // A filtered list does not show all of its keys.
+              return acl.checkParameters(query, undefined).outcome === "allowed" && acl.listFilters(query).length === 0;
+            },
+            reaches(path) {
+              const { acl, asked } = check(path);
+              return acl.reaches(asked.path);
+            },
+          };
+          const untilMs = nowMs + (fields.get("within") ?? DEFAULT_WITHIN_S) * 1000;
+          const entries: Entry[] = [];
+          const warnings: string[] = [];
+          const [add, warn] = [(entry: Entry) => entries.push(entry), (text: string) => warnings.push(text)];
+          for (const source of services.expiring)
+            await source.search({ tx, namespace, nowMs, untilMs, viewer, add, warn });
+          if (entries.length > MOST_ITEMS) warn(`Only the first ${MOST_ITEMS} of ${entries.length} items are shown.`);
+          const items = entries
+            .sort(byTime)
+            .slice(0, MOST_ITEMS)
+            .map(({ kind, name, timeMs, detail }) => ({
+              detail,
+              kind,
+              name,
+              time: timeMs === undefined ? null : formatTimestamp(timeMs),
+            }));
+          return withWarnings({ kind: "data", data: { items } }, warnings);
+        },
+      },
+    },
+    synopsis: "Due secrets, failed rotations, CAs, listener certificates and long-lived tokens.",
+    description:
+      "The list covers the namespace and those below it, earliest first. Any token may ask; it sees an item only if its " +
+      "policies let it read that object.",
+  });
+}
+
+function byTime(a: Entry, b: Entry): number {
+  const [first, second] = [a.timeMs ?? Number.MAX_SAFE_INTEGER, b.timeMs ?? Number.MAX_SAFE_INTEGER];
+  return first - second || (a.name < b.name ? -1 : 1);
+}

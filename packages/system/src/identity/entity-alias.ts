@@ -1,0 +1,220 @@
+/** `identity/entity-alias`: the names of entities in auth methods. `alias` and `persona` are older names of the path. */
+
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Alias, Entity } from "@strongroom/core/identity";
+import { aliasInUse, newEntity } from "@strongroom/core/identity";
+import { type FieldSchemas, type Fields, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { bindingCheck } from "./binding-check.ts";
+import { aliasBody, recordBody } from "./identity-body.ts";
+import { LIST_FIELDS, listPage, metadataOf, requireIdentityVersion } from "./identity-fields.ts";
+import { aliasNameAt } from "./mount-alias.ts";
+
+const SETTINGS = {
+  name: { type: "string", description: "The user's name in the auth method.", default: "" },
+  mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
+  canonical_id: { type: "string", description: "The entity (default: a new one).", default: "" },
+  entity_id: { type: "string", description: "Older name of canonical_id.", default: "" },
+  custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
+} as const satisfies FieldSchemas;
+
+type Settings = Fields<typeof SETTINGS>;
+
+export function entityAliasPaths(services: CoreServices): readonly SystemPath[] {
+  return ["entity-alias", "alias", "persona"].flatMap((pattern) => pathsAt(services, pattern));
+}
+
+function pathsAt(services: CoreServices, pattern: string): readonly SystemPath[] {
+  const { entities } = services.identities;
+  return [
+    defineSystemPath({
+      pattern,
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, id: { type: "string", description: "The alias to change, if it exists.", default: "" } },
+      operations: {
+        update: {
+          summary: "Create or change an alias.",
+          handler: (context, fields) => write(services, context, fields.get("id"), fields),
+        },
+      },
+      synopsis: "Create or change an alias of an entity.",
+      description: "A login with this name gets a token of the entity.",
+    }),
+    defineSystemPath({
+      pattern: `${pattern}/id`,
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the ids of all aliases of entities.",
+          handler: async ({ transaction }, fields) => {
+            const table = services.mounts.table(transaction, "read");
+            const page = { after: fields.get("after"), limit: fields.get("limit") };
+            return listPage(await entities.aliasIds(transaction), page, (id) => {
+              const entity = entities.byAliasId(transaction, id);
+              const alias = entity?.aliases.find((each) => each.id === id);
+              if (entity === undefined || alias === undefined) return undefined;
+              const { mount_accessor, mount_path, mount_type } = aliasBody(table, alias, entity.id);
+              return {
+                canonical_id: entity.id,
+                custom_metadata: recordBody(alias.customMetadata),
+                local: false,
+                metadata: recordBody(alias.metadata),
+                mount_accessor: present(mount_accessor, "an alias has a mount"),
+                mount_path: present(mount_path, "an alias has a mount"),
+                mount_type: present(mount_type, "an alias has a mount"),
+                name: alias.name,
+              };
+            });
+          },
+        },
+      },
+      synopsis: "The ids of all aliases of entities.",
+      description: "The list has the ID, name and entity of each alias.",
+    }),
+    defineSystemPath({
+      pattern: `${pattern}/id/:id`,
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, id: { type: "string", description: "The alias's id." } },
+      operations: {
+        read: {
+          summary: "Show an alias.",
+          handler: ({ transaction }, fields) => {
+            const id = fields.get("id") ?? "";
+            const entity = entities.byAliasId(transaction, id);
+            const alias = entity?.aliases.find((each) => each.id === id);
+            if (entity === undefined || alias === undefined) return { kind: "not-found" };
+            return { kind: "data", data: aliasBody(services.mounts.table(transaction, "read"), alias, entity.id) };
+          },
+        },
+        update: {
+          summary: "Change an alias.",
+          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+        },
+        delete: {
+          summary: "Delete an alias.",
+          handler: ({ transaction }, fields) => {
+            const id = fields.get("id") ?? "";
+            const entity = entities.byAliasId(transaction, id);
+            if (entity !== undefined) {
+              entities.save(transaction, entity, {
+                ...entity,
+                aliases: entity.aliases.filter((each) => each.id !== id),
+              });
+            }
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Read, change and delete an alias by its id.",
+      description: "To rename an alias or move it, the token must also be allowed to update the entity that gets it.",
+    }),
+  ];
+}
+
+async function write(
+  services: CoreServices,
+  context: SystemContext,
+  id: string,
+  settings: Settings,
+): Promise<LogicalResponse> {
+  await requireIdentityVersion(services);
+  const { transaction, entropy, nowMs } = context;
+  const { entities } = services.identities;
+  const [given, accessor] = [settings.get("name"), settings.get("mount_accessor")];
+  const canonicalId = settings.get("canonical_id") || settings.get("entity_id");
+  const customMetadata = metadataOf(settings.get("custom_metadata") ?? new Map());
+  if (id !== "") {
+    const owner = entities.byAliasId(transaction, id);
+    if (owner === undefined) throw refused("invalid alias ID provided");
+    return change(services, context, { owner, id, name: given, settings, canonicalId });
+  }
+  if (given === "" || accessor === "") throw refused("'id' or 'mount_accessor' and 'name' must be provided");
+  const reported = aliasNameAt(services, context, accessor, given);
+  const { name } = reported;
+  const owner = entities.byAliasName(transaction, reported);
+  const known = owner?.aliases.find((alias) => alias.mountAccessor === accessor);
+  if (owner !== undefined && known !== undefined) {
+    // Templates in policies may depend on the stored spelling, so only a write by id changes it.
+    return change(services, context, { owner, id: known.id, name: known.name, settings, canonicalId });
+  }
+  const created = newEntity(transaction, entities, { aliasName: name, mountAccessor: accessor, entropy, nowMs });
+  const alias: Alias = { ...present(created.aliases[0], "it was created with an alias"), customMetadata };
+  const before = canonicalId === "" ? undefined : entities.get(transaction, canonicalId);
+  if (canonicalId !== "" && before === undefined) throw refused("invalid canonical ID");
+  if (before?.aliases.some((each) => each.mountAccessor === accessor) === true) {
+    throw refused("Alias already exists for requested entity and mount accessor");
+  }
+  const after: Entity =
+    before === undefined ? { ...created, aliases: [alias] } : { ...before, aliases: [...before.aliases, alias] };
+  const { hasLookalike } = entities.aliasNames.match(transaction, reported);
+  entities.save(transaction, before, after, bindingCheck(services, context, "entity"));
+  return withWarnings(
+    { kind: "data", data: { canonical_id: after.id, id: alias.id } },
+    hasLookalike ? [LOOKALIKE] : [],
+  );
+}
+
+const LOOKALIKE = "Another alias of this auth method differs only in case. Each of them matches only its own spelling.";
+
+/** Changes an alias, and moves it if the request names another entity. */
+function change(
+  services: CoreServices,
+  context: SystemContext,
+  wish: {
+    readonly owner: Entity;
+    readonly id: string;
+    readonly name: string;
+    readonly settings: Settings;
+    readonly canonicalId: string;
+  },
+): LogicalResponse {
+  const { transaction, nowMs } = context;
+  const { entities } = services.identities;
+  const { owner, id, settings, canonicalId } = wish;
+  const old = present(
+    owner.aliases.find((each) => each.id === id),
+    "the index of aliases names their owner",
+  );
+  const mountAccessor = settings.get("mount_accessor") || old.mountAccessor;
+  const isRenamed = mountAccessor !== old.mountAccessor || (wish.name !== "" && wish.name !== old.name);
+  const reported = isRenamed ? aliasNameAt(services, context, mountAccessor, wish.name || old.name) : undefined;
+  const name = reported?.name ?? old.name;
+  if (reported && entities.aliasNames.match(transaction, reported).ownerIds.some((other) => other !== owner.id)) {
+    throw aliasInUse();
+  }
+  const customMetadata = settings.get("custom_metadata");
+  const alias: Alias = {
+    ...old,
+    name,
+    mountAccessor,
+    // What another mount or user has reported does not belong to this one.
+    metadata: name === old.name && mountAccessor === old.mountAccessor ? old.metadata : {},
+    customMetadata: customMetadata === undefined ? old.customMetadata : metadataOf(customMetadata),
+    lastUpdateTimeMs: Math.floor(nowMs),
+  };
+  const moves = canonicalId !== "" && canonicalId !== owner.id;
+  const target = moves ? entities.get(transaction, canonicalId) : owner;
+  if (target === undefined) throw refused("invalid canonical ID");
+  const others = target.aliases.filter((each) => each.id !== id);
+  if (others.some((each) => each.mountAccessor === mountAccessor)) {
+    throw refused("Alias cannot be updated as the given entity already has an alias for this mount");
+  }
+  if (moves) {
+    entities.save(transaction, owner, { ...owner, aliases: owner.aliases.filter((each) => each.id !== id) });
+  }
+  entities.save(
+    transaction,
+    target,
+    { ...target, aliases: [...others, alias] },
+    bindingCheck(services, context, "entity"),
+  );
+  return { kind: "data", data: { canonical_id: target.id, id } };
+}

@@ -1,0 +1,80 @@
+/** `identity/entity/merge`: merges entities. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type Merge, mergeEntities } from "@strongroom/core/identity";
+import { refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { bindingCheck } from "./binding-check.ts";
+import { requireIdentityVersion } from "./identity-fields.ts";
+
+export function entityMergePath(services: CoreServices): SystemPath {
+  const { identities } = services;
+  const { entities } = identities;
+  return defineSystemPath({
+    pattern: "entity/merge",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      from_entity_ids: { type: "comma-string-slice", description: "The entities that end." },
+      to_entity_id: { type: "string", description: "The entity that stays.", default: "" },
+      conflicting_alias_ids_to_keep: {
+        type: "comma-string-slice",
+        description: "The aliases that stay where two entities have one on the same mount.",
+      },
+      force: { type: "bool", description: "Replace the MFA secrets of the entity that stays.", default: false },
+    },
+    operations: {
+      update: {
+        summary: "Merge entities.",
+        handler: async (context, fields) => {
+          const { transaction, nowMs } = context;
+          await requireIdentityVersion(services);
+          const toId = fields.get("to_entity_id");
+          const fromIds = [...new Set(fields.get("from_entity_ids"))];
+          if (toId === "") throw refused("missing entity id to merge to");
+          if (fromIds.length === 0) throw refused("missing entity ids to merge from");
+          if (fromIds.includes(toId)) throw refused("to_entity_id should not be present in from_entity_ids");
+          const to = entities.get(transaction, toId);
+          if (to === undefined) throw refused("entity id to merge to is invalid");
+          const from = fromIds.map((id) => {
+            const entity = entities.get(transaction, id);
+            if (entity === undefined) throw refused("entity id to merge from is invalid");
+            return entity;
+          });
+          const aliasIdsToKeep = fields.get("conflicting_alias_ids_to_keep") ?? [];
+          const check = bindingCheck(services, context, "entity");
+          const replacesSecrets = fields.get("force");
+          mergeEntities(transaction, identities, { to, from, aliasIdsToKeep, replacesSecrets, check, nowMs });
+          requireDeniesKept(services, transaction, { to, from });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Merge entities.",
+    description:
+      "The entity that stays gets the aliases, groups, tokens and second factors of the others. Its name, metadata and " +
+      "policies do not change, and the policies of the others end.",
+  });
+}
+
+/** The policies of the merged entities end. Throws `LogicalError` if a deny would end with them. */
+function requireDeniesKept(
+  { identities, policies }: CoreServices,
+  tx: Transaction,
+  { to, from }: Pick<Merge, "to" | "from">,
+): void {
+  const groupIds = [to, ...from].flatMap((entity) => entity.groupIds);
+  const { direct, inherited } = identities.groups.ofEntity(tx, { groupIds });
+  const kept = new Set([to, ...direct, ...inherited].flatMap((holder) => holder.policies));
+  const denies = (name: string): boolean =>
+    policies.get(tx, name)?.rules.some(({ capabilities }) => capabilities.has("deny")) === true;
+  for (const entity of from) {
+    const lost = entity.policies.find((name) => !kept.has(name) && denies(name));
+    if (lost === undefined) continue;
+    throw refused(
+      `the merge would lift a deny in the policy ${JSON.stringify(lost)}: add the policy to ${to.id}, or remove it from ${entity.id}`,
+    );
+  }
+}

@@ -1,0 +1,225 @@
+/** `identity/entity`: entities by id and by name. */
+
+import { randomUuid } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Entity } from "@strongroom/core/identity";
+import { freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
+import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { briefAlias, entityBody } from "./identity-body.ts";
+import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+
+const SETTINGS = {
+  metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
+  policies: { type: "comma-string-slice", description: "Policies of all tokens of the entity." },
+  disabled: { type: "bool", description: "Refuse all tokens of the entity." },
+} as const satisfies FieldSchemas;
+
+const NAME = { type: "string", description: "The entity's name (default: random)." } as const;
+const ID = { type: "string", description: "The entity's id." } as const;
+
+type Settings = Fields<typeof SETTINGS>;
+
+export function entityPaths(services: CoreServices): readonly SystemPath[] {
+  const { identities } = services;
+  const { entities } = identities;
+  return [
+    defineSystemPath({
+      pattern: "entity",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The entity to change, if it exists." } },
+      operations: {
+        update: {
+          summary: "Create or change an entity.",
+          handler: (context, fields) => {
+            const { transaction } = context;
+            const [id = "", name = ""] = [fields.get("id"), fields.get("name")];
+            const known = id === "" ? entities.byName(transaction, name) : requireEntity(services, context, id);
+            return write(services, context, { known, name, settings: fields });
+          },
+        },
+      },
+      synopsis: "Create or change an entity.",
+      description: "A request with the name of an existing entity changes it.",
+    }),
+    defineSystemPath({
+      pattern: "entity/id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the ids of all entities.",
+          handler: async ({ transaction }, fields) => {
+            const table = services.mounts.table(transaction, "read");
+            const page = { after: fields.get("after"), limit: fields.get("limit") };
+            return listPage(await entities.ids(transaction), page, (id) => {
+              const entity = entities.get(transaction, id);
+              if (entity === undefined) return undefined;
+              const aliases = entity.aliases.map((alias) => briefAlias(table, alias));
+              return { ...(aliases.length > 0 && { aliases }), name: entity.name };
+            });
+          },
+        },
+      },
+      synopsis: "The ids of all entities.",
+      description: "The list has the ID, name and aliases of each entity.",
+    }),
+    defineSystemPath({
+      pattern: "entity/id/:id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: NAME, id: ID },
+      operations: {
+        read: {
+          summary: "Show an entity.",
+          handler: (context, fields) =>
+            read(services, context, entities.get(context.transaction, fields.get("id") ?? "")),
+        },
+        update: {
+          summary: "Change an entity.",
+          handler: (context, fields) => {
+            const known = requireEntity(services, context, fields.get("id") ?? "");
+            return write(services, context, { known, name: fields.get("name") ?? "", settings: fields });
+          },
+        },
+        delete: {
+          summary: "Delete an entity.",
+          handler: (context, fields) => remove(services, context, [fields.get("id") ?? ""]),
+        },
+      },
+      synopsis: "Read, change and delete an entity by its id.",
+      description: "The tokens of a deleted entity are refused.",
+    }),
+    defineSystemPath({
+      pattern: "entity/name",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the names of all entities.",
+          handler: async ({ transaction }, fields) =>
+            listPage(await entities.names(transaction), { after: fields.get("after"), limit: fields.get("limit") }),
+        },
+      },
+      synopsis: "The names of all entities.",
+      description: "Shows capital letters as they were written. Names are unique whatever their case.",
+    }),
+    defineSystemPath({
+      pattern: "entity/name/*name",
+      caseless: true,
+      keepsSpelling: true,
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: { type: "string", description: "The entity's name, in any case." } },
+      operations: {
+        read: {
+          summary: "Show an entity.",
+          handler: (context, fields) =>
+            read(services, context, entities.byName(context.transaction, fields.get("name") ?? "")),
+        },
+        update: {
+          summary: "Create or change an entity.",
+          handler: (context, fields) => {
+            const name = fields.get("name") ?? "";
+            const known = entities.byName(context.transaction, name);
+            return write(services, context, { known, name: known?.name ?? name, settings: fields });
+          },
+        },
+        delete: {
+          summary: "Delete an entity.",
+          handler: (context, fields) => {
+            const known = entities.byName(context.transaction, fields.get("name") ?? "");
+            return remove(services, context, known === undefined ? [] : [known.id]);
+          },
+        },
+      },
+      synopsis: "Read, write and delete an entity by its name.",
+      description: "The tokens of a deleted entity are refused.",
+    }),
+    defineSystemPath({
+      pattern: "entity/batch-delete",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { entity_ids: { type: "comma-string-slice", description: "The ids of the entities to delete." } },
+      operations: {
+        update: {
+          summary: "Delete several entities.",
+          handler: (context, fields) => {
+            const ids = fields.get("entity_ids") ?? [];
+            if (ids.length === 0) throw new LogicalError("invalid_request", "missing entity ids to delete");
+            return remove(services, context, ids);
+          },
+        },
+      },
+      synopsis: "Delete several entities.",
+      description: "Ids that do not exist are ignored.",
+    }),
+  ];
+}
+
+/** Throws `LogicalError`. */
+function requireEntity({ identities }: CoreServices, { transaction }: SystemContext, id: string): Entity {
+  const entity = identities.entities.get(transaction, id);
+  if (entity === undefined) throw refused("entity not found from id");
+  return entity;
+}
+
+function read(
+  { identities, mounts }: CoreServices,
+  { transaction }: SystemContext,
+  entity: Entity | undefined,
+): LogicalResponse {
+  if (entity === undefined) return { kind: "not-found" };
+  const groups = identities.groups.ofEntity(transaction, entity);
+  return { kind: "data", data: entityBody(mounts.table(transaction, "read"), entity, groups) };
+}
+
+async function write(
+  services: CoreServices,
+  { transaction, entropy, nowMs }: SystemContext,
+  wish: { readonly known: Entity | undefined; readonly name: string; readonly settings: Settings },
+): Promise<LogicalResponse> {
+  await requireIdentityVersion(services);
+  const { entities } = services.identities;
+  const { known, name, settings } = wish;
+  const time = Math.floor(nowMs);
+  const before: Entity = known ?? {
+    ...PLAIN_ENTITY,
+    id: randomUuid(entropy),
+    name: name === "" ? freeName(transaction, entities, entropy) : name,
+    creationTimeMs: time,
+    lastUpdateTimeMs: time,
+  };
+  const [metadata, policies] = [settings.get("metadata"), settings.get("policies")];
+  const entity: Entity = {
+    ...before,
+    name: name === "" ? before.name : name,
+    metadata: metadata === undefined ? before.metadata : metadataOf(metadata),
+    policies: policies === undefined ? before.policies : policiesOf(policies),
+    disabled: settings.get("disabled") ?? before.disabled,
+    lastUpdateTimeMs: time,
+  };
+  entities.save(transaction, known, entity);
+  if (known !== undefined) return { kind: "empty" };
+  return { kind: "data", data: { aliases: null, id: entity.id, name: entity.name } };
+}
+
+function remove({ identities }: CoreServices, { transaction }: SystemContext, ids: readonly string[]): LogicalResponse {
+  const { entities, groups } = identities;
+  for (const id of new Set(ids)) {
+    const entity = entities.get(transaction, id);
+    if (entity === undefined) continue;
+    entities.save(transaction, entity, undefined);
+    groups.touch(transaction, entity.groupIds);
+  }
+  return { kind: "empty" };
+}

@@ -1,0 +1,137 @@
+/** `identity/group-alias`: the names of external groups in auth methods. */
+
+import { randomUuid } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Group, GroupAlias } from "@strongroom/core/identity";
+import { type FieldSchemas, type Fields, type LogicalResponse, refused } from "@strongroom/logical";
+import { bindingCheck } from "./binding-check.ts";
+import { newGroup } from "./group.ts";
+import { briefAlias, groupAliasBody } from "./identity-body.ts";
+import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
+import { aliasNameAt } from "./mount-alias.ts";
+
+const SETTINGS = {
+  name: { type: "string", description: "The group's name in the auth method.", default: "" },
+  mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
+  canonical_id: { type: "string", description: "The external group (default: a new one).", default: "" },
+} as const satisfies FieldSchemas;
+
+export function groupAliasPaths(services: CoreServices): readonly SystemPath[] {
+  const { groups } = services.identities;
+  return [
+    defineSystemPath({
+      pattern: "group-alias",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, id: { type: "string", description: "The alias to change, if it exists.", default: "" } },
+      operations: {
+        update: {
+          summary: "Create or change the alias of a group.",
+          handler: (context, fields) => write(services, context, fields.get("id"), fields),
+        },
+      },
+      synopsis: "Create or change the alias of an external group.",
+      description: "The entities of users who are in this group of the auth method become members when they log in.",
+    }),
+    defineSystemPath({
+      pattern: "group-alias/id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the ids of all aliases of groups.",
+          handler: async ({ transaction }, fields) => {
+            const table = services.mounts.table(transaction, "read");
+            const page = { after: fields.get("after"), limit: fields.get("limit") };
+            return listPage(await groups.aliasIds(transaction), page, (id) => {
+              const group = groups.byAliasId(transaction, id);
+              if (group?.alias === undefined) return undefined;
+              const { id: _key, ...brief } = briefAlias(table, group.alias);
+              return { canonical_id: group.id, custom_metadata: null, local: false, metadata: null, ...brief };
+            });
+          },
+        },
+      },
+      synopsis: "The ids of all aliases of groups.",
+      description: "The list has the ID, name and group of each alias.",
+    }),
+    defineSystemPath({
+      pattern: "group-alias/id/:id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, id: { type: "string", description: "The alias's id." } },
+      operations: {
+        read: {
+          summary: "Show the alias of a group.",
+          handler: ({ transaction }, fields) => {
+            const group = groups.byAliasId(transaction, fields.get("id") ?? "");
+            if (group?.alias === undefined) return { kind: "not-found" };
+            const table = services.mounts.table(transaction, "read");
+            return { kind: "data", data: groupAliasBody(table, group.alias, group.id) };
+          },
+        },
+        update: {
+          summary: "Change the alias of a group.",
+          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
+        },
+        delete: {
+          summary: "Delete the alias of a group.",
+          handler: ({ transaction }, fields) => {
+            const group = groups.byAliasId(transaction, fields.get("id") ?? "");
+            if (group !== undefined) groups.save(transaction, group, withoutAlias(group));
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Read, change and delete the alias of a group by its id.",
+      description: "The members of a group without an alias stay until an operator deletes the group.",
+    }),
+  ];
+}
+
+async function write(
+  services: CoreServices,
+  context: SystemContext,
+  id: string,
+  settings: Fields<typeof SETTINGS>,
+): Promise<LogicalResponse> {
+  await requireIdentityVersion(services);
+  const { transaction, entropy, nowMs } = context;
+  const { groups } = services.identities;
+  const owner = id === "" ? undefined : groups.byAliasId(transaction, id);
+  if (id !== "" && owner === undefined) throw refused("invalid group alias ID");
+  const accessor = settings.get("mount_accessor") || (owner?.alias?.mountAccessor ?? "");
+  const given = settings.get("name") || (owner?.alias?.name ?? "");
+  if (given === "") throw refused("missing alias name");
+  if (accessor === "") throw refused("missing mount_accessor");
+  const reported = aliasNameAt(services, context, accessor, given);
+  const { name } = reported;
+  const known = owner ?? groups.byAliasName(transaction, reported);
+  const canonicalId = settings.get("canonical_id");
+  const target = canonicalId === "" ? known : groups.get(transaction, canonicalId);
+  if (canonicalId !== "" && target === undefined) throw refused("invalid group ID given in 'canonical_id'");
+  const before: Group = target ?? { ...newGroup(transaction, groups, { name: "", entropy, nowMs }), type: "external" };
+  if (before.type !== "external") throw refused("alias can't be set on an internal group");
+  const time = Math.floor(nowMs);
+  const old = known?.alias;
+  const alias: GroupAlias = {
+    id: old?.id ?? randomUuid(entropy),
+    name,
+    mountAccessor: accessor,
+    creationTimeMs: old?.creationTimeMs ?? time,
+    lastUpdateTimeMs: time,
+  };
+  if (known !== undefined && known.id !== before.id) groups.save(transaction, known, withoutAlias(known));
+  const after: Group = { ...before, alias, modifyIndex: before.modifyIndex + 1, lastUpdateTimeMs: time };
+  groups.save(transaction, target, after, bindingCheck(services, context, "group"));
+  return { kind: "data", data: { canonical_id: after.id, id: alias.id } };
+}
+
+function withoutAlias({ alias: _alias, ...group }: Group): Group {
+  return group;
+}

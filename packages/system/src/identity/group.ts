@@ -1,0 +1,258 @@
+/** `identity/group`: groups by id and by name. */
+
+import { randomUuid } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Group, GroupStore } from "@strongroom/core/identity";
+import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { briefAlias, groupBody } from "./identity-body.ts";
+import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+
+const SETTINGS = {
+  type: {
+    type: "string",
+    description: "The type of the group: internal (default) or external. It cannot be changed.",
+    default: "",
+  },
+  metadata: { type: "kv-pairs", description: "Facts about the group, which templates in policies can use." },
+  policies: { type: "comma-string-slice", description: "Policies of all members." },
+  member_group_ids: { type: "comma-string-slice", description: "The groups that are members." },
+  member_entity_ids: { type: "comma-string-slice", description: "The entities that are members of an internal group." },
+} as const satisfies FieldSchemas;
+
+const NAME = { type: "string", description: "The group's name (default: random)." } as const;
+
+type Settings = Fields<typeof SETTINGS>;
+
+export function groupPaths(services: CoreServices): readonly SystemPath[] {
+  const { groups } = services.identities;
+  return [
+    defineSystemPath({
+      pattern: "group",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The group to change, if it exists." } },
+      operations: {
+        update: {
+          summary: "Create or change a group.",
+          handler: (context, fields) => {
+            const { transaction } = context;
+            const [id = "", name = ""] = [fields.get("id"), fields.get("name")];
+            const known = id === "" ? groups.byName(transaction, name) : requireGroup(groups, transaction, id);
+            return write(services, context, { known, name, settings: fields });
+          },
+        },
+      },
+      synopsis: "Create or change a group.",
+      description: "A request with the name of an existing group changes it.",
+    }),
+    defineSystemPath({
+      pattern: "group/id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the ids of all groups.",
+          handler: async ({ transaction }, fields) => {
+            const table = services.mounts.table(transaction, "read");
+            const page = { after: fields.get("after"), limit: fields.get("limit") };
+            return listPage(await groups.ids(transaction), page, async (id) => {
+              const group = groups.get(transaction, id);
+              if (group === undefined) return undefined;
+              return {
+                ...(group.alias !== undefined && { alias: briefAlias(table, group.alias) }),
+                name: group.name,
+                num_member_entities: (await groups.memberIds(transaction, id)).length,
+                num_parent_groups: group.parentIds.length,
+              };
+            });
+          },
+        },
+      },
+      synopsis: "The ids of all groups.",
+      description: "The list has the ID, name and number of members of each group.",
+    }),
+    defineSystemPath({
+      pattern: "group/id/:id",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The group's id." } },
+      operations: {
+        read: {
+          summary: "Show a group.",
+          handler: (context, fields) =>
+            read(services, context, groups.get(context.transaction, fields.get("id") ?? "")),
+        },
+        update: {
+          summary: "Change a group.",
+          handler: (context, fields) => {
+            const known = requireGroup(groups, context.transaction, fields.get("id") ?? "");
+            return write(services, context, { known, name: fields.get("name") ?? "", settings: fields });
+          },
+        },
+        delete: {
+          summary: "Delete a group.",
+          handler: ({ transaction }, fields) =>
+            remove(groups, transaction, groups.get(transaction, fields.get("id") ?? "")),
+        },
+      },
+      synopsis: "Read, change and delete a group by its id.",
+      description: "Its members lose its policies with the response.",
+    }),
+    defineSystemPath({
+      pattern: "group/name",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: LIST_FIELDS,
+      operations: {
+        list: {
+          summary: "List the names of all groups.",
+          handler: async ({ transaction }, fields) =>
+            listPage(await groups.names(transaction), { after: fields.get("after"), limit: fields.get("limit") }),
+        },
+      },
+      synopsis: "The names of all groups.",
+      description: "Shows capital letters as they were written. Names are unique whatever their case.",
+    }),
+    defineSystemPath({
+      pattern: "group/name/*name",
+      caseless: true,
+      keepsSpelling: true,
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...SETTINGS, name: { type: "string", description: "The group's name, in any case." } },
+      operations: {
+        read: {
+          summary: "Show a group.",
+          handler: (context, fields) =>
+            read(services, context, groups.byName(context.transaction, fields.get("name") ?? "")),
+        },
+        update: {
+          summary: "Create or change a group.",
+          handler: (context, fields) => {
+            const name = fields.get("name") ?? "";
+            const known = groups.byName(context.transaction, name);
+            return write(services, context, { known, name: known?.name ?? name, settings: fields });
+          },
+        },
+        delete: {
+          summary: "Delete a group.",
+          handler: ({ transaction }, fields) =>
+            remove(groups, transaction, groups.byName(transaction, fields.get("name") ?? "")),
+        },
+      },
+      synopsis: "Read, write and delete a group by its name.",
+      description: "Its members lose its policies with the response.",
+    }),
+  ];
+}
+
+function requireGroup(groups: GroupStore, tx: Transaction, id: string): Group {
+  const group = groups.get(tx, id);
+  if (group === undefined) throw refused("invalid group ID");
+  return group;
+}
+
+async function read(
+  { identities, mounts }: CoreServices,
+  { transaction }: SystemContext,
+  group: Group | undefined,
+): Promise<LogicalResponse> {
+  if (group === undefined) return { kind: "not-found" };
+  const members = await identities.groups.memberIds(transaction, group.id);
+  return { kind: "data", data: groupBody(mounts.table(transaction, "read"), group, members) };
+}
+
+async function write(
+  services: CoreServices,
+  { transaction, entropy, nowMs }: SystemContext,
+  wish: { readonly known: Group | undefined; readonly name: string; readonly settings: Settings },
+): Promise<LogicalResponse> {
+  await requireIdentityVersion(services);
+  const { groups } = services.identities;
+  const { known, name, settings } = wish;
+  const before = known ?? newGroup(transaction, groups, { name, entropy, nowMs });
+  const type = typeOf(settings.get("type"), known);
+  const entityIds = settings.get("member_entity_ids");
+  if (type === "external" && entityIds !== undefined && entityIds.length > 0) {
+    throw new LogicalError("invalid_request", "member entities can't be set manually for external groups");
+  }
+  const memberGroupIds = settings.get("member_group_ids");
+  const [metadata, policies] = [settings.get("metadata"), settings.get("policies")];
+  const group: Group = {
+    ...before,
+    name: name === "" ? before.name : name,
+    type,
+    metadata: metadata === undefined ? before.metadata : metadataOf(metadata),
+    policies: policies === undefined ? before.policies : policiesOf(policies),
+    memberGroupIds: memberGroupIds === undefined ? before.memberGroupIds : [...new Set(memberGroupIds)],
+    modifyIndex: before.modifyIndex + 1,
+    lastUpdateTimeMs: Math.floor(nowMs),
+  };
+  checkMemberGroups(transaction, groups, group);
+  groups.save(transaction, known, group);
+  if (entityIds !== undefined && type === "internal") await groups.setMembers(transaction, group.id, entityIds);
+  return known === undefined ? { kind: "data", data: { id: group.id, name: group.name } } : { kind: "empty" };
+}
+
+function remove(groups: GroupStore, tx: Transaction, group: Group | undefined): LogicalResponse {
+  if (group !== undefined) groups.save(tx, group, undefined);
+  return { kind: "empty" };
+}
+
+export function newGroup(
+  tx: Transaction,
+  groups: GroupStore,
+  { name, entropy, nowMs }: Pick<SystemContext, "entropy" | "nowMs"> & { readonly name: string },
+): Group {
+  let free = name;
+  while (free === "") {
+    const random = `group_${toHex(entropy.bytes(4))}`;
+    if (groups.byName(tx, random) === undefined) free = random;
+  }
+  const time = Math.floor(nowMs);
+  return {
+    id: randomUuid(entropy),
+    name: free,
+    type: "internal",
+    metadata: {},
+    policies: [],
+    memberGroupIds: [],
+    parentIds: [],
+    modifyIndex: 0,
+    creationTimeMs: time,
+    lastUpdateTimeMs: time,
+  };
+}
+
+function typeOf(given: string, known: Group | undefined): Group["type"] {
+  if (given !== "" && given !== "internal" && given !== "external") {
+    throw new LogicalError("invalid_request", `invalid group type ${JSON.stringify(given)}`);
+  }
+  if (known !== undefined && given !== "" && given !== known.type) {
+    throw refused("group type cannot be changed");
+  }
+  return given === "" ? (known?.type ?? "internal") : given;
+}
+
+/** Throws `LogicalError` for a member group that does not exist, and for a group that would contain itself. */
+function checkMemberGroups(tx: Transaction, groups: GroupStore, group: Group): void {
+  const above = new Set([group.id, ...groups.ofEntity(tx, { groupIds: [group.id] }).inherited.map(({ id }) => id)]);
+  for (const id of group.memberGroupIds) {
+    if (above.has(id)) {
+      const message = `cyclic relationship detected for member group ID ${JSON.stringify(id)}`;
+      throw refused(message);
+    }
+    if (groups.get(tx, id) === undefined) {
+      throw refused(`invalid member group ID ${JSON.stringify(id)}`);
+    }
+  }
+}

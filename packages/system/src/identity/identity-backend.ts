@@ -1,0 +1,36 @@
+/** The endpoints below `identity/`. */
+import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
+import { entityPaths } from "./entity.ts";
+import { entityAliasPaths } from "./entity-alias.ts";
+import { entityMergePath } from "./entity-merge.ts";
+import { groupPaths } from "./group.ts";
+import { groupAliasPaths } from "./group-alias.ts";
+import { lookupPaths } from "./lookup.ts";
+import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
+import { mfaMethodPaths } from "./mfa-method.ts";
+import { mfaProviderPaths } from "./mfa-providers.ts";
+import { mfaTotpPaths } from "./mfa-totp.ts";
+import { providerPaths } from "./oidc/provider.ts";
+import { providerSettingsPaths } from "./oidc/provider-settings.ts";
+import { identityTokenPaths } from "./oidc/token.ts";
+import { tokenSettingsPaths } from "./oidc/token-settings.ts";
+
+export function identityPaths(services: CoreServices): readonly SystemPath[] {
+  const makers = [
+    entityPaths,
+    entityMergePath,
+    entityAliasPaths,
+    groupPaths,
+    groupAliasPaths,
+    mfaMethodPaths,
+    mfaTotpPaths,
+    mfaProviderPaths,
+    mfaEnforcementPaths,
+    lookupPaths,
+    tokenSettingsPaths,
+    identityTokenPaths,
+    providerSettingsPaths,
+    providerPaths,
+  ];
+  return makers.flatMap((make) => make(services));
+}

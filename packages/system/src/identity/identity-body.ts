@@ -1,0 +1,122 @@
+/** Entities, groups and aliases in responses, in Vault's order of keys. */
+
+import type { Alias, Entity, Group, GroupAlias } from "@strongroom/core/identity";
+import type { MountTable } from "@strongroom/core/mounts";
+import { isAuthMount, type MountEntry } from "@strongroom/core/mounts";
+import type { JsonMembers } from "@strongroom/core/request";
+import { formatTimestamp, type JsonValue } from "@strongroom/logical";
+
+const byAccessor = new WeakMap<MountTable, ReadonlyMap<string, MountEntry>>();
+
+/** The auth method with this accessor, or undefined. */
+export function authMountOf(table: MountTable, accessor: string): MountEntry | undefined {
+  let found = byAccessor.get(table);
+  if (found === undefined) {
+    const entries = [table.token.entry, ...table.state.mounts.filter(isAuthMount)];
+    found = new Map(entries.map((entry) => [entry.accessor, entry]));
+    byAccessor.set(table, found);
+  }
+  return found.get(accessor);
+}
+
+export function entityBody(
+  table: MountTable,
+  entity: Entity,
+  groups: { readonly direct: readonly Group[]; readonly inherited: readonly Group[] },
+): JsonMembers {
+  const [direct, inherited] = [groups.direct, groups.inherited].map((list) => list.map(({ id }) => id));
+  return {
+    aliases: entity.aliases.map((alias) => aliasMembers(table, alias, entity.id)),
+    creation_time: formatTimestamp(entity.creationTimeMs),
+    direct_group_ids: direct ?? [],
+    disabled: entity.disabled,
+    group_ids: [...(direct ?? []), ...(inherited ?? [])],
+    id: entity.id,
+    inherited_group_ids: inherited ?? [],
+    last_update_time: formatTimestamp(entity.lastUpdateTimeMs),
+    merged_entity_ids: orNull(entity.mergedIds),
+    metadata: recordBody(entity.metadata),
+    name: entity.name,
+    namespace_id: table.namespaceId,
+    policies: entity.policies,
+  };
+}
+
+export function aliasBody(table: MountTable, alias: Alias, entityId: string): JsonMembers {
+  return { ...aliasMembers(table, alias, entityId), namespace_id: table.namespaceId };
+}
+
+function aliasMembers(table: MountTable, alias: Alias, entityId: string): JsonMembers {
+  return {
+    canonical_id: entityId,
+    creation_time: formatTimestamp(alias.creationTimeMs),
+    custom_metadata: recordBody(alias.customMetadata),
+    id: alias.id,
+    last_update_time: formatTimestamp(alias.lastUpdateTimeMs),
+    local: false,
+    merged_from_canonical_ids: orNull(alias.mergedFromIds),
+    metadata: recordBody(alias.metadata),
+    ...mountMembers(table, alias),
+    name: alias.name,
+  };
+}
+
+export function groupBody(table: MountTable, group: Group, memberEntityIds: readonly string[]): JsonMembers {
+  return {
+    alias: group.alias === undefined ? {} : groupAliasMembers(table, group.alias, group.id),
+    creation_time: formatTimestamp(group.creationTimeMs),
+    id: group.id,
+    last_update_time: formatTimestamp(group.lastUpdateTimeMs),
+    member_entity_ids: orNull(memberEntityIds),
+    member_group_ids: orNull(group.memberGroupIds),
+    metadata: recordBody(group.metadata),
+    modify_index: group.modifyIndex,
+    name: group.name,
+    namespace_id: table.namespaceId,
+    parent_group_ids: orNull(group.parentIds),
+    policies: group.policies,
+    type: group.type,
+  };
+}
+
+export function groupAliasBody(table: MountTable, alias: GroupAlias, groupId: string): JsonMembers {
+  return {
+    ...groupAliasMembers(table, alias, groupId),
+    custom_metadata: null,
+    local: false,
+    namespace_id: table.namespaceId,
+  };
+}
+
+function groupAliasMembers(table: MountTable, alias: GroupAlias, groupId: string): JsonMembers {
+  return {
+    canonical_id: groupId,
+    creation_time: formatTimestamp(alias.creationTimeMs),
+    id: alias.id,
+    last_update_time: formatTimestamp(alias.lastUpdateTimeMs),
+    merged_from_canonical_ids: null,
+    metadata: null,
+    ...mountMembers(table, alias),
+    name: alias.name,
+  };
+}
+
+/** An alias as listings show it. */
+export function briefAlias(table: MountTable, alias: Pick<Alias, "id" | "name" | "mountAccessor">): JsonMembers {
+  return { id: alias.id, ...mountMembers(table, alias), name: alias.name };
+}
+
+/** The path and type are empty if the auth method was disabled. */
+function mountMembers(table: MountTable, { mountAccessor }: Pick<Alias, "mountAccessor">): JsonMembers {
+  const mount = authMountOf(table, mountAccessor);
+  return { mount_accessor: mountAccessor, mount_path: mount?.path ?? "", mount_type: mount?.type ?? "" };
+}
+
+function orNull(ids: readonly string[]): JsonValue {
+  return ids.length === 0 ? null : ids;
+}
+
+export function recordBody(record: Readonly<Record<string, string>>): JsonValue {
+  const members = Object.entries(record);
+  return members.length === 0 ? null : new Map(members);
+}

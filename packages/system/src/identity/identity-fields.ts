@@ -1,0 +1,76 @@
+/** Fields that several identity endpoints share, and their limits. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { IDENTITIES } from "@strongroom/core/node";
+import type { JsonMembers } from "@strongroom/core/request";
+import { canonicalPolicyName, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { ROOT_POLICY } from "@strongroom/policy";
+
+const METADATA = { pairs: 64, keyBytes: 128, valueBytes: 512 } as const;
+/** Details of more entries than these would fill the server's memory. */
+const MAX_DETAILED = 10_000;
+
+export const LIST_FIELDS: {
+  readonly after: { readonly type: "string"; readonly description: string; readonly default: string };
+  readonly limit: { readonly type: "int"; readonly description: string; readonly default: number };
+} = {
+  after: { type: "string", description: "Return only keys after this one.", default: "" },
+  limit: { type: "int", description: "Maximum number of keys (default: all).", default: 0 },
+};
+
+/** Older members of the cluster would ignore what identities restrict. Throws `LogicalError` while there are any. */
+export async function requireIdentityVersion({ dependencies }: Pick<CoreServices, "dependencies">): Promise<void> {
+  const { clusterVersion = 1 } = await dependencies.cluster.status();
+  if (clusterVersion >= IDENTITIES) return;
+  throw refused(
+    "a member of the cluster runs an older version that does not support identities: upgrade all members first",
+  );
+}
+
+/**
+ * Returns policy names in canonical form, without duplicates. Throws `LogicalError` for the root policy, however it is
+ * spelled.
+ */
+export function policiesOf(given: readonly string[]): readonly string[] {
+  const policies = [...new Set(given.map(canonicalPolicyName))].filter((name) => name !== "");
+  if (policies.includes(ROOT_POLICY)) throw new LogicalError("invalid_request", "policies cannot contain root");
+  return policies.sort();
+}
+
+/** Converts metadata for storage. Throws `LogicalError` beyond Vault's limits. */
+export function metadataOf(given: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
+  const fits = [...given].every(
+    ([key, value]) =>
+      key !== "" && Buffer.byteLength(key) <= METADATA.keyBytes && Buffer.byteLength(value) <= METADATA.valueBytes,
+  );
+  if (given.size > METADATA.pairs || !fits) {
+    throw new LogicalError(
+      "invalid_field",
+      `metadata has at most ${METADATA.pairs} pairs, with keys of 1 to ${METADATA.keyBytes} bytes and values of at most ${METADATA.valueBytes}`,
+    );
+  }
+  return Object.fromEntries(given);
+}
+
+/** One page of sorted keys. `detail` describes one of them for `key_info`, unless the page is very long. */
+export async function listPage(
+  keys: readonly string[],
+  { after, limit }: { readonly after: string; readonly limit: number },
+  detail?: (key: string) => JsonMembers | undefined | Promise<JsonMembers | undefined>,
+): Promise<LogicalResponse> {
+  if (limit < 0) throw new LogicalError("invalid_field", "limit cannot be negative");
+  const rest = after === "" ? keys : keys.filter((key) => key > after);
+  const page = limit === 0 ? rest : rest.slice(0, limit);
+  if (page.length === 0) return { kind: "not-found" };
+  if (detail === undefined) return { kind: "list", keys: page };
+  if (page.length > MAX_DETAILED) {
+    const warning = `key_info is only returned for up to ${MAX_DETAILED} keys; list them in pages with "limit" and "after"`;
+    return { kind: "list", keys: page, warnings: [warning] };
+  }
+  const info = new Map<string, JsonMembers>();
+  for (const key of page) {
+    const known = await detail(key);
+    if (known !== undefined) info.set(key, known);
+  }
+  return { kind: "data", data: { key_info: info, keys: page } };
+}

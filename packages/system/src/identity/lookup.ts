@@ -1,0 +1,107 @@
+/** `identity/lookup`: finds an entity or a group by its name, id or alias. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { entityBody, groupBody } from "./identity-body.ts";
+import { aliasNameAt } from "./mount-alias.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The name of the entity or group.", default: "" },
+  id: { type: "string", description: "The id of the entity or group.", default: "" },
+  alias_id: { type: "string", description: "The id of an alias.", default: "" },
+  alias_name: { type: "string", description: "The name of an alias. Requires alias_mount_accessor.", default: "" },
+  alias_mount_accessor: { type: "string", description: "The alias's auth method. Requires alias_name.", default: "" },
+} as const satisfies FieldSchemas;
+
+interface Query {
+  readonly by: "name" | "id" | "aliasId" | "alias";
+  readonly value: string;
+  /** Of the alias's mount. */
+  readonly accessor: string;
+}
+
+export function lookupPaths(services: CoreServices): readonly SystemPath[] {
+  const { identities, mounts } = services;
+  const { entities, groups } = identities;
+  return [
+    defineSystemPath({
+      pattern: "lookup/entity",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: FIELDS,
+      operations: {
+        update: {
+          summary: "Find an entity.",
+          handler: (context, fields): LogicalResponse => {
+            const { transaction } = context;
+            const query = queryOf(fields);
+            const entity =
+              query.by === "name"
+                ? entities.byName(transaction, query.value)
+                : query.by === "id"
+                  ? entities.get(transaction, query.value)
+                  : query.by === "aliasId"
+                    ? entities.byAliasId(transaction, query.value)
+                    : entities.byAliasName(transaction, aliasNameAt(services, context, query.accessor, query.value));
+            if (entity === undefined) return { kind: "empty" };
+            const found = groups.ofEntity(transaction, entity);
+            return { kind: "data", data: entityBody(mounts.table(transaction, "read"), entity, found) };
+          },
+        },
+      },
+      synopsis: "Find an entity by its name, id or alias.",
+      description: "Returns 204 if there is none.",
+    }),
+    defineSystemPath({
+      pattern: "lookup/group",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: FIELDS,
+      operations: {
+        update: {
+          summary: "Find a group.",
+          handler: async (context, fields): Promise<LogicalResponse> => {
+            const { transaction } = context;
+            const query = queryOf(fields);
+            const group =
+              query.by === "name"
+                ? groups.byName(transaction, query.value)
+                : query.by === "id"
+                  ? groups.get(transaction, query.value)
+                  : query.by === "aliasId"
+                    ? groups.byAliasId(transaction, query.value)
+                    : groups.byAliasName(transaction, aliasNameAt(services, context, query.accessor, query.value));
+            if (group === undefined) return { kind: "empty" };
+            const members = await groups.memberIds(transaction, group.id);
+            services.dependencies.barrier.answeredList(transaction);
+            return { kind: "data", data: groupBody(mounts.table(transaction, "read"), group, members) };
+          },
+        },
+      },
+      synopsis: "Find a group by its name, id or alias.",
+      description: "Returns 204 if there is none.",
+    }),
+  ];
+}
+
+/** Throws `LogicalError` unless the request names exactly one thing to look for. */
+function queryOf(fields: Fields<typeof FIELDS>): Query {
+  const [value, accessor] = [fields.get("alias_name"), fields.get("alias_mount_accessor")];
+  if ((value === "") !== (accessor === "")) {
+    throw new LogicalError("invalid_request", "both 'alias_name' and 'alias_mount_accessor' needs to be set");
+  }
+  const queries: readonly Query[] = [
+    { by: "name", value: fields.get("name"), accessor },
+    { by: "id", value: fields.get("id"), accessor },
+    { by: "aliasId", value: fields.get("alias_id"), accessor },
+    { by: "alias", value, accessor },
+  ];
+  const [query, ...others] = queries.filter((each) => each.value !== "");
+  if (query === undefined) throw new LogicalError("invalid_request", "query parameter not supplied");
+  if (others.length === 0) return query;
+  const conflict = "query parameter conflict; please supply distinct set of query parameters";
+  throw new LogicalError("invalid_request", conflict);
+}

@@ -1,0 +1,171 @@
+/** `identity/mfa/login-enforcement`: which logins need a second factor. */
+
+import { inNamespace, namespaceOf, randomUuid } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Enforcement } from "@strongroom/core/identity";
+import { isAuthMount } from "@strongroom/core/mounts";
+import { INHERITED_MFA } from "@strongroom/core/node";
+import type { JsonMembers } from "@strongroom/core/request";
+import { refused } from "@strongroom/logical";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { authMountOf } from "./identity-body.ts";
+import { requireIdentityVersion } from "./identity-fields.ts";
+
+export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath[] {
+  const { mfa } = services.identities;
+  return [
+    defineSystemPath({
+      pattern: "mfa/login-enforcement",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: {},
+      operations: {
+        list: {
+          summary: "List all login enforcements.",
+          handler: ({ transaction }) => {
+            const { enforcements } = mfa.settings(transaction);
+            const names = Object.keys(enforcements).sort();
+            if (names.length === 0) return { kind: "not-found" };
+            const info = new Map(
+              Object.entries(enforcements).map(([name, each]) => [name, bodyOf(transaction, name, each)]),
+            );
+            return { kind: "data", data: { key_info: info, keys: names } };
+          },
+        },
+      },
+      synopsis: "List all login enforcements.",
+      description: "The list contains the name of each enforcement, with the logins that it applies to.",
+    }),
+    defineSystemPath({
+      pattern: "mfa/login-enforcement/:name",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: {
+        name: { type: "string", description: "The enforcement's name.", default: "" },
+        mfa_method_ids: { type: "comma-string-slice", description: "Methods, one of which a login needs." },
+        auth_method_accessors: {
+          type: "comma-string-slice",
+          description: "Enforce MFA for logins at these auth methods.",
+        },
+        auth_method_types: {
+          type: "comma-string-slice",
+          description: "Enforce MFA for logins at auth methods of these types.",
+        },
+        identity_group_ids: {
+          type: "comma-string-slice",
+          description: "Enforce MFA for logins of members of these groups.",
+        },
+        identity_entity_ids: { type: "comma-string-slice", description: "Enforce MFA for logins of these entities." },
+        inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: false)." },
+      },
+      operations: {
+        read: {
+          summary: "Show a login enforcement.",
+          handler: ({ transaction }, fields) => {
+            const name = fields.get("name");
+            const { enforcements } = mfa.settings(transaction);
+            const known = Object.hasOwn(enforcements, name) ? enforcements[name] : undefined;
+            return known === undefined
+              ? { kind: "not-found" }
+              : { kind: "data", data: bodyOf(transaction, name, known) };
+          },
+        },
+        update: {
+          summary: "Create or change a login enforcement.",
+          handler: async ({ transaction, entropy }, fields) => {
+            await requireIdentityVersion(services);
+            const name = fields.get("name");
+            const settings = mfa.settings(transaction);
+            const known = Object.hasOwn(settings.enforcements, name) ? settings.enforcements[name] : undefined;
+            const inheritable = fields.get("inheritable") ?? known?.inheritable === true;
+            if (inheritable && clusterVersionOf(transaction) < INHERITED_MFA) {
+              throw refused(
+                "a member of the cluster runs an older version without inheritable: upgrade all members first",
+              );
+            }
+            const enforcement: Enforcement = {
+              id: known?.id ?? randomUuid(entropy),
+              methodIds: fields.get("mfa_method_ids") ?? known?.methodIds ?? [],
+              mountAccessors: fields.get("auth_method_accessors") ?? known?.mountAccessors ?? [],
+              mountTypes: fields.get("auth_method_types") ?? known?.mountTypes ?? [],
+              groupIds: fields.get("identity_group_ids") ?? known?.groupIds ?? [],
+              entityIds: fields.get("identity_entity_ids") ?? known?.entityIds ?? [],
+              ...(inheritable && { inheritable }),
+            };
+            const { methodIds, mountAccessors, mountTypes, groupIds, entityIds } = enforcement;
+            if (methodIds.length === 0) throw refused("missing method ids");
+            if (methodIds.some((id) => settings.methods[id] === undefined)) {
+              throw refused("one of the provided method ids doesn't exist");
+            }
+            if (mountAccessors.length + mountTypes.length + groupIds.length + entityIds.length === 0) {
+              throw refused(
+                "One of auth_method_accessors, auth_method_types, identity_group_ids, identity_entity_ids must be specified",
+              );
+            }
+            checkSubjects(services, transaction, enforcement);
+            mfa.save(transaction, { ...settings, enforcements: { ...settings.enforcements, [name]: enforcement } });
+            return { kind: "empty" };
+          },
+        },
+        delete: {
+          summary: "Delete a login enforcement.",
+          handler: ({ transaction }, fields) => {
+            const { methods, enforcements } = mfa.settings(transaction);
+            const { [fields.get("name")]: _deleted, ...others } = enforcements;
+            mfa.save(transaction, { methods, enforcements: others });
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Which logins need a second factor.",
+      description:
+        "A login that matches one of the lists needs one of the methods. If several enforcements match, it needs all of them.",
+    }),
+  ];
+}
+
+/** Throws `LogicalError` unless all that the enforcement names exists in a namespace that it covers. */
+function checkSubjects(services: CoreServices, tx: Transaction, enforcement: Enforcement): void {
+  const { mounts, namespaces, namespaceKeys, identities, dependencies } = services;
+  const { entities, groups } = identities;
+  const { mountAccessors, mountTypes, groupIds, entityIds, inheritable } = enforcement;
+  const own = namespaceOf(tx);
+  const below = inheritable === true ? namespaces.tree(tx, "read").descendants(own) : [];
+  const covered = [own, ...below.filter((namespace) => namespaceKeys.isOpen(namespace))];
+  const exist = (ids: readonly string[], find: (id: string) => unknown): boolean =>
+    ids.every((id) =>
+      covered.some((namespace) => inNamespace(tx, namespace, () => tx.unguarded(() => find(id))) !== undefined),
+    );
+  if (!exist(mountAccessors, (accessor) => authMountOf(mounts.table(tx, "read"), accessor))) {
+    throw refused("one of the auth method accessors provided is invalid");
+  }
+  const table = mounts.table(tx, "write");
+  // A descendant may enable any type of auth method later.
+  const possible = inheritable === true ? dependencies.backends.filter(({ category }) => category === "auth") : [];
+  const types = new Set(
+    [table.token.entry, ...table.state.mounts.filter(isAuthMount), ...possible].map(({ type }) => type),
+  );
+  if (mountTypes.some((type) => !types.has(type))) throw refused("one of the auth method types provided is invalid");
+  if (!exist(groupIds, (id) => groups.get(tx, id))) throw refused("one of the identity group ids provided is invalid");
+  if (!exist(entityIds, (id) => entities.get(tx, id) ?? entities.mergedInto(tx, id))) {
+    throw refused("one of the identity entity ids provided is invalid");
+  }
+}
+
+function bodyOf(tx: Transaction, name: string, each: Enforcement): JsonMembers {
+  return {
+    auth_method_accessors: each.mountAccessors,
+    auth_method_types: each.mountTypes,
+    id: each.id,
+    identity_entity_ids: each.entityIds,
+    identity_group_ids: each.groupIds,
+    inheritable: each.inheritable === true,
+    mfa_method_ids: each.methodIds,
+    name,
+    namespace_id: namespaceOf(tx).id,
+    namespace_path: namespaceOf(tx).path,
+  };
+}

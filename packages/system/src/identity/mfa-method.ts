@@ -1,0 +1,197 @@
+/** `identity/mfa/method`: the endpoints that all types of second factors have. */
+
+import { namespaceOf, randomUuid } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { MfaMethod } from "@strongroom/core/identity";
+import { MFA_PROVIDERS } from "@strongroom/core/identity";
+import type { JsonMembers } from "@strongroom/core/request";
+import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { requireIdentityVersion } from "./identity-fields.ts";
+
+/** What differs between the types. */
+interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
+  readonly type: M["type"];
+  readonly title: string;
+  readonly fields: S;
+  /** `before` with the request's settings. Throws `LogicalError`. */
+  changed(names: Pick<MfaMethod, "id" | "name">, before: M | undefined, fields: Fields<S>): M;
+}
+
+export const METHOD_ID = { type: "string", description: "The method's id.", default: "" } as const;
+
+const METHOD_NAME = { type: "string", description: "A name that clients can use instead of the id." } as const;
+const ACCESS = { access: "policy", run: "transaction", reply: "envelope" } as const;
+
+/** The list and the reads that span all types. */
+export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
+  return [
+    defineSystemPath({
+      ...ACCESS,
+      pattern: "mfa/method",
+      fields: {},
+      operations: {
+        list: { summary: "List all MFA methods.", handler: (context) => listed(context, methodsOf(services, context)) },
+      },
+      synopsis: "List all MFA methods.",
+      description: "A method is identified by its ID. Its secrets are not shown.",
+    }),
+    defineSystemPath({
+      ...ACCESS,
+      pattern: "mfa/method/:method_id",
+      fields: { method_id: METHOD_ID },
+      operations: {
+        read: {
+          summary: "Show an MFA method.",
+          handler: (context, fields) => shown(context, methodsOf(services, context), fields.get("method_id")),
+        },
+      },
+      synopsis: "An MFA method of any type.",
+      description: "A method is identified by its ID. Its secrets are not shown.",
+    }),
+  ];
+}
+
+/** The endpoints of one type. They do not reach the methods of another type, which policies may protect differently. */
+export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
+  services: CoreServices,
+  kind: MethodType<S, M>,
+): readonly SystemPath[] {
+  const { type, title } = kind;
+  const settings = { ...(kind.fields as FieldSchemas), method_name: METHOD_NAME };
+  const write = async (context: SystemContext, fields: Fields<typeof settings>, before?: M): Promise<string> => {
+    await requireIdentityVersion(services);
+    const names = {
+      id: before?.id ?? randomUuid(context.entropy),
+      name: fields.get("method_name") ?? before?.name ?? "",
+    };
+    save(services, context, kind.changed(names, before, fields as unknown as Fields<S>));
+    return names.id;
+  };
+  return [
+    defineSystemPath({
+      ...ACCESS,
+      pattern: `mfa/method/${type}`,
+      fields: settings,
+      operations: {
+        list: {
+          summary: `List all ${title} methods.`,
+          handler: (context) => listed(context, methodsOf(services, context, type)),
+        },
+        update: {
+          summary: `Create a method for ${title}.`,
+          handler: async (context, fields) => ({ kind: "data", data: { method_id: await write(context, fields) } }),
+        },
+      },
+      synopsis: `${title} as a second factor.`,
+      description: "The response contains the id of the new method.",
+    }),
+    defineSystemPath({
+      ...ACCESS,
+      pattern: `mfa/method/${type}/:method_id`,
+      fields: { ...settings, method_id: METHOD_ID },
+      operations: {
+        read: {
+          summary: "Show the method.",
+          handler: (context, fields) => shown(context, methodsOf(services, context, type), fields.get("method_id")),
+        },
+        update: {
+          summary: "Change the method; omitted settings are kept.",
+          handler: async (context, fields) => {
+            await write(context, fields, requireMethod<M>(services, context, type, fields.get("method_id")));
+            return { kind: "empty" };
+          },
+        },
+        delete: {
+          summary: "Delete the method.",
+          handler: (context, fields) => remove(services, context, type, fields.get("method_id")),
+        },
+      },
+      synopsis: `Read, change and delete a method for ${title}.`,
+      description: "A method that an enforcement names cannot be deleted.",
+    }),
+  ];
+}
+
+/** Throws `LogicalError` unless a method of `type` has this id. */
+function requireMethod<M extends MfaMethod>(
+  services: CoreServices,
+  context: SystemContext,
+  type: M["type"],
+  id: string,
+): M {
+  const method = methodsOf(services, context, type).find((each) => each.id === id);
+  if (method === undefined) throw unknownMethod(id);
+  return method as M;
+}
+
+export function unknownMethod(id: string): LogicalError {
+  return refused(`configuration for method ID ${JSON.stringify(id)} does not exist`);
+}
+
+function methodsOf(
+  { identities }: CoreServices,
+  { transaction }: SystemContext,
+  type?: MfaMethod["type"],
+): readonly MfaMethod[] {
+  return Object.values(identities.mfa.settings(transaction).methods).filter(
+    (method) => type === undefined || method.type === type,
+  );
+}
+
+function save({ identities: { mfa } }: CoreServices, { transaction }: SystemContext, method: MfaMethod): void {
+  const { methods, enforcements } = mfa.settings(transaction);
+  if (method.name !== "" && Object.values(methods).some(({ id, name }) => id !== method.id && name === method.name)) {
+    throw refused("another method has this method_name");
+  }
+  mfa.save(transaction, { methods: { ...methods, [method.id]: method }, enforcements });
+}
+
+function remove(
+  { identities: { mfa } }: CoreServices,
+  { transaction }: SystemContext,
+  type: MfaMethod["type"],
+  id: string,
+): LogicalResponse {
+  const { methods, enforcements } = mfa.settings(transaction);
+  const user = Object.entries(enforcements).find(([, { methodIds }]) => methodIds.includes(id));
+  if (user !== undefined) throw refused(`methodID is still used by the enforcement ${JSON.stringify(user[0])}`);
+  const { [id]: method, ...others } = methods;
+  if (method?.type === type) mfa.save(transaction, { methods: others, enforcements });
+  return { kind: "empty" };
+}
+
+function shown(context: SystemContext, methods: readonly MfaMethod[], id: string): LogicalResponse {
+  const method = methods.find((each) => each.id === id);
+  return method === undefined ? { kind: "not-found" } : { kind: "data", data: methodBody(context, method) };
+}
+
+function listed(context: SystemContext, methods: readonly MfaMethod[]): LogicalResponse {
+  if (methods.length === 0) return { kind: "not-found" };
+  const info = new Map(methods.map((method) => [method.id, methodBody(context, method)]));
+  return { kind: "data", data: { key_info: info, keys: [...info.keys()] } };
+}
+
+function methodBody({ transaction }: SystemContext, method: MfaMethod): JsonMembers {
+  const namespace = namespaceOf(transaction);
+  const common = {
+    id: method.id,
+    name: method.name,
+    namespace_id: namespace.id,
+    namespace_path: namespace.path,
+    type: method.type,
+  };
+  if (method.type !== "totp")
+    return { ...common, ...MFA_PROVIDERS[method.type].shown(method.settings), username_format: method.usernameFormat };
+  return {
+    ...common,
+    algorithm: method.algorithm,
+    digits: method.digits,
+    issuer: method.issuer,
+    key_size: method.keyBytes,
+    max_validation_attempts: method.maxAttempts,
+    period: method.periodSeconds,
+    qr_size: method.qrPixels,
+    skew: method.skew,
+  };
+}

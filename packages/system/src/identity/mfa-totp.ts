@@ -1,0 +1,184 @@
+/** `identity/mfa/method/totp`: the codes of authenticator apps as a second factor, and the secrets of entities. */
+
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { TotpMethod } from "@strongroom/core/identity";
+import {
+  type FieldSchemas,
+  type Fields,
+  type LogicalResponse,
+  ONE_TIME_CODE_ALGORITHMS,
+  qrImage,
+  refused,
+  writeOtpauthUrl,
+} from "@strongroom/logical";
+import { requireIdentityVersion } from "./identity-fields.ts";
+import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
+
+const SETTINGS = {
+  issuer: { type: "string", description: "The name that authenticator apps show." },
+  period: { type: "duration", description: "Seconds for which a code is valid (default: 30)." },
+  key_size: { type: "int", description: "Bytes of the secrets (default: 20)." },
+  qr_size: { type: "int", description: "Width of QR codes in pixels; 0 for none (default: 200)." },
+  algorithm: { type: "string", description: `${ONE_TIME_CODE_ALGORITHMS.join(", ")} (default: SHA1).` },
+  digits: { type: "int", description: "6 (default) or 8." },
+  skew: { type: "int", description: "0 or 1 (default): accept the codes before and after the current one." },
+  max_validation_attempts: { type: "int", description: "Wrong codes in a row before a pause (default: 5)." },
+} as const satisfies FieldSchemas;
+
+const DEFAULTS: Omit<TotpMethod, "id" | "name"> = {
+  type: "totp",
+  issuer: "",
+  periodSeconds: 30,
+  keyBytes: 20,
+  qrPixels: 200,
+  algorithm: "SHA1",
+  digits: 6,
+  skew: 1,
+  maxAttempts: 5,
+};
+
+type Settings = Fields<typeof SETTINGS>;
+
+export function mfaTotpPaths(services: CoreServices): readonly SystemPath[] {
+  return [
+    ...methodTypePaths<typeof SETTINGS, TotpMethod>(services, {
+      type: "totp",
+      title: "TOTP",
+      fields: SETTINGS,
+      changed,
+    }),
+    ...secretPaths(services),
+  ];
+}
+
+function secretPaths(services: CoreServices): readonly SystemPath[] {
+  const { mfa, entities } = services.identities;
+  const entityOf = ({ transaction }: SystemContext, id: string): string => {
+    if (entities.get(transaction, id) === undefined) throw refused("invalid entity ID");
+    return id;
+  };
+  const entity = { type: "string", description: "The ID of the entity.", default: "" } as const;
+  return [
+    defineSystemPath({
+      pattern: "mfa/method/totp/generate",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { method_id: METHOD_ID },
+      operations: {
+        update: {
+          summary: "Create the TOTP secret of this request's entity.",
+          handler: (context, fields) => {
+            const id = context.identity.entity?.id;
+            if (id === undefined) throw refused("missing entityID");
+            return generate(services, context, { methodId: fields.get("method_id"), entityId: id });
+          },
+        },
+      },
+      synopsis: "Create the TOTP secret of this request's entity.",
+      description: "Returns the QR code for the authenticator app, once.",
+    }),
+    defineSystemPath({
+      pattern: "mfa/method/totp/admin-generate",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { method_id: METHOD_ID, entity_id: entity },
+      operations: {
+        update: {
+          summary: "Create the TOTP secret of an entity.",
+          handler: (context, fields) => {
+            const methodId = fields.get("method_id");
+            return generate(services, context, { methodId, entityId: entityOf(context, fields.get("entity_id")) });
+          },
+        },
+      },
+      synopsis: "Create the TOTP secret of an entity.",
+      description: "Returns the QR code for the authenticator app, once.",
+    }),
+    defineSystemPath({
+      pattern: "mfa/method/totp/admin-destroy",
+      access: "policy",
+      run: "transaction",
+      reply: "envelope",
+      fields: { method_id: METHOD_ID, entity_id: entity },
+      operations: {
+        update: {
+          summary: "Delete the TOTP secret of an entity.",
+          handler: (context, fields) => {
+            const method = usableMethod(services, context, fields.get("method_id"));
+            mfa.deleteSecret(context.transaction, method.id, entityOf(context, fields.get("entity_id")));
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Delete the TOTP secret of an entity.",
+      description: "The entity can then get a new one, for example after the loss of a phone.",
+    }),
+  ];
+}
+
+async function generate(
+  services: CoreServices,
+  context: SystemContext,
+  { methodId, entityId }: { readonly methodId: string; readonly entityId: string },
+): Promise<LogicalResponse> {
+  await requireIdentityVersion(services);
+  const { mfa } = services.identities;
+  const { transaction, entropy } = context;
+  const method = usableMethod(services, context, methodId);
+  if (mfa.secret(transaction, method, entityId) !== undefined) {
+    return { kind: "empty", warnings: [`Entity already has a secret for MFA method ${JSON.stringify(method.name)}`] };
+  }
+  const secret = entropy.bytes(method.keyBytes);
+  mfa.setSecret(transaction, method, entityId, secret);
+  const url = writeOtpauthUrl({ ...method, secret, accountName: entityId });
+  const barcode = method.qrPixels === 0 ? "" : (await qrImage(url, method.qrPixels)).toString("base64");
+  return { kind: "data", data: { barcode, url } };
+}
+
+/** The method may be that of an ancestor, whose enforcement applies here. Throws `LogicalError` if there is none. */
+function usableMethod({ identities }: CoreServices, { transaction }: SystemContext, id: string): TotpMethod {
+  const method = identities.mfa.usableMethod(transaction, id);
+  if (method?.type !== "totp") throw unknownMethod(id);
+  return method;
+}
+
+function changed(names: Pick<TotpMethod, "id" | "name">, stored: TotpMethod | undefined, fields: Settings): TotpMethod {
+  const before = stored ?? DEFAULTS;
+  const method: TotpMethod = {
+    ...before,
+    ...names,
+    issuer: fields.get("issuer") ?? before.issuer,
+    periodSeconds: fields.get("period") ?? before.periodSeconds,
+    keyBytes: fields.get("key_size") ?? before.keyBytes,
+    qrPixels: fields.get("qr_size") ?? before.qrPixels,
+    algorithm: algorithmOf(fields.get("algorithm") ?? before.algorithm),
+    digits: digitsOf(fields.get("digits") ?? before.digits),
+    skew: fields.get("skew") ?? before.skew,
+    maxAttempts: fields.get("max_validation_attempts") ?? before.maxAttempts,
+  };
+  check(method);
+  return method;
+}
+
+function check({ issuer, periodSeconds, keyBytes, qrPixels, skew, maxAttempts }: TotpMethod): void {
+  if (issuer === "") throw refused("issuer must be set");
+  if (periodSeconds < 1) throw refused("period must be greater than zero");
+  if (keyBytes < 10 || keyBytes > 128) throw refused("key_size must be between 10 and 128");
+  if (qrPixels < 0 || qrPixels > 4096) throw refused("qr_size must be between 0 and 4096");
+  if (skew !== 0 && skew !== 1) throw refused("skew can only be 0 or 1");
+  if (maxAttempts < 1) throw refused("max_validation_attempts must be greater than zero");
+}
+
+function algorithmOf(given: string): TotpMethod["algorithm"] {
+  const algorithm = ONE_TIME_CODE_ALGORITHMS.find((name) => name === given.toUpperCase());
+  if (algorithm === undefined) throw refused("unrecognized algorithm");
+  return algorithm;
+}
+
+function digitsOf(given: number): TotpMethod["digits"] {
+  if (given === 6 || given === 8) return given;
+  throw refused("digits can only be 6 or 8");
+}

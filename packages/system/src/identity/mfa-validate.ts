@@ -1,0 +1,58 @@
+/** `sys/mfa/validate`: completes a login that needs a second factor. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Passcodes } from "@strongroom/core/identity";
+import { completeLogin } from "@strongroom/core/token";
+import { type JsonNode, LogicalError } from "@strongroom/logical";
+
+export function mfaValidatePath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "mfa/validate",
+    access: "login",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      mfa_request_id: { type: "string", description: "The id in the response to the login.", default: "" },
+      mfa_payload: { type: "object", description: "A map from the id or name of a method to a list with the code." },
+    },
+    operations: {
+      update: {
+        summary: "Complete a login with a second factor.",
+        handler: (context, fields) => {
+          const { transaction, request, entropy, nowMs } = context;
+          const id = fields.get("mfa_request_id");
+          if (id === "") throw new LogicalError("invalid_request", "missing request ID");
+          const passcodes = passcodesOf(fields.get("mfa_payload"));
+          if (passcodes.size === 0) throw new LogicalError("invalid_request", "missing mfa_payload");
+          const table = services.mounts.table(transaction, "read");
+          const outcome = completeLogin(transaction, services, {
+            id,
+            passcodes,
+            approvals: context.approvals,
+            mountOf: (uuid) =>
+              services.mounts.isEnabled(transaction, uuid) ? table.byUuid.get(uuid)?.info : undefined,
+            remoteAddress: request.remoteAddress,
+            entropy,
+            nowMs,
+          });
+          if (outcome instanceof LogicalError) return { kind: "refusal", error: outcome };
+          context.answerAuth(outcome.auth);
+          return outcome.warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings: outcome.warnings };
+        },
+      },
+    },
+    synopsis: "Complete a login with a second factor.",
+    description: "Possible for five minutes and with at most five attempts.",
+  });
+}
+
+/** `{"METHOD": ["CODE"]}`; a single code may also be a string. */
+function passcodesOf(payload: JsonNode | undefined): Passcodes {
+  const passcodes = new Map<string, string>();
+  for (const { key, value } of payload?.members() ?? []) {
+    const first = value.kind === "array" ? value.elements()[0] : value;
+    passcodes.set(key, first?.asString() ?? "");
+  }
+  return passcodes;
+}

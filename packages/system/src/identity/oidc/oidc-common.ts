@@ -1,0 +1,101 @@
+/** What the endpoints of signed tokens and of the OpenID Connect provider share. */
+
+import { namespaceOf, randomBase62, randomUuid } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { createPrivate, type SigningKey } from "@strongroom/core/identity";
+import { LogicalError, refused } from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+
+export const DEFAULT_KEY = "default";
+export const DAY_SECONDS = 86_400;
+const NAME = /^\w(?:[\w.-]*\w)?$/;
+
+/** Returns a valid name unchanged. Throws `LogicalError` for a name that Vault's paths do not have. */
+export function nameIn(name: string | undefined): string {
+  if (name !== undefined && NAME.test(name)) return name;
+  throw new LogicalError("invalid_request", "a name consists of letters, digits, _, - and .");
+}
+
+/** Scheme, host and port without a slash at the end, or empty. Throws `LogicalError`. */
+export function issuerOf(given: string): string {
+  if (given === "") return "";
+  const url = URL.canParse(given) ? new URL(given) : undefined;
+  const plain = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "";
+  if (plain && url.pathname === "/" && url.search === "" && url.hash === "") return url.origin;
+  throw new LogicalError(
+    "invalid_request",
+    "invalid issuer, which must include only a scheme, host, and optional port (e.g. https://example.com:8200)",
+  );
+}
+
+/**
+ * The complete issuer. Without a configured one it is the address of the member with the lowest id, because applications
+ * must get the same issuer from every node.
+ */
+export async function fullIssuer(
+  { dependencies }: CoreServices,
+  tx: Transaction,
+  configured: string,
+  below: string,
+): Promise<string> {
+  const path = namespaceOf(tx).path + below;
+  if (configured !== "") return `${configured}/v1/${path}`;
+  const { members } = await dependencies.cluster.status();
+  const [first] = members.toSorted((a, b) => a.nodeId - b.nodeId);
+  return `${first?.apiAddress ?? ""}/v1/${path}`;
+}
+
+/** The key with this name; the default one is created when it is first needed. */
+export async function keyNamed(
+  { identities }: CoreServices,
+  { transaction, entropy, nowMs }: SystemContext,
+  name: string,
+): Promise<SigningKey | undefined> {
+  const { keys } = identities.oidc;
+  const known = keys.get(transaction, name);
+  if (known !== undefined || name !== DEFAULT_KEY) return known;
+  const created = await newKey({ entropy, nowMs }, DEFAULT_SETTINGS);
+  keys.put(transaction, DEFAULT_KEY, created);
+  return created;
+}
+
+type KeySettings = Pick<SigningKey, "algorithm" | "rotationSeconds" | "verificationTtlSeconds" | "allowedClientIds">;
+
+export const DEFAULT_SETTINGS: KeySettings = {
+  algorithm: "RS256",
+  rotationSeconds: DAY_SECONDS,
+  verificationTtlSeconds: DAY_SECONDS,
+  allowedClientIds: ["*"],
+};
+
+export async function newKey(
+  { entropy, nowMs }: Pick<SystemContext, "entropy" | "nowMs">,
+  settings: KeySettings,
+): Promise<SigningKey> {
+  const create = (): ReturnType<typeof createPrivate> => createPrivate(settings.algorithm, randomUuid(entropy));
+  const [current, next] = [await create(), await create()];
+  return {
+    ...settings,
+    current,
+    next,
+    retired: [],
+    nextRotationMs: Math.floor(nowMs) + settings.rotationSeconds * 1000,
+  };
+}
+
+export function randomText(entropy: SystemContext["entropy"], length: number): string {
+  return fromUtf8(randomBase62(entropy, length));
+}
+
+/** Names and details of all rows of a kind. */
+export function namesOf(all: Iterable<string>): readonly string[] {
+  return [...new Set(all)].sort();
+}
+
+/** Guards the deletion of an object that others refer to. Throws `LogicalError` if `users` is not empty. */
+export function refuseReferenced(what: string, users: readonly string[], kind: string): void {
+  if (users.length === 0) return;
+  const message = `unable to delete ${what} because it is currently referenced by these ${kind}: ${users.join(", ")}`;
+  throw refused(message);
+}

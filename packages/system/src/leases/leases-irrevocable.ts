@@ -1,0 +1,156 @@
+/** `sys/leases` and `sys/leases/count`: leases that could not be revoked. `sys/leases/tidy`: a check of all leases. */
+
+import { namespaceOf } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { addLeaseTask, DUE_LEASES, irrevocableRange, mountUuidOf } from "@strongroom/core/lease";
+import type { MountEntry } from "@strongroom/core/mounts";
+import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
+import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
+
+const FIELDS = {
+  type: { type: "string", description: 'Only "irrevocable".', default: "irrevocable" },
+  include_child_namespaces: { type: "bool", description: "Include the namespaces below this one.", default: false },
+} as const satisfies FieldSchemas;
+
+const ROWS_PER_PAGE = 1000;
+const MAX_LISTED = 10_000;
+
+export function leasesPath(services: CoreServices): SystemPath {
+  const { leases } = services;
+  return defineSystemPath({
+    pattern: "leases",
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      ...FIELDS,
+      limit: { type: "int", description: "Maximum number of leases to return.", default: MAX_LISTED },
+    },
+    operations: {
+      read: {
+        summary: "List irrevocable leases.",
+        handler: async (context, fields) => {
+          checkType(fields.get("type"));
+          const limit = Math.min(MAX_LISTED, Math.max(0, fields.get("limit")));
+          const { transaction } = context;
+          const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
+          const shown: JsonValue[] = [];
+          let count = 0;
+          for await (const row of rowsOf(transaction, irrevocableRange())) {
+            const mount = visible.get(mountUuidOf(row.key));
+            if (mount === undefined || count++ >= limit) continue;
+            const ref = leases.rows.refOf(row);
+            const error = leases.rows.get(transaction, ref)?.error ?? "";
+            shown.push({ error, lease_id: mount.path + ref.path });
+          }
+          const data = { lease_count: count, leases: shown };
+          const warnings = await parkedWarnings(transaction, visible);
+          if (shown.length < count) warnings.push(`${count - shown.length} more are not shown`);
+          return { kind: "data", data, warnings };
+        },
+      },
+    },
+    synopsis: "Leases that could not be revoked.",
+    description: "Their revocation failed six times. It is retried until it works, or until they are revoked by force.",
+  });
+}
+
+export function leasesCountPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "leases/count",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: FIELDS,
+    operations: {
+      read: {
+        summary: "Show the number of irrevocable leases.",
+        handler: async (context, fields) => {
+          checkType(fields.get("type"));
+          const { transaction } = context;
+          const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
+          const counts = new Map<string, number>();
+          let total = 0;
+          for await (const { key } of rowsOf(transaction, irrevocableRange())) {
+            const accessor = visible.get(mountUuidOf(key))?.accessor;
+            if (accessor === undefined) continue;
+            counts.set(accessor, (counts.get(accessor) ?? 0) + 1);
+            total++;
+          }
+          const data = { counts: Object.fromEntries(counts), lease_count: total };
+          return { kind: "data", data, warnings: await parkedWarnings(transaction, visible) };
+        },
+      },
+    },
+    synopsis: "The number of leases that could not be revoked.",
+    description: "The numbers are grouped by the mount's accessor.",
+  });
+}
+
+export function leasesTidyPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "leases/tidy",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Check all leases.",
+        handler: (context) => {
+          const { transaction, entropy } = context;
+          addLeaseTask(transaction, dependencies.barrier, { type: "tidy" }, entropy);
+          const warnings = [
+            "Tidy operation successfully started. Any information from the operation will be printed to the server logs.",
+          ];
+          return { kind: "empty", status: 202, warnings };
+        },
+      },
+    },
+    synopsis: "Check all leases.",
+    description:
+      "Revokes those whose token no longer exists, and repairs the index. Runs in the background on the leader.",
+  });
+}
+
+/** The mounts whose leases the request covers, by UUID. */
+function mountsInView(
+  { mounts, namespaces }: CoreServices,
+  tx: Transaction,
+  withChildren: boolean,
+): ReadonlyMap<string, MountEntry> {
+  const own = namespaceOf(tx);
+  const below = withChildren ? namespaces.tree(tx, "read").descendants(own) : [];
+  const entries = [own, ...below].flatMap(({ id }) => {
+    const { state, token } = mounts.all(tx, "read").of(id);
+    return [...state.mounts, ...state.closing, token.entry];
+  });
+  return new Map(entries.map((entry) => [entry.uuid, entry]));
+}
+
+function checkType(type: string): void {
+  if (type !== "irrevocable") throw new LogicalError("invalid_request", 'unknown type; the only one is "irrevocable"');
+}
+
+async function parkedWarnings(tx: Transaction, visible: ReadonlyMap<string, MountEntry>): Promise<string[]> {
+  let count = 0;
+  for await (const { key } of rowsOf(tx, DUE_LEASES.parked)) if (visible.has(mountUuidOf(key))) count++;
+  if (count === 0) return [];
+  return [
+    `${count} other leases have ended, and are revoked only after their namespace is unsealed or all members are upgraded`,
+  ];
+}
+
+async function* rowsOf(tx: Transaction, range: KeyRange): AsyncGenerator<KeyedRow> {
+  const iterator = tx.iterate(range);
+  try {
+    for (;;) {
+      const page = await iterator.next(ROWS_PER_PAGE);
+      if (page.length === 0) return;
+      yield* page;
+    }
+  } finally {
+    await iterator.close();
+  }
+}

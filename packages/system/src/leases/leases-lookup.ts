@@ -1,0 +1,94 @@
+/** `sys/leases/lookup`: one lease by id; with a prefix, the ids that begin with it. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { spellingsOf, unknownLease } from "@strongroom/core/lease";
+import { deniedByPolicy } from "@strongroom/core/request";
+import { type FieldSchemas, type LogicalError, listResponse, refused } from "@strongroom/logical";
+import { trimEnd } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { leaseBody, leaseIdOf } from "./lease-body.ts";
+
+export function leasesLookupPath(services: CoreServices): SystemPath {
+  const { leases } = services;
+  return defineSystemPath({
+    pattern: "leases/lookup",
+    access: "policy",
+    follows: "lease",
+    run: "transaction",
+    reply: "envelope",
+    fields: { lease_id: { type: "string", size: "medium", description: "The ID of the lease." } },
+    operations: {
+      update: {
+        summary: "Show one lease.",
+        handler: (context, fields) => {
+          const { transaction, nowMs } = context;
+          const found = leases.manager.find(transaction, leaseIdOf(undefined, fields.get("lease_id")), "write");
+          if (found === undefined) throw unknownLease();
+          return { kind: "data", data: leaseBody(found, nowMs) };
+        },
+      },
+      list: {
+        summary: "List the first path segments of all lease IDs; needs sudo.",
+        handler: async (context) => {
+          const { sudo, transaction } = context;
+          if (!sudo) throw deniedByPolicy();
+          return listResponse(await children(services, transaction, ""));
+        },
+      },
+    },
+    synopsis: "Look up a lease.",
+    description:
+      "A lease that has ended but is not fully revoked has a state: revoking, or irrevocable after too many failures.",
+  });
+}
+
+export function leasesListPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "leases/lookup/*prefix",
+    access: "sudo",
+    mountedPath: "prefix",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      prefix: { type: "string", description: "The beginning of the lease IDs, up to a slash." },
+    } satisfies FieldSchemas,
+    operations: {
+      list: {
+        summary: "List the next path segments of the lease IDs.",
+        handler: async (context, fields) => {
+          const prefix = `${trimEnd(fields.get("prefix") ?? "", "/")}/`;
+          return listResponse(await children(services, context.transaction, prefix));
+        },
+      },
+    },
+    synopsis: "Which leases there are.",
+    description: "Directories end in a slash.",
+  });
+}
+
+/** The next segments of the lease ids that begin with `prefix`, which is "" or ends with a slash. */
+async function children({ leases, mounts }: CoreServices, tx: Transaction, prefix: string): Promise<string[]> {
+  const table = mounts.table(tx, "read");
+  const { state, token } = table;
+  const names = new Set<string>();
+  for (const mount of [...state.mounts, token.entry, ...state.closing]) {
+    const { path, uuid } = mount;
+    const view = leases.rows.view(tx, uuid);
+    if (path !== "" && prefix.startsWith(path)) {
+      const place = { mount, prefix: prefix.slice(path.length) };
+      for (const spelled of (await spellingsOf(tx, { rows: leases.rows, table }, place)).prefixes) {
+        for (const name of await view.list(spelled.prefix)) names.add(name);
+      }
+    } else if (path.startsWith(prefix)) {
+      const name = `${path.slice(prefix.length).split("/", 1)[0]}/`;
+      if (!names.has(name) && (await view.walk("", { limit: 1 })).length > 0) names.add(name);
+    }
+  }
+  return [...names].sort();
+}
+
+/** Vault's error for an id that cannot exist. */
+export function noSuchLease(): LogicalError {
+  return refused("lease not found");
+}

@@ -1,0 +1,130 @@
+/** `sys/leases/renew` and Vault's older `sys/renew`: extends a lease within the limits of its engine and mount. */
+
+import { calculateTtl } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { FoundLease } from "@strongroom/core/lease";
+import type { Mount } from "@strongroom/core/mounts";
+import { EngineWork, withDeadline } from "@strongroom/core/mounts";
+import { type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
+import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
+import { noSuchLease } from "./leases-lookup.ts";
+
+const FIELDS = {
+  url_lease_id: { type: "string", description: "The ID of the lease." },
+  lease_id: { type: "string", size: "medium", description: "The lease, if it is not in the path." },
+  increment: {
+    type: "duration",
+    description: "New lifetime from now (default: the original one).",
+    default: 0,
+  },
+} as const satisfies FieldSchemas;
+
+export function leaseRenewPaths(services: CoreServices): readonly SystemPath[] {
+  return ["leases/renew", "leases/renew/*url_lease_id", "renew", "renew/*url_lease_id"].map((pattern) =>
+    pathOf(services, pattern),
+  );
+}
+
+function pathOf(services: CoreServices, pattern: string): SystemPath {
+  return defineSystemPath({
+    pattern,
+    access: "policy",
+    follows: "lease",
+    ...(pattern.includes("*") && LEASE_ID_IN_PATH),
+    run: "transaction",
+    reply: "envelope",
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: "Renew a lease.",
+        handler: async (context, fields) => {
+          const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
+          const found = services.leases.manager.find(context.transaction, leaseId, "write");
+          const renewable = checked(found, context.nowMs);
+          const warnings = await renew(services, context, renewable, fields.get("increment"));
+          return { kind: "empty", ...(warnings.length === 0 ? {} : { warnings }) };
+        },
+      },
+    },
+    synopsis: "Renew a lease.",
+    description: "A renewal is limited by the maximum TTL of the lease's role and mount, counted from its creation.",
+  });
+}
+
+async function renew(
+  services: CoreServices,
+  context: SystemContext,
+  { ref, entry, leaseId }: FoundLease,
+  incrementSeconds: number,
+): Promise<readonly string[]> {
+  const { leases, mounts } = services;
+  const { transaction, nowMs, entropy } = context;
+  const { byUuid, byPath } = mounts.table(transaction, "read");
+  const mount = byUuid.get(ref.mountUuid);
+  // Leases of a closing mount cannot be renewed.
+  if (mount === undefined || byPath.get(mount.entry.path) !== mount) throw noSuchLease();
+  const { issueTimeMs, expireTimeMs } = entry;
+  const internal = leases.internals.decrypt(transaction, ref, entry.internal);
+  const path = ref.path.slice(0, Math.max(0, ref.path.lastIndexOf("/")));
+  const held = { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal };
+  const world = { storage: mounts.storage(transaction, mount), nowMs, mount: mount.info, entropy };
+  const granted = (await mount.backend.renew?.(world, held)) ?? { ...entry, internal };
+  const { ttlSeconds, warnings } = calculateTtl({
+    incrementSeconds,
+    ttlSeconds: granted.ttlSeconds,
+    maxTtlSeconds: granted.maxTtlSeconds,
+    explicitMaxTtlSeconds: 0,
+    periodSeconds: 0,
+    mount: mount.info.config,
+    issueTimeMs,
+    nowMs,
+  });
+  const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
+  leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });
+  if (mount.backend.extend !== undefined) {
+    extendAfterCommit(services, context, mount, { ...held, ...renewed });
+  }
+  context.answerLease({ leaseId, renewable: granted.renewable, ttlSeconds });
+  return warnings;
+}
+
+/** If the extension fails, so does the request: the client then renews again, which extends it again. */
+function extendAfterCommit(
+  { mounts, passwordPolicies, dependencies }: CoreServices,
+  context: SystemContext,
+  { backend, info }: Mount,
+  lease: HeldLease,
+): void {
+  const { store, clock, timers, entropy, logger } = dependencies;
+  const { deadlineMs, signal } = context.request;
+  context.doAfterCommit((commands) =>
+    withDeadline({ clock, timers, deadlineMs, signal }, async (limited) => {
+      const parts = {
+        mounts,
+        passwordPolicies,
+        entropy,
+        timers,
+        logger,
+        mount: info,
+        signal: limited,
+        commands,
+        store,
+      };
+      await backend.extend?.(new EngineWork(parts), lease);
+    }),
+  );
+}
+
+/** Returns the lease if it can be renewed. Throws `LogicalError`. */
+function checked(found: FoundLease | undefined, nowMs: number): FoundLease {
+  if (found === undefined || found.entry.state !== "live") throw noSuchLease();
+  if (found.entry.expireTimeMs <= nowMs) throw refusal("lease expired");
+  if (found.entry.kind === "token") throw refusal("tokens cannot be renewed through this endpoint");
+  if (!found.entry.renewable) throw refusal("lease is not renewable");
+  return found;
+}
+
+function refusal(words: string): LogicalError {
+  return refused(words);
+}

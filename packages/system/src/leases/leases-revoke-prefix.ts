@@ -1,0 +1,128 @@
+/**
+ * `sys/leases/revoke-prefix` and `revoke-force`, and Vault's older names: revoke all leases whose ids begin with a
+ * prefix. The request is committed as one command, however many leases there are; the leader then processes it, and
+ * with `sync` the response waits for that. With force, a lease is deleted even if undoing its effect fails; this also
+ * lets a mount close that only waits for such leases.
+ */
+
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { awaitRevocation, type LeasePrefix, prefixesOf, type Spellings, spellingsOf } from "@strongroom/core/lease";
+import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { revocationOf } from "./lease-body.ts";
+import { QUEUED } from "./leases-revoke.ts";
+import { type RevocationProgress, revokePrefixes } from "./prefix-revocation.ts";
+
+const FIELDS = {
+  prefix: { type: "string", description: "The beginning of the lease IDs, up to a slash; or one complete ID." },
+  sync: { type: "bool", description: "Wait until the revocation is complete.", default: true },
+} as const satisfies FieldSchemas;
+
+/** Each mount under the prefix needs a task of its own in the command. */
+const MAX_MOUNTS = 1000;
+const OTHER_SPELLINGS =
+  "There are too many names to find all spellings of this one. Leases that an earlier release issued under another " +
+  "spelling may remain: revoke that spelling, or a shorter prefix.";
+
+export function leaseRevokePrefixPaths(services: CoreServices): readonly SystemPath[] {
+  return [
+    pathOf(services, "leases/revoke-prefix/*prefix", false),
+    pathOf(services, "revoke-prefix/*prefix", false),
+    pathOf(services, "leases/revoke-force/*prefix", true),
+    pathOf(services, "revoke-force/*prefix", true),
+  ];
+}
+
+function pathOf(services: CoreServices, pattern: string, force: boolean): SystemPath {
+  return defineSystemPath({
+    pattern,
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    idempotent: true,
+    mountedPath: "prefix",
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: force ? "Revoke leases by force." : "Revoke leases.",
+        prepare: ({ transaction }, fields) => findSpellings(services, transaction, fields.get("prefix") ?? ""),
+        handler: (context, fields) => {
+          const { settled, warnings } = order(services, context, { prefix: fields.get("prefix") ?? "", force });
+          if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED, ...warnings] };
+          context.doAfterCommit((_commands, revision) => {
+            const askedAtIndex = revision?.index ?? Number.POSITIVE_INFINITY;
+            return awaitRevocation(services.dependencies.store, context.request, (tx) => settled(tx, askedAtIndex));
+          });
+          return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
+        },
+      },
+    },
+    synopsis: force
+      ? "Revoke all leases under a prefix, and ignore errors of their engines."
+      : "Revoke all leases under a prefix.",
+    description: force
+      ? "Leases that their engine cannot revoke are deleted, and their credentials may stay valid: the log lists them."
+      : "Failed revocations are retried; the response has the first error.",
+  });
+}
+
+/** Maps the `keyOf` each place that the request names to its spellings. */
+type FoundSpellings = ReadonlyMap<string, Spellings>;
+
+/** Lists directories of leases, which a transaction that writes may not do. */
+async function findSpellings(
+  { leases, mounts }: CoreServices,
+  tx: Transaction,
+  prefix: string,
+): Promise<FoundSpellings> {
+  const table = mounts.table(tx, "read");
+  const found = new Map<string, Spellings>();
+  for (const place of prefixesOf(table, directoryOf(prefix))) {
+    found.set(keyOf(place), await spellingsOf(tx, { rows: leases.rows, table }, place));
+  }
+  return found;
+}
+
+function directoryOf(prefix: string): string {
+  return prefix.endsWith("/") ? prefix : `${prefix}/`;
+}
+
+function keyOf({ mount, prefix }: LeasePrefix): string {
+  return `${mount.uuid}/${prefix}`;
+}
+
+interface Order {
+  readonly settled: RevocationProgress;
+  readonly warnings: readonly string[];
+}
+
+/** Commits the tasks. Throws `LogicalError`. */
+function order(
+  services: CoreServices,
+  { transaction, prepared }: SystemContext,
+  { prefix, force }: { readonly prefix: string; readonly force: boolean },
+): Order {
+  const { leases, mounts } = services;
+  if (prefix === "") throw new LogicalError("invalid_request", "a prefix must be specified");
+  (force ? leases.metrics.forcedRevocations : leases.metrics.prefixRevocations).add();
+  const one = prefix.endsWith("/") ? undefined : leases.manager.find(transaction, prefix, "write");
+  if (one !== undefined) {
+    leases.manager.queue(transaction, one, { force });
+    return { settled: async (tx) => revocationOf(tx, leases, one.ref), warnings: [] };
+  }
+  const covered: LeasePrefix[] = [];
+  const warnings: string[] = [];
+  for (const place of prefixesOf(mounts.table(transaction, "write"), directoryOf(prefix))) {
+    const { prefixes, isComplete } = (prepared as FoundSpellings).get(keyOf(place)) ?? {
+      prefixes: [place],
+      isComplete: true,
+    };
+    covered.push(...prefixes.slice(0, MAX_MOUNTS));
+    if (!isComplete || prefixes.length > MAX_MOUNTS) warnings.push(OTHER_SPELLINGS);
+  }
+  if (covered.length > MAX_MOUNTS) {
+    throw new LogicalError("invalid_request", `the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
+  }
+  return { settled: revokePrefixes(services, transaction, covered, force), warnings };
+}

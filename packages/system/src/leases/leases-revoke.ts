@@ -1,0 +1,57 @@
+/**
+ * `sys/leases/revoke` and Vault's older `sys/revoke`: revokes a lease. After the commit it can no longer be renewed;
+ * the leader undoes its effect, and with `sync` the response waits for that.
+ */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { awaitRevocation } from "@strongroom/core/lease";
+import type { FieldSchemas } from "@strongroom/logical";
+import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
+
+const FIELDS = {
+  url_lease_id: { type: "string", description: "The ID of the lease." },
+  lease_id: { type: "string", size: "medium", description: "The lease, if it is not in the path." },
+  sync: { type: "bool", description: "Wait until the revocation is complete.", default: true },
+} as const satisfies FieldSchemas;
+
+/** Sent with status 202: the revocation is committed, but not complete. */
+export const QUEUED = "All revocation operations queued successfully.";
+
+export function leaseRevokePaths(services: CoreServices): readonly SystemPath[] {
+  return ["leases/revoke", "leases/revoke/*url_lease_id", "revoke", "revoke/*url_lease_id"].map((pattern) =>
+    pathOf(services, pattern),
+  );
+}
+
+function pathOf({ leases, dependencies }: CoreServices, pattern: string): SystemPath {
+  return defineSystemPath({
+    pattern,
+    access: "policy",
+    follows: "lease",
+    ...(pattern.includes("*") && LEASE_ID_IN_PATH),
+    run: "transaction",
+    reply: "envelope",
+    idempotent: true,
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: "Revoke a lease.",
+        handler: (context, fields) => {
+          const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
+          const found = leases.manager.find(context.transaction, leaseId, "write");
+          if (found === undefined) return { kind: "empty" };
+          leases.manager.queue(context.transaction, found, { force: false });
+          if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED] };
+          context.doAfterCommit(() =>
+            awaitRevocation(dependencies.store, context.request, async (tx) => revocationOf(tx, leases, found.ref)),
+          );
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Revoke a lease.",
+    description:
+      "A lease that does not exist counts as revoked. A failed revocation is retried, and reported in the response.",
+  });
+}

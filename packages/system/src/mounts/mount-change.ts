@@ -1,0 +1,98 @@
+/** Checks and applies changes of the mount table: valid paths, and no mount above, below or on another. */
+
+import { namespaceOf } from "@strongroom/core/common";
+import { AUTH_PREFIX, isAuthMount, type MountEntry, type MountTableState, TOKEN_MOUNT } from "@strongroom/core/mounts";
+import type { NamespaceStore } from "@strongroom/core/namespaces";
+import { LogicalError, refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+
+export type MountCategory = "secret" | "auth";
+
+const PATH_MAX_BYTES = 512;
+/** ASCII only, so that a mount's name is unambiguous in policies and logs. */
+const SEGMENT = /^[A-Za-z0-9_][A-Za-z0-9_.~+@-]*$/;
+const RESERVED = ["sys/", "audit/", "cubbyhole/", "identity/"];
+/** Lease ids with an older path than these can no longer be resolved. */
+const FORMER_PATHS = 16;
+
+/** The full path with a trailing slash; `raw` is relative to `auth/` for an auth method. Throws `LogicalError`. */
+export function mountPathOf(category: MountCategory, raw: string | undefined): string {
+  const trimmed = (raw ?? "").replace(/\/$/, "");
+  if (trimmed.length > PATH_MAX_BYTES || !trimmed.split("/").every((segment) => SEGMENT.test(segment))) {
+    throw new LogicalError(
+      "invalid_path",
+      "a mount path consists of letters, digits and _ . ~ + @ -, in segments that begin with a letter, digit or _",
+    );
+  }
+  return `${category === "auth" ? AUTH_PREFIX : ""}${trimmed}/`;
+}
+
+/** Throws `LogicalError` if `what` is not allowed at this path. */
+export function checkReserved(category: MountCategory, at: string, what: "mount" | "unmount" | "remount"): void {
+  if (at === TOKEN_MOUNT.path) {
+    if (what === "mount") checkFree([], at);
+    throw new LogicalError("invalid_request", `token credential backend cannot be ${UNDOING[what]}`);
+  }
+  const strange = isAuthMount({ path: at }) ? category !== "auth" : RESERVED.some((name) => at.startsWith(name));
+  if (strange) throw new LogicalError("invalid_request", `cannot ${what} "${at}"`);
+}
+
+/** Throws `LogicalError` if the path leads into a child namespace. A new child raises the mount table's epoch. */
+export function checkOutsideChildren(namespaces: NamespaceStore, tx: Transaction, at: string, advice = ""): void {
+  const { path } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), at);
+  if (path === at) return;
+  const child = at.slice(0, at.indexOf("/") + 1);
+  throw refused(`path is already in use by the namespace ${child}${advice}`);
+}
+
+const UNDOING = { mount: "mounted", unmount: "disabled", remount: "moved" } as const;
+
+/** Throws `LogicalError` for paths that are not ordinary mounts: the server's own and the tokens' cubbyholes. */
+export function checkTunable(at: string): void {
+  if (RESERVED.some((name) => at.startsWith(name))) throw new LogicalError("invalid_request", `cannot tune "${at}"`);
+}
+
+/** Returns the table with a new mount. Throws `LogicalError` if there is a mount at, above or below the path. */
+export function withMount(state: MountTableState, entry: MountEntry): MountTableState {
+  checkFree(state.mounts, entry.path);
+  return { ...state, mounts: [...state.mounts, entry] };
+}
+
+/** Moves the mount at `at`, if there is one, to the closing ones. */
+export function withoutMount(state: MountTableState, at: string): MountTableState {
+  const gone = state.mounts.filter(({ path }) => path === at);
+  return {
+    ...state,
+    mounts: state.mounts.filter(({ path }) => path !== at),
+    closing: [...state.closing, ...gone],
+  };
+}
+
+/** Moves a mount to another path. Throws `LogicalError` if it does not exist or the new path is taken. */
+export function withMountMoved(state: MountTableState, from: string, to: string): MountTableState {
+  const moved = state.mounts.find(({ path }) => path === from);
+  if (moved === undefined) {
+    throw refused(`no matching mount at "${from}"`);
+  }
+  const others = state.mounts.filter((entry) => entry !== moved);
+  checkFree(others, to);
+  const formerPaths = [from, ...moved.formerPaths.filter((path) => path !== from && path !== to)];
+  const entry = { ...moved, path: to, formerPaths: formerPaths.slice(0, FORMER_PATHS) };
+  return { ...state, mounts: [...others, entry] };
+}
+
+/** Replaces the settings of the mount with the entry's UUID, built-in or not. */
+export function withMountTuned(state: MountTableState, entry: MountEntry): MountTableState {
+  if (state.mounts.some(({ uuid }) => uuid === entry.uuid)) {
+    return { ...state, mounts: state.mounts.map((other) => (other.uuid === entry.uuid ? entry : other)) };
+  }
+  return { ...state, tuned: [...state.tuned.filter(({ uuid }) => uuid !== entry.uuid), entry] };
+}
+
+function checkFree(mounts: readonly MountEntry[], at: string): void {
+  const conflict = [...mounts, TOKEN_MOUNT].find(({ path }) => path.startsWith(at) || at.startsWith(path));
+  if (conflict !== undefined) {
+    const shown = isAuthMount(conflict) ? conflict.path.slice(AUTH_PREFIX.length) : conflict.path;
+    throw refused(`path is already in use at ${shown}`);
+  }
+}

@@ -1,0 +1,192 @@
+/** The settings of a mount for creating and for tuning it, and how they are parsed. */
+
+import { isAuthMount, type MountEntry, TOKEN_MOUNT } from "@strongroom/core/mounts";
+import type { JsonNode } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  objectFields,
+  parseDuration,
+  type UserLockout,
+} from "@strongroom/logical";
+
+/** Tuning reads these from the body itself, mounting from its member `config`. */
+export const CONFIG_FIELDS = {
+  default_lease_ttl: {
+    type: "json",
+    description: 'Default TTL of leases; "system" resets it to the system\'s, "" does not change it.',
+  },
+  max_lease_ttl: {
+    type: "json",
+    description: 'Maximum TTL of leases; "system" resets it to the system\'s, "" does not change it.',
+  },
+  force_no_cache: {
+    type: "bool",
+    description: "This setting is stored and returned, but has no effect: there is no cache to disable.",
+  },
+  listing_visibility: {
+    type: "string",
+    description: '"unauth" lists the mount for clients without a token; otherwise "hidden" or "".',
+  },
+  passthrough_request_headers: {
+    type: "comma-string-slice",
+    description: "Request headers that are passed to the engine; tokens never are.",
+  },
+  allowed_response_headers: { type: "comma-string-slice", description: "Response headers that the engine can set." },
+  audit_non_hmac_request_keys: {
+    type: "comma-string-slice",
+    description: "Request fields that are audited in clear text.",
+  },
+  audit_non_hmac_response_keys: {
+    type: "comma-string-slice",
+    description: "Response fields that are audited in clear text.",
+  },
+  token_type: {
+    type: "string",
+    description: "The token type of an auth method: service, batch, default-service, default-batch.",
+  },
+  user_lockout_config: {
+    type: "object",
+    description:
+      "The lockout settings of an auth method: lockout_threshold, lockout_duration, lockout_counter_reset (or lockout_counter_reset_duration), lockout_disable.",
+  },
+} as const;
+
+const LOCKOUT_FIELDS = {
+  lockout_threshold: { type: "int", description: "Failed logins until a user or role is locked out." },
+  lockout_duration: { type: "duration", description: "Duration of a lockout." },
+  lockout_counter_reset: {
+    type: "duration",
+    description: "Time without a failed login after which the count is reset.",
+  },
+  lockout_counter_reset_duration: {
+    type: "duration",
+    description: "The same, with the name that Vault's clients send.",
+  },
+  lockout_disable: { type: "bool", description: "Disable lockouts." },
+} as const satisfies FieldSchemas;
+
+const VISIBILITIES: readonly MountEntry["listingVisibility"][] = ["", "hidden", "unauth"];
+const TOKEN_TYPES: readonly MountEntry["tokenType"][] = ["default-service", "default-batch", "service", "batch"];
+const MAX_LIST = 100;
+/** RFC 9110 §5.6.2. */
+const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
+const MAX_ITEM_LENGTH = 256;
+
+export type ConfigFields = Fields<typeof CONFIG_FIELDS>;
+
+/** The member `config` of a body. */
+export function configOf(node: JsonNode | undefined): ConfigFields {
+  return objectFields(CONFIG_FIELDS, node).fields;
+}
+
+/** `entry` with the settings in `config`; the others are unchanged. Throws `LogicalError`. */
+export function withConfig(entry: MountEntry, config: ConfigFields): MountEntry {
+  const visibility = config.get("listing_visibility");
+  const changed: MountEntry = {
+    ...entry,
+    defaultLeaseTtlSeconds: leaseTtl(config, "default_lease_ttl") ?? entry.defaultLeaseTtlSeconds,
+    maxLeaseTtlSeconds: leaseTtl(config, "max_lease_ttl") ?? entry.maxLeaseTtlSeconds,
+    forceNoCache: config.get("force_no_cache") ?? entry.forceNoCache,
+    listingVisibility:
+      visibility === undefined
+        ? entry.listingVisibility
+        : oneOf(VISIBILITIES, visibility, `invalid listing_visibility ${visibility}: it is "hidden" or "unauth"`),
+    passthroughRequestHeaders: headerNames(config, "passthrough_request_headers") ?? entry.passthroughRequestHeaders,
+    allowedResponseHeaders: headerNames(config, "allowed_response_headers") ?? entry.allowedResponseHeaders,
+    auditNonHmacRequestKeys: list(config, "audit_non_hmac_request_keys") ?? entry.auditNonHmacRequestKeys,
+    auditNonHmacResponseKeys: list(config, "audit_non_hmac_response_keys") ?? entry.auditNonHmacResponseKeys,
+    ...authConfig(entry, config),
+  };
+  if (changed.maxLeaseTtlSeconds !== 0 && changed.defaultLeaseTtlSeconds > changed.maxLeaseTtlSeconds) {
+    throw new LogicalError("invalid_field", "given default lease TTL greater than given max lease TTL");
+  }
+  return changed;
+}
+
+function authConfig(entry: MountEntry, config: ConfigFields): Pick<MountEntry, "tokenType" | "userLockout"> {
+  const { tokenType, userLockout } = entry;
+  const type = config.get("token_type") ?? "";
+  const given = config.get("user_lockout_config");
+  const lockout = given?.members().length === 0 ? undefined : given;
+  if (!isAuthMount(entry)) {
+    if (type === "" && lockout === undefined) return { tokenType, userLockout };
+    throw new LogicalError("invalid_field", "token_type and user_lockout_config are for auth methods only");
+  }
+  if (type !== "" && entry.path === TOKEN_MOUNT.path) {
+    // Clients choose the type of each token themselves.
+    throw new LogicalError("invalid_field", "'token_type' cannot be set for 'token' or 'ns_token' auth mounts");
+  }
+  return {
+    tokenType: type === "" ? tokenType : oneOf(TOKEN_TYPES, type, `invalid value for "token_type"`),
+    userLockout: lockout === undefined ? userLockout : { ...userLockout, ...readLockout(lockout) },
+  };
+}
+
+function readLockout(node: JsonNode): UserLockout {
+  const { fields, unknown } = objectFields(LOCKOUT_FIELDS, node);
+  if (unknown.length > 0) throw new LogicalError("invalid_field", "user_lockout_config has a member that is not known");
+  const thresholdCount = fields.get("lockout_threshold");
+  const durationSeconds = fields.get("lockout_duration");
+  const counterResetSeconds = fields.get("lockout_counter_reset_duration") ?? fields.get("lockout_counter_reset");
+  const disabled = fields.get("lockout_disable");
+  if (thresholdCount !== undefined && thresholdCount < 0) {
+    throw new LogicalError("invalid_field", "lockout_threshold must not be negative");
+  }
+  return {
+    ...(thresholdCount === undefined ? {} : { thresholdCount }),
+    ...(durationSeconds === undefined ? {} : { durationSeconds }),
+    ...(counterResetSeconds === undefined ? {} : { counterResetSeconds }),
+    ...(disabled === undefined ? {} : { disabled }),
+  };
+}
+
+/**
+ * In seconds, 0 for the system's default. Vault's clients send "" for a TTL that the user did not set, so it changes
+ * nothing: a new mount keeps 0, and a tuned one keeps its limits.
+ */
+function leaseTtl(config: ConfigFields, name: "default_lease_ttl" | "max_lease_ttl"): number | undefined {
+  const node = config.get(name);
+  if (node === undefined) return undefined;
+  const text = node.asString() ?? node.asNumberText() ?? "?";
+  if (text === "") return undefined;
+  if (text === "system") return 0;
+  const seconds = parseDuration(text);
+  if (seconds === undefined || seconds < 0) throw new LogicalError("invalid_field", `${name} must be a duration`);
+  return seconds;
+}
+
+function list(
+  config: ConfigFields,
+  name:
+    | "passthrough_request_headers"
+    | "allowed_response_headers"
+    | "audit_non_hmac_request_keys"
+    | "audit_non_hmac_response_keys",
+): readonly string[] | undefined {
+  const items = config.get(name);
+  if (items === undefined) return undefined;
+  const kept = [...new Set(items.filter((item) => item !== ""))];
+  if (kept.length > MAX_LIST || kept.some((item) => item.length > MAX_ITEM_LENGTH)) {
+    throw new LogicalError("invalid_field", `${name} holds at most ${MAX_LIST} names of ${MAX_ITEM_LENGTH} characters`);
+  }
+  return kept;
+}
+
+function headerNames(
+  config: ConfigFields,
+  name: "passthrough_request_headers" | "allowed_response_headers",
+): readonly string[] | undefined {
+  const names = list(config, name);
+  if (names?.every((item) => HEADER_NAME.test(item)) === false) {
+    throw new LogicalError("invalid_field", `${name} holds names of headers`);
+  }
+  return names;
+}
+
+function oneOf<const T extends string>(choices: readonly T[], value: string, problem: string): T {
+  const choice = choices.find((candidate) => candidate === value);
+  if (choice === undefined) throw new LogicalError("invalid_field", problem);
+  return choice;
+}

@@ -1,0 +1,86 @@
+/** `sys/mounts/:path/tune` and `sys/auth/:path/tune`: reads and changes a mount's settings. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { MountEntry, Mounts, MountTable, MountView } from "@strongroom/core/mounts";
+import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { tuneBody } from "./mount-body.ts";
+import { checkTunable, type MountCategory, mountPathOf, withMountTuned } from "./mount-change.ts";
+import { CONFIG_FIELDS, withConfig } from "./mount-config.ts";
+
+const FIELDS = {
+  path: { type: "string", description: "The mount's description." },
+  description: { type: "string", size: "medium", description: "A description for operators." },
+  options: { type: "kv-pairs", description: 'Options to change; "" removes one, the others are kept.' },
+  plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
+  ...CONFIG_FIELDS,
+} as const satisfies FieldSchemas;
+
+export function mountTunePath(services: CoreServices): SystemPath {
+  return pathOf(services, "secret");
+}
+
+export function authMountTunePath(services: CoreServices): SystemPath {
+  return pathOf(services, "auth");
+}
+
+function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
+  return defineSystemPath({
+    pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
+    access: category === "auth" ? "sudo" : "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: FIELDS,
+    operations: {
+      read: {
+        summary: "Show the current settings.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const { entry, info } = findView(mounts.table(transaction, "read"), category, fields);
+          return { kind: "data", data: tuneBody({ entry: mounts.shown(entry), info }) };
+        },
+      },
+      update: {
+        summary: "Change settings; the others are kept.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const { entry } = findView(mounts.table(transaction, "write"), category, fields);
+          checkTunable(entry.path);
+          tune(mounts, transaction, entry, fields);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "A mount's settings.",
+    description: "TTLs are returned in seconds, with the system's defaults if the mount has none.",
+  });
+}
+
+function tune(mounts: Mounts, tx: Transaction, entry: MountEntry, fields: Fields<typeof FIELDS>): void {
+  if (fields.get("plugin_version") !== "") {
+    throw new LogicalError("invalid_request", "engines are built in and have no plugin_version");
+  }
+  const options = new Map(Object.entries(entry.options));
+  for (const [name, value] of fields.get("options") ?? []) {
+    if (value === "") options.delete(name);
+    else options.set(name, value);
+  }
+  const described = {
+    ...entry,
+    options: Object.fromEntries(mounts.retuned(entry, options)),
+    description: fields.get("description") ?? entry.description,
+  };
+  const changed = withConfig(described, fields);
+  mounts.change(tx, (state) => withMountTuned(state, changed));
+}
+
+/** `sys/mounts/auth/token/tune` also refers to the auth method, as in Vault. Throws `LogicalError`. */
+function findView(table: MountTable, category: MountCategory, fields: Fields<typeof FIELDS>): MountView {
+  const at = mountPathOf(category, fields.get("path"));
+  const view = [table.system, table.token].find(({ entry }) => entry.path === at) ?? table.byPath.get(at);
+  if (view === undefined) {
+    throw refused(`tune of path "${at}" failed: no mount entry found`);
+  }
+  return view;
+}

@@ -1,0 +1,150 @@
+/**
+ * `sys/mounts/:path` and `sys/auth/:path`: enable an engine or auth method, show it, or disable it and delete its data.
+ */
+
+import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import type { Mounts } from "@strongroom/core/mounts";
+import {
+  AUTH_PREFIX,
+  CUBBYHOLE_MOUNT,
+  IDENTITY_MOUNT,
+  isAuthMount,
+  type MountEntry,
+  PLAIN_MOUNT,
+} from "@strongroom/core/mounts";
+import { type FieldSchemas, LogicalError, refused } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { disableMount } from "./disable-mount.ts";
+import { mountBody } from "./mount-body.ts";
+import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
+import { configOf, withConfig } from "./mount-config.ts";
+
+const FIELDS = {
+  path: { type: "string", description: "The mount's path, such as secret." },
+  type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
+  description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
+  config: { type: "object", description: "The settings of sys/mounts/:path/tune." },
+  options: { type: "kv-pairs", description: 'Options of the engine, such as version "2".' },
+  local: {
+    type: "bool",
+    description: "This setting is stored and returned, but has no effect: there is only one cluster.",
+    default: false,
+  },
+  seal_wrap: {
+    type: "bool",
+    description: "This setting is stored and returned, but has no effect: everything is encrypted the same way.",
+    default: false,
+  },
+  external_entropy_access: {
+    type: "bool",
+    description: "This setting is stored and returned, but has no effect: there is only one source.",
+    default: false,
+  },
+  plugin_name: { type: "string", description: "The type of the mount, if `type` is missing." },
+  plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
+} as const satisfies FieldSchemas;
+
+export function mountPath(services: CoreServices): SystemPath {
+  return pathOf(services, "secret");
+}
+
+export function authMountPath(services: CoreServices): SystemPath {
+  return pathOf(services, "auth");
+}
+
+function pathOf(services: CoreServices, category: MountCategory): SystemPath {
+  const { mounts, namespaces, dependencies } = services;
+  const auth = category === "auth";
+  return defineSystemPath({
+    pattern: auth ? "auth/*path" : "mounts/*path",
+    names: { path: withoutTrailingSlash },
+    // Enabling an auth method decides who can log in.
+    access: auth ? "sudo" : "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: FIELDS,
+    operations: {
+      read: {
+        summary: "Show one mount.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const at = mountPathOf(category, fields.get("path"));
+          // Clients read auth methods below `sys/mounts/auth/`, because that needs no sudo.
+          const found = at.startsWith(AUTH_PREFIX) ? "auth" : category;
+          const entry = mountEntries(mounts, transaction, found).find(({ path }) => path === at);
+          if (entry === undefined) {
+            const what = auth ? `No auth engine at ${at.slice(AUTH_PREFIX.length)}` : `No secret engine mount at ${at}`;
+            throw refused(what);
+          }
+          return { kind: "data", data: mountBody(entry) };
+        },
+      },
+      update: {
+        summary: "Enable an engine or auth method.",
+        handler: async (context, fields) => {
+          const { transaction, nowMs, entropy } = context;
+          const at = mountPathOf(category, fields.get("path"));
+          checkReserved(category, at, "mount");
+          checkOutsideChildren(namespaces, transaction, at);
+          const type = fields.get("type") || fields.get("plugin_name") || "";
+          if (type === "") throw new LogicalError("invalid_request", "backend type must be specified as a string");
+          if (fields.get("plugin_version") !== "") {
+            throw new LogicalError("invalid_request", "engines are built in and have no plugin_version");
+          }
+          const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
+          const needed = dependencies.backends.find(
+            (each) => each.category === category && each.type === resolved.type,
+          );
+          const { clusterVersion = 1 } = await dependencies.cluster.status();
+          if (clusterVersion < (needed?.clusterVersion ?? 1)) {
+            throw refused(`a member of the cluster runs an older version without ${type}: upgrade all members first`);
+          }
+          const plain: MountEntry = {
+            ...PLAIN_MOUNT,
+            ...ownedBy(namespaceOf(transaction)),
+            path: at,
+            type: resolved.type,
+            uuid: randomUuid(entropy),
+            accessor: `${auth ? "auth_" : ""}${resolved.type}_${toHex(entropy.bytes(4))}`,
+            description: fields.get("description"),
+            options: Object.fromEntries(resolved.options),
+            local: fields.get("local"),
+            sealWrap: fields.get("seal_wrap"),
+            externalEntropyAccess: fields.get("external_entropy_access"),
+          };
+          const entry = withConfig(plain, configOf(fields.get("config")));
+          mounts.change(transaction, (state) => withMount(state, entry));
+          await mounts.initialize(transaction, entry, { nowMs, entropy });
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Disable it and delete its data.",
+        handler: async (context, fields) => {
+          const at = mountPathOf(category, fields.get("path"));
+          checkReserved(category, at, "unmount");
+          await disableMount(services, context, at);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: auth ? "Enable and disable auth methods." : "Mount and unmount engines.",
+    description:
+      "Credentials in other systems are revoked first; if that fails, the mount stays. A disabled mount is unavailable " +
+      "as soon as the response is sent, and its data is deleted in the background. The path can be reused at once.",
+  });
+}
+
+/** All mounts of a category in their displayed form, with the built-in ones. */
+export function mountEntries(mounts: Mounts, tx: Transaction, category: MountCategory): readonly MountEntry[] {
+  const auth = category === "auth";
+  const table = mounts.table(tx, "read");
+  const cubbyhole = table.byPath.get(CUBBYHOLE_MOUNT.path);
+  const ownEntries = cubbyhole === undefined ? [] : [cubbyhole.entry];
+  const builtIn = auth ? [table.token.entry] : [table.system.entry, IDENTITY_MOUNT, ...ownEntries];
+  const entries = table.state.mounts.filter((entry) => isAuthMount(entry) === auth);
+  return [...builtIn, ...entries].map((entry) => mounts.shown(entry));
+}

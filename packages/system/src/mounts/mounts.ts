@@ -1,0 +1,38 @@
+/** `sys/mounts` and `sys/auth`: lists of all mounts. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { AUTH_PREFIX } from "@strongroom/core/mounts";
+import { mountEntries } from "./mount.ts";
+import { mountBodies } from "./mount-body.ts";
+import type { MountCategory } from "./mount-change.ts";
+
+export function mountsPath(services: CoreServices): SystemPath {
+  return pathOf(services, "secret");
+}
+
+export function authMountsPath(services: CoreServices): SystemPath {
+  return pathOf(services, "auth");
+}
+
+function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
+  const auth = category === "auth";
+  return defineSystemPath({
+    pattern: auth ? "auth" : "mounts",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: {},
+    operations: {
+      read: {
+        summary: auth ? "All auth methods." : "All secrets engines.",
+        handler: (context) => {
+          const entries = mountEntries(mounts, context.transaction, category);
+          return { kind: "data", data: mountBodies(entries, auth ? AUTH_PREFIX : "") };
+        },
+      },
+    },
+    synopsis: auth ? "All auth methods." : "All secrets engines.",
+    description: "The response maps the path of each mount to its settings.",
+  });
+}

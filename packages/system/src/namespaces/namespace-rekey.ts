@@ -1,0 +1,185 @@
+/** `sys/rotate/root/…` and `sys/rekey/…` inside a namespace with a seal of its own: replace its key shares. */
+
+import { isSealable, ownedBy, type SealableNamespace } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Hold, RekeyShare } from "@strongroom/core/namespaces";
+import { NamespaceNotFoundError } from "@strongroom/core/namespaces";
+import type { JsonMembers } from "@strongroom/core/request";
+import { PermissionDeniedError } from "@strongroom/core/request";
+import { type DataResponse, type Fields, LogicalError } from "@strongroom/logical";
+import { toUuid } from "@strongroom/runtime";
+import { checkSealConfig } from "@strongroom/seal";
+import { OutcomeUnknownError, type Transaction } from "@strongroom/storage";
+import { approvedBody, NEW_SEAL_FIELDS, rekeyStatusBody, verificationBody } from "../rekey/rekey-body.ts";
+import { REKEY_FAMILIES, type RekeyFamily } from "../rekey/rekey-family.ts";
+import { nonceOf } from "../seal/nonce.ts";
+import { keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
+import { shareOf } from "../seal/share-field.ts";
+import { deliverShares } from "./new-shares.ts";
+
+const SHARE_FIELDS = {
+  key: { type: "json", description: "One share, in hexadecimal or base64." },
+  nonce: { type: "string", description: "The nonce of the rekey, or of its verification." },
+} as const;
+
+type Context = Pick<SystemContext, "namespace" | "request" | "sudo">;
+
+export function namespaceRekeyPaths(services: CoreServices): readonly SystemPath[] {
+  const families = REKEY_FAMILIES.filter(({ target }) => target === "unseal");
+  return families.flatMap((family) => [initPath, updatePath, verifyPath].map((make) => make(services, family)));
+}
+
+function initPath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+  const { namespaceRekeys: rekeys } = services;
+  const status = async (tx: Transaction, namespace: SealableNamespace) =>
+    rekeyStatusBody(await rekeys.status(tx, namespace));
+  return defineSystemPath({
+    pattern: `${prefix}/init`,
+    access: "policy",
+    run: "effect",
+    reply,
+    fields: NEW_SEAL_FIELDS,
+    operations: {
+      read: { summary: "Show the current rekey.", handler: (context) => transact(services, context, status) },
+      update: {
+        summary: "Start a rekey.",
+        handler: async (context, fields) => {
+          requireSudo(context);
+          if (fields.get("backup") || fields.get("custodians")?.length) {
+            throw new LogicalError("invalid_request", "the seal of a namespace has neither backup nor custodians");
+          }
+          const config = { shares: fields.get("secret_shares") ?? 0, threshold: fields.get("secret_threshold") ?? 0 };
+          checkSealConfig(config);
+          const pgpKeys = await pgpKeysOf(fields.get("pgp_keys"), config.shares);
+          return transact(services, context, (tx, namespace) => {
+            rekeys.begin(tx, namespace, { ...config, pgpKeys, verify: fields.get("require_verification") });
+            return status(tx, namespace);
+          });
+        },
+      },
+      delete: {
+        summary: "Cancel the current rekey; the current shares stay valid.",
+        handler: async (context) => {
+          requireSudo(context);
+          await services.volatileSecrets.commit(context.request, (tx) =>
+            rekeys.cancel(tx, current(services, tx, context)),
+          );
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Start, show or cancel the replacement of the namespace's key shares.",
+    description: "Starting and cancelling it need the sudo capability.",
+  });
+}
+
+function updatePath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+  return defineSystemPath({
+    pattern: `${prefix}/update`,
+    access: "policy",
+    run: "effect",
+    reply,
+    fields: SHARE_FIELDS,
+    operations: {
+      update: {
+        summary: "Approve the rekey with a current share.",
+        handler: async (context, fields) => {
+          let approved: JsonMembers | undefined;
+          try {
+            return await submit(services, context, fields, async (tx, namespace, share) => {
+              const { status, created } = await services.namespaceRekeys.approve(tx, namespace, share);
+              approved =
+                created && approvedBody(status, await deliverShares(created.shares, created.pgpKeys, keyMembers));
+              return approved ?? rekeyStatusBody(status);
+            });
+          } catch (error) {
+            if (!(error instanceof OutcomeUnknownError) || approved === undefined) throw error;
+            // The new shares may be the only valid ones.
+            return { kind: "data", data: { ...approved, complete: false } };
+          }
+        },
+      },
+    },
+    synopsis: "Approve the replacement of the namespace's key shares.",
+    description:
+      'The last required share returns the new ones. With "complete": false the outcome is unknown: keep both sets.',
+  });
+}
+
+function verifyPath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+  const { namespaceRekeys: rekeys } = services;
+  const status = async (tx: Transaction, namespace: SealableNamespace) =>
+    verificationBody(await rekeys.status(tx, namespace));
+  return defineSystemPath({
+    pattern: `${prefix}/verify`,
+    access: "policy",
+    run: "effect",
+    reply,
+    fields: SHARE_FIELDS,
+    operations: {
+      read: {
+        summary: "Show the progress of the verification.",
+        handler: (context) => transact(services, context, status),
+      },
+      update: {
+        summary: "Submit a new share.",
+        handler: (context, fields) =>
+          submit(services, context, fields, async (tx, namespace, share) => {
+            const progress = await rekeys.verify(tx, namespace, share);
+            return progress === undefined ? { nonce: toUuid(share.nonce), complete: true } : verificationBody(progress);
+          }),
+      },
+      delete: {
+        summary: "Restart the verification with a new nonce.",
+        handler: (context) => {
+          requireSudo(context);
+          return transact(services, context, (tx, namespace) => {
+            rekeys.restartVerification(tx, namespace);
+            return status(tx, namespace);
+          });
+        },
+      },
+    },
+    synopsis: "Verify the namespace's new key shares.",
+    description: "The current shares stay valid until a threshold of the new ones was submitted.",
+  });
+}
+
+function requireSudo({ sudo }: Context): void {
+  if (!sudo) throw new PermissionDeniedError();
+}
+
+/** The request's namespace in the state of a later transaction. */
+function current({ namespaces }: CoreServices, tx: Transaction, context: Context): SealableNamespace {
+  const namespace = namespaces.tree(tx, "write").ownerOf(ownedBy(context.namespace));
+  if (namespace === undefined || namespace.closing || !isSealable(namespace)) throw new NamespaceNotFoundError();
+  return namespace;
+}
+
+async function transact(
+  services: CoreServices,
+  context: Context,
+  body: (tx: Transaction, namespace: SealableNamespace, hold: Hold) => Promise<JsonMembers>,
+): Promise<DataResponse> {
+  const data = await services.volatileSecrets.commit(context.request, (tx, hold) =>
+    body(tx, current(services, tx, context), hold),
+  );
+  return { kind: "data", data };
+}
+
+/** Like `transact`, with the request's share. */
+async function submit(
+  services: CoreServices,
+  context: Context,
+  fields: Fields<typeof SHARE_FIELDS>,
+  body: (tx: Transaction, namespace: SealableNamespace, share: RekeyShare) => Promise<JsonMembers>,
+): Promise<DataResponse> {
+  const share = shareOf(fields.get("key"));
+  try {
+    const nonce = nonceOf(fields.get("nonce"), "rekey");
+    return await transact(services, context, (tx, namespace, hold) => body(tx, namespace, { share, nonce, hold }));
+  } finally {
+    share.fill(0);
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * `sys/health`, for load balancers. The codes are Vault's with two differences: an unsealed follower returns 200 with
+ * `standby: true`, because it serves all requests, and a node without a leader or with damaged data returns 503.
+ * `standbycode` and `haunhealthycode` override them.
+ */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { ClusterSummary, SealStatus } from "@strongroom/core/node";
+import { coerceField, LogicalError } from "@strongroom/logical";
+import { API_VERSION } from "../api-version.ts";
+
+const CODES = {
+  activecode: { type: "int", default: 200, description: "Status for the leader." },
+  standbycode: { type: "int", default: 200, description: "Status for an unsealed follower." },
+  sealedcode: { type: "int", default: 503, description: "Status for a sealed node." },
+  uninitcode: { type: "int", default: 501, description: "Status for an uninitialised node." },
+  haunhealthycode: {
+    type: "int",
+    default: 503,
+    description: "Status for an unsealed node that cannot reach a leader, or whose data is damaged.",
+  },
+  removedcode: { type: "int", default: 530, description: "Status for a node that was removed from the cluster." },
+} as const;
+
+export function healthPath({ dependencies }: CoreServices): SystemPath {
+  const { seal, store, cluster, clock, version, auditDevices } = dependencies;
+  return defineSystemPath({
+    pattern: "health",
+    access: "open",
+    run: "effect",
+    reply: "plain",
+    fields: {
+      ...CODES,
+      standbyok: {
+        type: "string",
+        description: "Return the leader's status for an unsealed follower; the name without a value means true.",
+        default: "false",
+      },
+      perfstandbyok: { type: "string", description: "This parameter is ignored." },
+    },
+    operations: {
+      read: {
+        summary: "Show the health of this node.",
+        handler: async (_context, fields) => {
+          const codes = readCodes((name) => fields.get(name));
+          const standbyOk = isSet("standbyok", fields.get("standbyok"));
+          const status = await seal.status();
+          const leader = store.isLeaderNode();
+          const { diskLow, contact, dataDamaged = false } = await cluster.status();
+          const code = codeName(status, dataDamaged && contact === "ok" ? "damaged" : contact, leader || standbyOk);
+          const identity =
+            status.sealed || status.clusterId === undefined
+              ? {}
+              : { cluster_name: status.clusterName ?? "", cluster_id: status.clusterId };
+          return {
+            kind: "data",
+            status: codes[code],
+            data: {
+              initialized: status.initialized,
+              sealed: status.sealed,
+              standby: status.sealed || !leader,
+              performance_standby: false,
+              replication_performance_mode: "disabled",
+              replication_dr_mode: "disabled",
+              server_time_utc: Math.floor(clock.wallMs() / 1000),
+              version: API_VERSION,
+              strongroom_version: version,
+              ha_connection_healthy: contact === "ok",
+              removed_from_cluster: contact === "removed",
+              data_damaged: dataDamaged,
+              disk_low: diskLow === true,
+              audit_devices_failing: auditDevices.statuses().filter(({ error }) => error !== "").length,
+              ...(status.problem === undefined ? {} : { unseal_problem: status.problem }),
+              ...identity,
+            },
+          };
+        },
+      },
+    },
+    synopsis: "The health of this node.",
+    description:
+      "This path accepts GET and HEAD. The status code shows the node's state; parameters can override each code.",
+  });
+}
+
+/** The condition that determines the status code: the first one that keeps this node from serving, or its role. */
+function codeName(seal: SealStatus, contact: ClusterSummary["contact"], countsAsActive: boolean): CodeName {
+  if (!seal.initialized) return "uninitcode";
+  if (contact === "removed") return "removedcode";
+  if (seal.sealed) return "sealedcode";
+  if (contact !== "ok") return "haunhealthycode";
+  return countsAsActive ? "activecode" : "standbycode";
+}
+
+/** Load balancers send `?standbyok` without a value. Throws `LogicalError` for anything that is not a boolean. */
+function isSet(name: string, given: string): boolean {
+  return given === "" || coerceField("bool", name, given) === true;
+}
+
+type CodeName = keyof typeof CODES;
+
+/** Throws `LogicalError` for an invalid HTTP status code. */
+function readCodes(get: (name: CodeName) => number): Readonly<Record<CodeName, number>> {
+  const read = (name: CodeName): number => {
+    const value = get(name);
+    if (value >= 200 && value <= 599) return value;
+    throw new LogicalError("invalid_field", `${name} must be a status code from 200 to 599`);
+  };
+  return {
+    activecode: read("activecode"),
+    standbycode: read("standbycode"),
+    sealedcode: read("sealedcode"),
+    uninitcode: read("uninitcode"),
+    haunhealthycode: read("haunhealthycode"),
+    removedcode: read("removedcode"),
+  };
+}

@@ -1,0 +1,26 @@
+/** `sys/host-info`: the machine that this node runs on. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { formatTimestamp } from "@strongroom/logical";
+
+export function hostInfoPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "host-info",
+    access: "policy",
+    run: "effect",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Processors, memory and disk of this node.",
+        handler: async () => ({
+          kind: "data",
+          data: { ...(await dependencies.process.hostInfo()), timestamp: formatTimestamp(dependencies.clock.wallMs()) },
+        }),
+      },
+    },
+    synopsis: "The machine that this node runs on.",
+    description: "The disk is the file system of the data directory.",
+  });
+}

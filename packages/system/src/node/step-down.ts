@@ -1,0 +1,24 @@
+/** `sys/step-down`: transfers leadership to another voter. */
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+
+export function stepDownPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "step-down",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Transfer leadership to another node.",
+        handler: async (context) => {
+          await dependencies.cluster.stepDown(context.request.deadlineMs);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Transfer leadership to another node.",
+    description: "The most advanced voter takes over. Has no effect on a node that does not lead.",
+  });
+}

@@ -1,0 +1,112 @@
+/** `sys/capabilities`, `sys/capabilities-self` and `sys/capabilities-accessor`: a token's capabilities on paths. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import type { TokenEntry } from "@strongroom/core/token";
+import { type DataResponse, nextTurn } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+
+const PATHS_IN_A_TURN = 8;
+
+type Systems = () => readonly SystemBackend[];
+
+export function capabilitiesPath(services: CoreServices, systems: Systems): SystemPath {
+  return defineSystemPath({
+    pattern: "capabilities",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: {
+      ...PATHS_FIELDS,
+      token: {
+        type: "string",
+        size: "medium",
+        description: "The token to check (default: the one of this request).",
+        default: "",
+      },
+    },
+    operations: {
+      update: {
+        summary: "Show a token's capabilities on paths.",
+        handler: (context, fields) => {
+          const { transaction, token: own } = context;
+          const paths = pathsOf(fields);
+          const id = fields.get("token");
+          const token = id === "" ? own : tokenOfId(services, transaction, id, context.nowMs);
+          return capabilitiesOf(services, systems(), transaction, { token, paths });
+        },
+      },
+    },
+    synopsis: "A token's capabilities on paths.",
+    description: "Matches the decision about a request, except for conditions on its parameters and wrapping.",
+  });
+}
+
+export function capabilitiesSelfPath(services: CoreServices, systems: Systems): SystemPath {
+  return defineSystemPath({
+    pattern: "capabilities-self",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: { ...PATHS_FIELDS, token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    operations: {
+      update: {
+        summary: "Show the capabilities of this request's token on paths.",
+        handler: (context, fields) => {
+          const { transaction, token } = context;
+          const paths = pathsOf(fields);
+          return capabilitiesOf(services, systems(), transaction, { token, paths });
+        },
+      },
+    },
+    synopsis: "The capabilities of this request's token on paths.",
+    description: "The default policy grants this to every token.",
+  });
+}
+
+export function capabilitiesAccessorPath(services: CoreServices, systems: Systems): SystemPath {
+  const { tokens } = services;
+  return defineSystemPath({
+    pattern: "capabilities-accessor",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: {
+      ...PATHS_FIELDS,
+      accessor: { type: "string", description: "The accessor of the token to check.", default: "" },
+    },
+    operations: {
+      update: {
+        summary: "Show the capabilities of an accessor's token on paths.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const paths = pathsOf(fields);
+          const token = tokenOfAccessor(tokens, transaction, fields.get("accessor"), context.nowMs);
+          return capabilitiesOf(services, systems(), transaction, { token, paths });
+        },
+      },
+    },
+    synopsis: "The capabilities of an accessor's token on paths.",
+    description: "Does not return the token itself.",
+  });
+}
+
+/** By path. For a single path also under `capabilities`; with several, that would look like another path. */
+async function capabilitiesOf(
+  services: CoreServices,
+  systems: readonly SystemBackend[],
+  transaction: Transaction,
+  { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },
+): Promise<DataResponse> {
+  const byPath: (readonly [string, readonly string[]])[] = [];
+  for (const path of paths) {
+    // A path can take milliseconds against thousands of overlapping rules.
+    if (byPath.length % PATHS_IN_A_TURN === PATHS_IN_A_TURN - 1) await nextTurn(services.dependencies);
+    const { acl, asked } = policyCheckOf(services, systems, transaction, { token, path });
+    byPath.push([path, acl.capabilities(asked.path, asked.canonicalPath, asked.spelling)]);
+  }
+  // Creates own members, whatever the paths are called.
+  const data = Object.fromEntries(byPath.length === 1 ? [["capabilities", byPath[0]?.[1] ?? []], ...byPath] : byPath);
+  return { kind: "data", data };
+}

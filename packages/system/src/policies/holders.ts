@@ -1,0 +1,200 @@
+/** Walks everything that holds policies in a namespace: entities, groups, live tokens and login roles. */
+
+import { inNamespace, type Namespace, ownerId } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import type { Group } from "@strongroom/core/identity";
+import { allPolicies, EMPTY_IDENTITY, type Identity } from "@strongroom/core/identity";
+import type { Mount } from "@strongroom/core/mounts";
+import { cleanPolicies, DEFAULT_POLICY, liveTokens, matcher, WRAPPING_POLICY } from "@strongroom/core/token";
+import { canonicalPolicyName, type LoginRole, nextTurn, refused } from "@strongroom/logical";
+import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
+import type { Transaction } from "@strongroom/storage";
+
+export interface Holder {
+  readonly kind: "entity" | "group" | "token" | "role";
+  /** The id of an entity or group, the accessor of a token, the path of a role. */
+  readonly id: string;
+  readonly name: string;
+  /** The sets of policies that its tokens can have. Only a token role has several. */
+  readonly policySets: readonly (readonly string[])[];
+  readonly templates: TemplateContext;
+  /** True if its tokens belong to many entities, so that `templates` lacks values that they have. */
+  readonly isShared: boolean;
+  readonly computesPolicies?: true | undefined;
+  /** Returns where it has a policy from, such as `group admins`; empty if the policy is its own. */
+  sourceOf(policy: string): string;
+}
+
+/** The state that a review reads. */
+export interface Review {
+  readonly services: CoreServices;
+  readonly tx: Transaction;
+  readonly nowMs: number;
+  /** The request's deadline, in monotonic milliseconds. */
+  readonly deadlineMs: number;
+}
+
+const TURN_MS = 5;
+
+export function reviewOf(services: CoreServices, { transaction, nowMs, request }: SystemContext): Review {
+  return { services, tx: transaction, nowMs, deadlineMs: request.deadlineMs };
+}
+
+/** Yields the holders, and lets the worker serve other requests in between. Throws `LogicalError` at the deadline. */
+export async function* holdersOf(review: Review, home: Namespace): AsyncGenerator<Holder> {
+  const { dependencies } = review.services;
+  let turnMs = dependencies.clock.monotonicMs();
+  for (const kind of [entities, groups, tokens, loginRoles, tokenRoles]) {
+    for await (const holder of kind(review, home)) {
+      yield holder;
+      if (dependencies.clock.monotonicMs() - turnMs < TURN_MS) continue;
+      await nextTurn(dependencies);
+      turnMs = dependencies.clock.monotonicMs();
+      if (turnMs > review.deadlineMs) throw refused("the review took longer than max_request_duration");
+    }
+  }
+}
+
+async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder> {
+  const { services, tx } = review;
+  const own = [DEFAULT_POLICY];
+  for (const id of await inNamespace(tx, home, () => services.identities.entities.ids(tx))) {
+    const identity = inNamespace(tx, home, () => services.identities.listed(tx, id));
+    if (identity?.entity === undefined) continue;
+    const { name } = identity.entity;
+    yield { kind: "entity", id, name, ...withIdentity(review, home, own, identity) };
+  }
+}
+
+async function* groups({ services, tx }: Review, home: Namespace): AsyncGenerator<Holder> {
+  const store = services.identities.groups;
+  for (const id of await inNamespace(tx, home, () => store.ids(tx))) {
+    const { direct, inherited } = inNamespace(tx, home, () => store.ofEntity(tx, { groupIds: [id] }));
+    const [group] = direct;
+    if (group === undefined) continue;
+    const all = [group, ...inherited];
+    const names = all.flatMap(({ policies }) => policies).filter((name) => name !== ROOT_POLICY);
+    yield {
+      kind: "group",
+      id,
+      name: group.name,
+      policySets: [assignable(names, true)],
+      templates: { groups: all.map((each) => ({ ...each, metadata: new Map(Object.entries(each.metadata)) })) },
+      isShared: true,
+      sourceOf: (policy) => (group.policies.includes(policy) ? "" : groupWith(inherited, policy)),
+    };
+  }
+}
+
+async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
+  const { services, tx, nowMs } = review;
+  for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
+    if (ownerId(entry) !== home.id || (entry.origin !== "" && !services.mounts.isEnabled(tx, entry.origin))) continue;
+    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
+    if (identity === undefined) continue;
+    yield {
+      kind: "token",
+      id: accessor,
+      name: entry.displayName,
+      ...withIdentity(review, home, entry.policies, identity),
+    };
+  }
+}
+
+async function* loginRoles(review: Review, home: Namespace): AsyncGenerator<Holder> {
+  const { services, tx } = review;
+  const table = services.mounts.all(tx, "read").of(home.id);
+  for (const uuid of table.uuids) {
+    const mount = table.byUuid.get(uuid);
+    if (mount?.backend.loginRoles === undefined) continue;
+    const storage = inNamespace(tx, home, () => services.mounts.storage(tx, mount));
+    for (const role of await mount.backend.loginRoles(storage)) {
+      const identity = inNamespace(tx, home, () => identityOfRole(review, mount, role));
+      const own = assignable(role.policies, !role.noDefaultPolicy);
+      // No login gets a root token, or a token of a disabled entity.
+      if (identity === undefined || own.includes(ROOT_POLICY)) continue;
+      const path = mount.entry.path + role.path;
+      const holder = withIdentity(review, home, own, identity);
+      const { alias, computesPolicies } = role;
+      yield { kind: "role", id: path, name: path, ...holder, isShared: alias === undefined, computesPolicies };
+    }
+  }
+}
+
+/** The creator of a token chooses among the role's policies, and one of them may deny what another grants. */
+async function* tokenRoles({ services, tx }: Review, home: Namespace): AsyncGenerator<Holder> {
+  const store = services.roles;
+  const existing = await inNamespace(tx, home, () => services.policies.list(tx));
+  for (const name of await inNamespace(tx, home, () => store.list(tx))) {
+    const role = inNamespace(tx, home, () => store.get(tx, name));
+    if (role === undefined) continue;
+    const isAllowed = matcher(role.allowedPolicies, role.allowedPoliciesGlob);
+    const isForbidden = matcher([...role.disallowedPolicies, ROOT_POLICY], role.disallowedPoliciesGlob);
+    const allowed = [...new Set([...role.allowedPolicies, ...existing])].filter(
+      (each) => isAllowed(each) && !isForbidden(each),
+    );
+    // Without a list of its own, a role passes on only what the creator has.
+    if (allowed.length === 0) continue;
+    const addDefault = !role.noDefaultPolicy && !isForbidden(DEFAULT_POLICY);
+    const path = `auth/token/roles/${name}`;
+    yield {
+      kind: "role",
+      id: path,
+      name: path,
+      policySets: [allowed, ...allowed.map((each) => [each])].map((names) => assignable(names, addDefault)),
+      templates: NO_IDENTITY,
+      isShared: true,
+      sourceOf: () => "",
+    };
+  }
+}
+
+/** Returns the identity that the role's next login has, as far as it is known; undefined if its entity is disabled. */
+function identityOfRole(
+  { services: { identities }, tx }: Review,
+  { entry }: Mount,
+  { alias }: LoginRole,
+): Identity | undefined {
+  if (alias === undefined) return EMPTY_IDENTITY;
+  const known = identities.entities.byAliasName(tx, {
+    mountAccessor: entry.accessor,
+    name: alias.name,
+    aliasCase: undefined,
+  });
+  if (known !== undefined) return identities.of(tx, known.id);
+  // The first login creates an entity with a random id and name.
+  const aliases = new Map([[entry.accessor, { ...alias, id: "", customMetadata: new Map() }]]);
+  return { ...EMPTY_IDENTITY, templates: { entity: { id: "", name: "", metadata: new Map(), aliases }, groups: [] } };
+}
+
+function withIdentity(
+  { services, tx }: Review,
+  home: Namespace,
+  own: readonly string[],
+  identity: Identity,
+): Pick<Holder, "policySets" | "templates" | "isShared" | "sourceOf"> {
+  const { entity, templates } = identity;
+  return {
+    policySets: [allPolicies(own, identity)],
+    templates,
+    isShared: false,
+    sourceOf(policy) {
+      if (entity === undefined || own.includes(policy)) return "";
+      if (entity.policies.includes(policy)) return `entity ${entity.name}`;
+      const { direct, inherited } = inNamespace(tx, home, () => services.identities.groups.ofEntity(tx, entity));
+      return groupWith([...direct, ...inherited], policy);
+    },
+  };
+}
+
+function groupWith(candidates: readonly Group[], policy: string): string {
+  const group = candidates.find(({ policies }) => policies.includes(policy));
+  return group === undefined ? "" : `group ${group.name}`;
+}
+
+function assignable(names: readonly string[], addDefault: boolean): readonly string[] {
+  return cleanPolicies(
+    names.filter((name) => canonicalPolicyName(name) !== WRAPPING_POLICY),
+    addDefault,
+  );
+}

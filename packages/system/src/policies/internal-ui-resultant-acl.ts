@@ -1,0 +1,73 @@
+/** `sys/internal/ui/resultant-acl`: the token's combined policies, for web consoles. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { JsonValue } from "@strongroom/logical";
+import {
+  type CompiledAcl,
+  capabilitiesOf,
+  LIST_FILTER_KEY,
+  type MergedRule,
+  type ParameterValue,
+  type ParameterValues,
+} from "@strongroom/policy";
+
+export function internalUiResultantAclPath({ policies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "internal/ui/resultant-acl",
+    access: "policy",
+    follows: "token",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show all permissions of the token, by path.",
+        handler: (context) => {
+          const { transaction, token } = context;
+          return { kind: "data", data: resultantAcl(policies.aclOf(transaction, token, "read")) };
+        },
+      },
+    },
+    synopsis: "Show all permissions of the token, by path.",
+    description: "Web consoles use this path. Prefixes are shown without their *, patterns with + as they are.",
+  });
+}
+
+function resultantAcl(acl: CompiledAcl): { readonly [key: string]: JsonValue } {
+  const paths = (exact: boolean): ReadonlyMap<string, JsonValue> => {
+    const rules = acl.rules.filter(({ pattern }) => (pattern.kind === "exact") === exact);
+    const named = rules.map((rule) => [pathOf(rule), ruleBody(rule)] as const);
+    return new Map(named.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  };
+  return { root: acl.root, exact_paths: paths(true), glob_paths: paths(false) };
+}
+
+function pathOf({ pattern }: MergedRule): string {
+  return pattern.kind === "segments" ? pattern.key : pattern.literal;
+}
+
+function ruleBody(rule: MergedRule): JsonValue {
+  const { allowed, denied, required } = rule.parameters;
+  const { minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
+  const capabilities = capabilitiesOf(rule.mask);
+  return {
+    capabilities: capabilities.length === 0 ? ["deny"] : capabilities,
+    ...(min === 0 ? undefined : { min_wrapping_ttl: min }),
+    ...(max === 0 ? undefined : { max_wrapping_ttl: max }),
+    ...(allowed === undefined ? undefined : { allowed_parameters: parametersBody(allowed) }),
+    ...(denied === undefined ? undefined : { denied_parameters: parametersBody(denied) }),
+    ...(rule.listFilter && { [LIST_FILTER_KEY]: rule.listFilter.text }),
+    ...(required.length === 0 ? undefined : { required_parameters: required }),
+  };
+}
+
+function parametersBody(values: ParameterValues): JsonValue {
+  return new Map([...values].map(([name, list]) => [name, list.map(jsonOf)]));
+}
+
+function jsonOf(value: ParameterValue): JsonValue {
+  if (value instanceof Map) return new Map([...value].map(([key, member]) => [key, jsonOf(member as ParameterValue)]));
+  if (Array.isArray(value)) return value.map((item: ParameterValue) => jsonOf(item));
+  return value as string | number | boolean;
+}

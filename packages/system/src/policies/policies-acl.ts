@@ -1,0 +1,54 @@
+/** `sys/policies/acl`, and `sys/policy` for older clients: the names of all policies. */
+
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type LogicalResponse, listResponse } from "@strongroom/logical";
+import { requirePolicyName } from "@strongroom/policy";
+
+export function policiesAclPath({ policies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "policies/acl",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List the names of all policies.",
+        handler: async (context) => listResponse(await policies.list(context.transaction)),
+      },
+    },
+    synopsis: "The names of all policies.",
+    description: "The root policy, which has no text, comes last.",
+  });
+}
+
+export function policyPath({ policies }: CoreServices): SystemPath {
+  const names = async ({ transaction }: SystemContext): Promise<LogicalResponse> => {
+    const keys = await policies.list(transaction);
+    return { kind: "data", data: { keys, policies: keys } };
+  };
+  return defineSystemPath({
+    pattern: "policy",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: {},
+    operations: {
+      read: { summary: "Show the names of all policies.", handler: names },
+      list: { summary: "List the names of all policies.", handler: names },
+    },
+    synopsis: "The names of all policies.",
+    description: "This path serves older clients, and works like sys/policies/acl.",
+  });
+}
+
+/** The full names of the policies at any depth below `folder`. Throws `LogicalError`. */
+export async function policiesBelow(
+  { policies }: CoreServices,
+  { transaction }: SystemContext,
+  folder = "",
+): Promise<readonly string[]> {
+  const prefix = folder === "" ? "" : `${requirePolicyName(folder)}/`;
+  return (await policies.list(transaction)).filter((name) => name.startsWith(prefix));
+}

@@ -1,0 +1,146 @@
+/** `sys/policies/explain`: explains why a request would be allowed or denied, without executing it. */
+
+import { inNamespace } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemPath, takesPolicy } from "@strongroom/core/endpoint";
+import { type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
+import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
+import { present } from "@strongroom/runtime";
+import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+
+export function policiesExplainPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+  const { policies, tokens, namespaces } = services;
+  return defineSystemPath({
+    pattern: "policies/explain",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      path: {
+        type: "string",
+        description: "The path of the request as in the API, such as secret/data/app.",
+        default: "",
+      },
+      operation: {
+        type: "string",
+        description: `The operation to explain: one of ${OPERATIONS.join(", ")}.`,
+        default: "read",
+      },
+      parameters: { type: "object", size: "body", description: "The request's parameters, if rules restrict them." },
+      wrap_ttl: { type: "duration", description: "The requested wrapping TTL." },
+      sudo: {
+        type: "bool",
+        description: "Require the sudo capability too; root-protected paths always do.",
+        default: false,
+      },
+      token: {
+        type: "string",
+        size: "medium",
+        description: "Another token than this request's: needs access to sys/capabilities.",
+        default: "",
+      },
+      accessor: {
+        type: "string",
+        description: "Another token, by its accessor: needs access to sys/capabilities-accessor.",
+        default: "",
+      },
+    },
+    operations: {
+      update: {
+        summary: "Why a request would be allowed or denied.",
+        handler: (context, fields) => {
+          const { transaction, token: own } = context;
+          const acl = policies.aclOf(transaction, own, "read");
+          const [id, accessor] = [fields.get("token"), fields.get("accessor")];
+          let token = own;
+          if (id !== "" || accessor !== "") {
+            requireCapabilities(acl, id === "" ? "sys/capabilities-accessor" : "sys/capabilities");
+            token =
+              id === ""
+                ? tokenOfAccessor(tokens, transaction, accessor, context.nowMs)
+                : tokenOfId(services, transaction, id, context.nowMs);
+          }
+          const parameters = fields.get("parameters");
+          const wrapTtlSeconds = fields.get("wrap_ttl");
+          const path = pathOf(fields.get("path"));
+          const operation = operationOf(fields.get("operation"));
+          const { acl: asker, target, asked } = policyCheckOf(services, systems(), transaction, { token, path });
+          const query: AclQuery = {
+            ...asked,
+            operation,
+            sudo: asked.sudo === true || fields.get("sudo"),
+            ...(parameters?.isObject() === true ? { parameters } : undefined),
+            ...(wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds }),
+          };
+          const home = present(namespaces.tree(transaction, "read").ownerOf(token), "a valid token has a namespace");
+          const names = inNamespace(transaction, home, () => policies.namesOf(transaction, token));
+          const reader = inNamespace(transaction, home, () => policies.aclOf(transaction, own, "read"));
+          const explanation = takesPolicy(target, operation)
+            ? explain(
+                asker,
+                query,
+                names.every((name) => mayRead(reader, name)),
+              )
+            : explainOpen(asker, query);
+          return { kind: "data", data: explanationBody(query, explanation, names) };
+        },
+      },
+    },
+    synopsis: "Why a request would be allowed or denied.",
+    description:
+      "Nothing is executed, and the result does not depend on what exists at the path. The position and text of rules are " +
+      "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
+      "the path, and a rule that would grant the rest.",
+  });
+}
+
+function operationOf(raw: string): Operation {
+  const operation = OPERATIONS.find((candidate) => candidate === raw);
+  if (operation === undefined) {
+    throw new LogicalError("invalid_request", `operation must be one of ${OPERATIONS.join(", ")}`);
+  }
+  return operation;
+}
+
+/**
+ * For another token this reveals what `sys/capabilities` does, so it needs the same permission. Throws `LogicalError`.
+ */
+function requireCapabilities(acl: CompiledAcl, path: string): void {
+  if (acl.check({ path, operation: "update" }).outcome === "allowed") return;
+  throw new LogicalError("permission_denied", `explaining the permissions of another token needs update on ${path}`, {
+    fromState: true,
+  });
+}
+
+function mayRead(acl: CompiledAcl, policy: string): boolean {
+  return ["sys/policies/acl/", "sys/policy/"].some((prefix) => {
+    const spelling = { prefix, respell: lowerCase };
+    return acl.check({ path: prefix + policy, spelling, operation: "read" }).outcome === "allowed";
+  });
+}
+
+function explanationBody(
+  { path, operation }: AclQuery,
+  explanation: Explanation,
+  policies: readonly string[],
+): { readonly [key: string]: JsonValue } {
+  const { outcome, reason, capability, text, granted, rules, overruled, suggestion, hints } = explanation;
+  const place = ({ policy, pattern, at }: Explanation["rules"][number]): { readonly [key: string]: JsonValue } => {
+    return { policy, path: pattern, line: at.line, column: at.column };
+  };
+  return {
+    path,
+    operation,
+    allowed: outcome === "allowed",
+    depends_on_parameters: outcome === "parameters",
+    reason,
+    explanation: text,
+    required_capability: capability ?? "",
+    capabilities: granted,
+    policies,
+    rules: rules.map(place),
+    overruled: overruled.map((rule) => ({ ...place(rule), because: rule.because })),
+    suggestion: suggestion ?? "",
+    hints,
+  };
+}

@@ -1,0 +1,53 @@
+/** `sys/policies/password/:name`: one password policy. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { requirePlainPolicyName } from "@strongroom/policy";
+import { policyTextOf } from "./policy-body.ts";
+
+export function policiesPasswordNamePath({ passwordPolicies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "policies/password/:name",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    caseless: true,
+    keepsSpelling: true,
+    fields: {
+      name: { type: "string", description: "The policy's name; case-insensitive." },
+      policy: {
+        type: "string",
+        size: "large",
+        description: "The policy's text in HCL or JSON, plain or in base64.",
+        default: "",
+      },
+    },
+    operations: {
+      read: {
+        summary: "Show a password policy's text.",
+        handler: (context, fields) => {
+          const name = requirePlainPolicyName(fields.get("name") ?? "");
+          const policy = passwordPolicies.get(context.transaction, name);
+          return policy === undefined ? { kind: "not-found" } : { kind: "data", data: { policy } };
+        },
+      },
+      update: {
+        summary: "Write a password policy.",
+        handler: (context, fields) => {
+          const name = requirePlainPolicyName(fields.get("name") ?? "");
+          passwordPolicies.put(context.transaction, name, policyTextOf(fields.get("policy")));
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Delete a password policy.",
+        handler: (context, fields) => {
+          passwordPolicies.delete(context.transaction, requirePlainPolicyName(fields.get("name") ?? ""));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Read, write and delete password policies.",
+    description: "A policy that no password can satisfy is rejected.",
+  });
+}

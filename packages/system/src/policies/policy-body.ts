@@ -1,0 +1,138 @@
+/** Shared by the endpoints about policies: texts, paths, and the token in question. */
+
+import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "@strongroom/core/common";
+import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
+import { aclPathOf, type Target, targetOf } from "@strongroom/core/endpoint";
+import type { Mount } from "@strongroom/core/mounts";
+import type { TokenEntry, TokenServices } from "@strongroom/core/token";
+import { type Fields, LogicalError, type LogicalStorage, refused, spellingBelow } from "@strongroom/logical";
+import type { CompiledAcl } from "@strongroom/policy";
+import { utf8 } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { namespaceOfNamed } from "../token/named-token.ts";
+
+/**
+ * The text in `policy`, plain or in base64. As in Vault, a text that decodes is decoded; no real policy does by
+ * accident. Throws `LogicalError`.
+ */
+export function policyTextOf(raw: string): string {
+  if (raw === "") throw new LogicalError("invalid_request", "'policy' parameter not supplied or empty");
+  const compact = raw.replaceAll(/[\r\n]/g, "");
+  if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]+={0,2}$/.test(compact)) return raw;
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(compact, "base64"));
+  } catch {
+    throw new LogicalError("invalid_request", "the policy is base64, but does not contain UTF-8 text");
+  }
+}
+
+/** The paths in question. */
+export const PATHS_FIELDS: {
+  readonly paths: { readonly type: "comma-string-slice"; readonly size: "medium"; readonly description: string };
+  readonly path: { readonly type: "comma-string-slice"; readonly size: "medium"; readonly description: string };
+} = {
+  paths: { type: "comma-string-slice", size: "medium", description: "Paths, as in policies." },
+  path: { type: "comma-string-slice", size: "medium", description: "Older name of paths." },
+};
+
+const MAX_PATHS = 1_000;
+const MAX_PATH_LENGTH = 4_096;
+
+/** Returns the paths that a request asks about. Throws `LogicalError` if there are none or they exceed the limits. */
+export function pathsOf(fields: Fields<typeof PATHS_FIELDS>): readonly string[] {
+  const given = fields.get("paths") ?? [];
+  const paths = given.length > 0 ? given : (fields.get("path") ?? []);
+  if (paths.length === 0) throw new LogicalError("invalid_request", "paths must be supplied");
+  if (paths.length > MAX_PATHS || paths.some((path) => path.length > MAX_PATH_LENGTH)) {
+    throw new LogicalError(
+      "invalid_request",
+      `a request can have at most ${MAX_PATHS} paths of ${MAX_PATH_LENGTH} characters`,
+    );
+  }
+  return paths;
+}
+
+/**
+ * Looks up a token. Throws `LogicalError` for an invalid token, and `PermissionDeniedError` for one of another tenant.
+ */
+export function tokenOfId(services: CoreServices, tx: Transaction, id: string, nowMs: number): TokenEntry {
+  const { tokens } = services;
+  const entry = tokens.authenticator.find(tx, tokens.authenticator.present(utf8(id)), "read", nowMs);
+  if (entry === undefined) throw refused("invalid token");
+  namespaceOfNamed(services, tx, entry);
+  return entry;
+}
+
+/** Looks up the token of an accessor. Throws `LogicalError` for an unknown accessor, or that of an invalid token. */
+export function tokenOfAccessor(tokens: TokenServices, tx: Transaction, accessor: string, nowMs: number): TokenEntry {
+  if (accessor === "") throw new LogicalError("invalid_request", "accessor must be supplied");
+  const hash = tokens.store.byAccessor(tx, accessor, "read");
+  const entry = hash === undefined ? undefined : tokens.store.live(tx, hash, "read", nowMs);
+  if (entry === undefined) throw refused("invalid accessor");
+  return entry;
+}
+
+/** The policy check that a request would get. */
+interface PolicyCheck {
+  readonly acl: CompiledAcl;
+  readonly target: Target | undefined;
+  /** As the token's policies name the path: from the token's own namespace. */
+  readonly asked: ReturnType<typeof aclPathOf>;
+}
+
+/** `path` may lead into a namespace below the transaction's. */
+export function policyCheckOf(
+  services: CoreServices,
+  systems: readonly SystemBackend[],
+  tx: Transaction,
+  { token, path }: { readonly token: TokenEntry; readonly path: string },
+): PolicyCheck {
+  const { namespace, target, askedFrom } = locatePath(services, systems, tx, path);
+  const home = enclosingOwner(namespace, token) ?? namespace;
+  return {
+    acl: inNamespace(tx, home, () => services.policies.aclOf(tx, token, "read")),
+    target,
+    asked: askedFrom(home),
+  };
+}
+
+interface LocatedPath extends Pick<PolicyCheck, "target"> {
+  readonly namespace: Namespace;
+  /** Returns the path as the policies of `home` name it, which encloses its namespace. */
+  readonly askedFrom: (home: Namespace) => PolicyCheck["asked"];
+}
+
+/** Resolves a path as a request's. It may lead into a namespace below the transaction's. */
+export function locatePath(
+  { namespaces, mounts }: CoreServices,
+  systems: readonly SystemBackend[],
+  tx: Transaction,
+  path: string,
+): LocatedPath {
+  const { namespace, path: below } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), path);
+  const target = targetOf(systems, mounts.all(tx, "read").of(namespace.id), below);
+  const storageOf = (mount: Mount): LogicalStorage => inNamespace(tx, namespace, () => mounts.storage(tx, mount));
+  const { canonicalPath = below, spelling, sudo = false } = aclPathOf(target, below, storageOf);
+  return {
+    namespace,
+    target,
+    askedFrom: (home) => {
+      const prefix = namespace.path.slice(home.path.length);
+      return {
+        path: prefix + below,
+        canonicalPath: prefix + canonicalPath,
+        spelling: spelling && spellingBelow(prefix, spelling),
+        sudo,
+      };
+    },
+  };
+}
+
+/** Returns the path of a request in question. Throws `LogicalError` if it is empty or too long. */
+export function pathOf(raw: string): string {
+  const path = raw.replace(/^\/+/, "");
+  if (path === "" || path.length > MAX_PATH_LENGTH) {
+    throw new LogicalError("invalid_request", `a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
+  }
+  return path;
+}

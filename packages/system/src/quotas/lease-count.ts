@@ -1,0 +1,94 @@
+/** `sys/quotas/lease-count`: limits for the number of leases, those of tokens included. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { addLeaseTask } from "@strongroom/core/lease";
+import type { QuotaScope } from "@strongroom/core/quotas";
+import { createLeaseCount, deleteLeaseCount, leaseCount } from "@strongroom/core/quotas";
+import { listResponse, refused } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+
+export function leaseQuotasPath({ leaseQuotas }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "quotas/lease-count",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List the names of all lease-count quotas.",
+        handler: ({ transaction }) => listResponse(Object.keys(leaseQuotas.all(transaction)).sort()),
+      },
+    },
+    synopsis: "The names of all lease-count quotas.",
+    description: "A lease counts against the most specific one.",
+  });
+}
+
+export function leaseQuotaPath(services: CoreServices): SystemPath {
+  const { leaseQuotas } = services;
+  const { barrier, entropy } = services.dependencies;
+  const recount = (tx: Transaction, { path }: QuotaScope): void => {
+    addLeaseTask(tx, barrier, { type: "recount", path }, entropy);
+  };
+  return defineSystemPath({
+    pattern: "quotas/lease-count/:name",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: { ...SCOPE_FIELDS, max_leases: { type: "int", description: "The highest number of leases." } },
+    operations: {
+      read: {
+        summary: "Show a lease-count quota, with the current number of its leases.",
+        handler: ({ transaction }, fields) => {
+          const name = fields.get("name");
+          const quota = quotaNamed(leaseQuotas.all(transaction), name);
+          if (quota === undefined) return { kind: "not-found" };
+          const { id, inheritable, maxLeases, path, role } = quota;
+          const counter = leaseCount(transaction, id);
+          return {
+            kind: "data",
+            data: { counter, inheritable, max_leases: maxLeases, name, path, role, type: "lease-count" },
+          };
+        },
+      },
+      update: {
+        summary: "Create or change a lease-count quota.",
+        handler: async ({ transaction }, fields) => {
+          const name = fields.get("name");
+          const quotas = leaseQuotas.all(transaction);
+          const before = quotaNamed(quotas, name);
+          const scope = await scopeIn(services, transaction, fields, quotas);
+          const maxLeases = fields.get("max_leases") ?? before?.maxLeases ?? 0;
+          if (maxLeases < 1) throw refused("'max_leases' is invalid");
+          const id = before?.id ?? toHex(entropy.bytes(8));
+          leaseQuotas.save(transaction, { ...quotas, [name]: { ...scope, id, maxLeases } });
+          if (before === undefined) createLeaseCount(transaction, id);
+          else if (before.path !== scope.path) recount(transaction, before);
+          recount(transaction, scope);
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Delete a lease-count quota.",
+        handler: ({ transaction }, fields) => {
+          const quotas = leaseQuotas.all(transaction);
+          const quota = quotaNamed(quotas, fields.get("name"));
+          if (quota === undefined) return { kind: "empty" };
+          leaseQuotas.save(
+            transaction,
+            Object.fromEntries(Object.entries(quotas).filter(([, each]) => each !== quota)),
+          );
+          deleteLeaseCount(transaction, quota.id);
+          recount(transaction, quota);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Limit the number of leases and service tokens.",
+    description: "A request for one more gets the status 429. The leader counts existing leases in the background.",
+  });
+}

@@ -1,0 +1,67 @@
+/** Shared by both types of quota: the fields that say which requests a quota covers. */
+
+import { ROOT_NAMESPACE } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { findMount } from "@strongroom/core/mounts";
+import { QUOTAS } from "@strongroom/core/node";
+import type { QuotaScope } from "@strongroom/core/quotas";
+import { type Fields, refused } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+
+export const SCOPE_FIELDS = {
+  name: { type: "string", description: "The quota's name.", default: "" },
+  path: {
+    type: "string",
+    description: "A namespace, a mount, or a path with an optional * at its end (default: all).",
+  },
+  role: { type: "string", description: "Limit only logins with this role of the auth method at path." },
+  inheritable: { type: "bool", description: "Cover the namespace's descendants too (default: only without a path)." },
+  type: { type: "string", description: "This parameter is ignored." },
+} as const;
+
+/** The scope of the quota that a request writes. `quotas`: those of its type, by name. Throws `LogicalError`. */
+export async function scopeIn(
+  services: CoreServices,
+  tx: Transaction,
+  fields: Fields<typeof SCOPE_FIELDS>,
+  quotas: Readonly<Record<string, QuotaScope>>,
+): Promise<QuotaScope> {
+  const { clusterVersion = 1 } = await services.dependencies.cluster.status();
+  if (clusterVersion < QUOTAS) {
+    throw refused("a member of the cluster runs an older version without quotas: upgrade all members first");
+  }
+  const before = quotaNamed(quotas, fields.get("name"));
+  const role = fields.get("role") ?? before?.role ?? "";
+  const { path, kind } = placeOf(services, tx, { path: fields.get("path") ?? before?.path ?? "", role });
+  const same = Object.entries(quotas).find(([, each]) => each !== before && each.path === path && each.role === role);
+  if (same !== undefined) {
+    throw refused(`quota rule with similar properties exists under the name ${JSON.stringify(same[0])}`);
+  }
+  return { path, kind, role, inheritable: fields.get("inheritable") ?? before?.inheritable ?? kind === "global" };
+}
+
+export function quotaNamed<Q>(quotas: Readonly<Record<string, Q>>, name: string): Q | undefined {
+  return Object.hasOwn(quotas, name) ? quotas[name] : undefined;
+}
+
+/** Throws `LogicalError` if no namespace or mount has the path, or if the mount's logins have no roles. */
+function placeOf(
+  { namespaces, mounts }: CoreServices,
+  tx: Transaction,
+  given: Pick<QuotaScope, "path" | "role">,
+): Pick<QuotaScope, "path" | "kind"> {
+  const full = given.path.replace(/^\/+/, "");
+  const folder = full === "" || full.endsWith("/") ? full : `${full}/`;
+  const { namespace, path } = namespaces.tree(tx, "write").resolve(ROOT_NAMESPACE, folder);
+  if (path === "") {
+    if (given.role !== "") throw refused("a quota for a role needs the path of its auth method");
+    return { path: folder, kind: folder === "" ? "global" : "namespace" };
+  }
+  const mount = findMount(mounts.all(tx, "write").of(namespace.id), path);
+  const at = mount?.entry.path ?? ["sys/", "auth/token/", "identity/"].find((each) => path.startsWith(each));
+  if (at === undefined) throw refused(`invalid mount path ${JSON.stringify(full)}`);
+  if (given.role !== "" && (path !== at || mount?.backend.roleOfLogin === undefined)) {
+    throw refused(`Mount path ${JSON.stringify(at)} does not support use with role-based quotas`);
+  }
+  return path === at ? { path: folder, kind: "mount" } : { path: full, kind: "path" };
+}

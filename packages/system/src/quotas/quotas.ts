@@ -1,0 +1,149 @@
+/** `sys/quotas/config` and `sys/quotas/rate-limit`: limits for the requests of each client address. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { RateLimit } from "@strongroom/core/quotas";
+import { type JsonNode, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+
+export function quotasConfigPath({ quotas }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "quotas/config",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      rate_limit_exempt_paths: {
+        type: "comma-string-slice",
+        description: "Paths without limits; a * at the end stands for the rest.",
+      },
+      enable_rate_limit_audit_logging: { type: "bool", description: "Record refused requests in the audit trail." },
+      enable_rate_limit_response_headers: { type: "bool", description: "Add X-Ratelimit-… headers to responses." },
+    },
+    operations: {
+      read: {
+        summary: "Settings that apply to all limits.",
+        handler: ({ transaction }) => {
+          const { auditRefusals, responseHeaders, exemptPaths } = quotas.settings(transaction);
+          return {
+            kind: "data",
+            data: {
+              enable_rate_limit_audit_logging: auditRefusals,
+              enable_rate_limit_response_headers: responseHeaders,
+              rate_limit_exempt_paths: exemptPaths,
+            },
+          };
+        },
+      },
+      update: {
+        summary: "Change the settings that apply to all limits.",
+        handler: ({ transaction }, fields) => {
+          const before = quotas.settings(transaction);
+          quotas.save(transaction, {
+            ...before,
+            exemptPaths: fields.get("rate_limit_exempt_paths") ?? before.exemptPaths,
+            auditRefusals: fields.get("enable_rate_limit_audit_logging") ?? before.auditRefusals,
+            responseHeaders: fields.get("enable_rate_limit_response_headers") ?? before.responseHeaders,
+          });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Settings that apply to all limits.",
+    description: "Endpoints that need no token and work on a sealed node, such as sys/health, are never limited.",
+  });
+}
+
+export function rateLimitsPath({ quotas }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "quotas/rate-limit",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List the names of all rate limits.",
+        handler: ({ transaction }) => listResponse(Object.keys(quotas.settings(transaction).rateLimits).sort()),
+      },
+    },
+    synopsis: "The names of all rate limits.",
+    description: "Of several limits the most specific one applies to a request.",
+  });
+}
+
+export function rateLimitPath(services: CoreServices): SystemPath {
+  const { quotas } = services;
+  return defineSystemPath({
+    pattern: "quotas/rate-limit/:name",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      ...SCOPE_FIELDS,
+      rate: { type: "json", description: "Requests of a client address in an interval." },
+      interval: { type: "duration", description: "The interval (default: 1s)." },
+      block_interval: { type: "duration", description: "Refuse a client for this time after it exceeded the rate." },
+    },
+    operations: {
+      read: {
+        summary: "Show a rate limit.",
+        handler: ({ transaction }, fields) => {
+          const name = fields.get("name");
+          const limit = quotaNamed(quotas.settings(transaction).rateLimits, name);
+          if (limit === undefined) return { kind: "not-found" };
+          return {
+            kind: "data",
+            data: {
+              block_interval: limit.blockSeconds,
+              inheritable: limit.inheritable,
+              interval: limit.intervalSeconds,
+              name,
+              path: limit.path,
+              rate: limit.rate,
+              role: limit.role,
+              type: "rate-limit",
+            },
+          };
+        },
+      },
+      update: {
+        summary: "Create or change a rate limit.",
+        handler: async ({ transaction }, fields): Promise<LogicalResponse> => {
+          const name = fields.get("name");
+          const settings = quotas.settings(transaction);
+          const before = quotaNamed(settings.rateLimits, name);
+          const limit: RateLimit = {
+            ...(await scopeIn(services, transaction, fields, settings.rateLimits)),
+            rate: rateOf(fields.get("rate")) ?? before?.rate ?? 0,
+            intervalSeconds: fields.get("interval") || (before?.intervalSeconds ?? 1),
+            blockSeconds: fields.get("block_interval") ?? before?.blockSeconds ?? 0,
+          };
+          if (!(limit.rate > 0)) throw refused("'rate' is invalid");
+          quotas.save(transaction, { ...settings, rateLimits: { ...settings.rateLimits, [name]: limit } });
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Delete a rate limit.",
+        handler: ({ transaction }, fields) => {
+          const settings = quotas.settings(transaction);
+          const { [fields.get("name")]: _deleted, ...rateLimits } = settings.rateLimits;
+          quotas.save(transaction, { ...settings, rateLimits });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Limit the requests of each client address.",
+    description:
+      "Of several limits the most specific one applies: for a role, a path, a mount, a namespace. Refused requests get the " +
+      "status 429 and the header Retry-After.",
+  });
+}
+
+function rateOf(given: JsonNode | undefined): number | undefined {
+  if (given === undefined || given.isNull()) return undefined;
+  const rate = Number(given.asNumberText() ?? given.asString()?.trim() ?? "");
+  if (rate > 0 && Number.isFinite(rate)) return rate;
+  throw refused("'rate' is invalid");
+}

@@ -1,0 +1,25 @@
+/** `sys/storage/raft/digest`: a digest of this node's whole state, to compare with other nodes'. */
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+
+export function raftDigestPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/digest",
+    access: "policy",
+    run: "effect",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show the digest of this node's state.",
+        handler: async () => {
+          const { index, sha256 } = await dependencies.cluster.digest();
+          return { kind: "data", data: { index, sha256 } };
+        },
+      },
+    },
+    synopsis: "The digest of this node's state.",
+    description:
+      "index is the last applied log entry. If two nodes return different digests for the same index, one of them is damaged.",
+  });
+}

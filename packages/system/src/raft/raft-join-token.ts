@@ -1,0 +1,49 @@
+/** `sys/storage/raft/join-token`: creates a token that lets one node join. */
+
+import { textJson } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError } from "@strongroom/logical";
+
+const DEFAULT_TTL_SECONDS = 600;
+const MAX_TTL_SECONDS = 86_400;
+
+export function raftJoinTokenPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/join-token",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {
+      ttl: { type: "duration", description: "Lifetime; at most one day.", default: DEFAULT_TTL_SECONDS },
+      name: { type: "string", description: "Restricts the token to this node name." },
+      cidr: { type: "string", description: "Restricts the token to this network." },
+      open: { type: "bool", description: "Unseal the node when it joins.", default: false },
+    },
+    operations: {
+      update: {
+        summary: "Create a join token.",
+        handler: async (context, fields) => {
+          const ttlSeconds = fields.get("ttl");
+          if (ttlSeconds < 1 || ttlSeconds > MAX_TTL_SECONDS) {
+            throw new LogicalError("invalid_field", `ttl must be between 1 s and ${MAX_TTL_SECONDS} s`);
+          }
+          const nodeName = fields.get("name");
+          const cidr = fields.get("cidr");
+          const { token, expiresAtMs } = await dependencies.cluster.createJoinToken({
+            ttlSeconds,
+            ...(nodeName === undefined ? {} : { nodeName }),
+            ...(cidr === undefined ? {} : { cidr }),
+            open: fields.get("open"),
+            deadlineMs: context.request.deadlineMs,
+          });
+          const data = { token: textJson(token.expose()), expiration: new Date(expiresAtMs).toISOString() };
+          token.wipe();
+          return { kind: "data", data };
+        },
+      },
+    },
+    synopsis: "Create a join token.",
+    description: "Valid for one node. Only its HMAC is stored.",
+  });
+}

@@ -1,0 +1,34 @@
+/**
+ * `sys/storage/raft/join`: Vault's way to join, with the leader's address. Here a node joins at its start, by token.
+ */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError } from "@strongroom/logical";
+
+export function raftJoinPath(_services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/join",
+    access: "open",
+    run: "effect",
+    reply: "plain",
+    body: "ignored",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Rejected: nodes join with a token.",
+        handler: () => {
+          throw new LogicalError(
+            "invalid_request",
+            "nodes join with a token: create one with `strongroom operator raft join-token` on the cluster and start this node with " +
+              "it (-join=TOKEN or STRONGROOM_JOIN_TOKEN) and an empty data directory; add -non-voter for a node that never votes",
+          );
+        },
+      },
+    },
+    synopsis: "Rejected: nodes join with a token.",
+    description:
+      "The token contains the cluster's addresses and the fingerprint of its CA. Pass it to the server at its start, with -join or " +
+      "STRONGROOM_JOIN_TOKEN.",
+  });
+}

@@ -1,0 +1,80 @@
+/** `sys/storage/raft/promote`, `demote` and `transfer-leader`: change who votes and who leads. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+
+const FIELDS = {
+  server_id: { type: "string", description: "The node's name or ID.", default: "" },
+} as const satisfies FieldSchemas;
+
+export function raftPromotePath({ dependencies: { cluster } }: CoreServices): SystemPath {
+  return memberPath({
+    pattern: "storage/raft/promote",
+    summary: "Make a learner a voter.",
+    description:
+      "Rejected until it has caught up. The cluster promotes learners automatically, unless they were demoted.",
+    change: (serverId, deadlineMs) => cluster.promote(serverId, deadlineMs),
+  });
+}
+
+export function raftDemotePath({ dependencies: { cluster } }: CoreServices): SystemPath {
+  return memberPath({
+    pattern: "storage/raft/demote",
+    summary: "Make a voter a learner.",
+    description:
+      "It keeps replicating and serving requests, but does not vote until it is promoted. Rejected if the cluster would lose its quorum.",
+    change: (serverId, deadlineMs) => cluster.demote(serverId, deadlineMs),
+  });
+}
+
+export function raftTransferLeaderPath({ dependencies: { cluster } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/transfer-leader",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: "Transfer leadership.",
+        handler: async (_context, fields) => {
+          const serverId = fields.get("server_id");
+          await cluster.transferLeadership(serverId === "" ? undefined : serverId);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Transfer leadership.",
+    description: "The given node becomes the leader, or else the most advanced voter. Any node accepts the request.",
+  });
+}
+
+function memberPath(parts: {
+  readonly pattern: string;
+  readonly summary: string;
+  readonly description: string;
+  readonly change: (serverId: string, deadlineMs: number) => Promise<void>;
+}): SystemPath {
+  const { pattern, summary, description, change } = parts;
+  return defineSystemPath({
+    pattern,
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary,
+        handler: async (context, fields) => {
+          const serverId = fields.get("server_id");
+          if (serverId === "") throw new LogicalError("invalid_request", "no server id provided");
+          await change(serverId, context.request.deadlineMs);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: summary,
+    description,
+  });
+}

@@ -1,0 +1,30 @@
+/** `sys/storage/raft/remove-peer`: removes a node from the cluster permanently. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError } from "@strongroom/logical";
+
+export function raftRemovePeerPath({ dependencies }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/remove-peer",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: { server_id: { type: "string", description: "The node's name or ID." } },
+    operations: {
+      update: {
+        summary: "Remove a node.",
+        handler: async (context, fields) => {
+          const serverId = fields.get("server_id");
+          if (serverId === undefined || serverId === "") {
+            throw new LogicalError("invalid_request", "no server id provided");
+          }
+          await dependencies.cluster.removePeer(serverId, context.request.deadlineMs);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Remove a node.",
+    description: "Its ID is never reused; to return, the node must join with an empty data directory.",
+  });
+}

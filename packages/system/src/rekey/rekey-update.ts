@@ -1,0 +1,40 @@
+/** `sys/rekey/update` and its other names: accepts a current share that approves the rekey. */
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { approvedBody, giveRekeyShare, newKeys, rekeyStatusBody } from "./rekey-body.ts";
+import { REKEY_FAMILIES } from "./rekey-family.ts";
+
+export function rekeyUpdatePaths({ dependencies }: CoreServices): readonly SystemPath[] {
+  const { seal, logger } = dependencies;
+  return REKEY_FAMILIES.map((family) =>
+    defineSystemPath({
+      pattern: `${family.prefix}/update`,
+      access: "open",
+      run: "effect",
+      reply: family.reply,
+      fields: {
+        key: { type: "json", description: "One current share, in hexadecimal or base64." },
+        nonce: { type: "string", description: "The nonce of the current rekey." },
+      },
+      operations: {
+        update: {
+          summary: "Approve the rekey with a share.",
+          handler: async (_context, fields) => {
+            const given = { key: fields.get("key"), nonce: fields.get("nonce") };
+            const progress = await giveRekeyShare(seal, "approve", given);
+            const { status, outcome } = progress;
+            if (outcome === "collecting") return { kind: "data", data: rekeyStatusBody(status) };
+            if (outcome === "unknown") logger.error("a rekey was submitted, but its outcome is unknown");
+            const data = { ...approvedBody(status, newKeys(progress)), complete: outcome !== "unknown" };
+            return { kind: "data", data };
+          },
+        },
+      },
+      synopsis: "Approve a rekey with a share.",
+      description:
+        "The response to the last required share contains the new shares, which are valid from then on. If the rekey requires " +
+        'verification, the current shares stay valid until the new ones are verified. "complete": false with new shares means ' +
+        "that the outcome is unknown: keep both sets.",
+    }),
+  );
+}

@@ -1,0 +1,60 @@
+/** `sys/rekey/verify` and its other names: custodians submit their new shares, which proves that they received them. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError } from "@strongroom/logical";
+import { toUuid } from "@strongroom/runtime";
+import type { RekeyStatus } from "@strongroom/seal";
+import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
+import { REKEY_FAMILIES } from "./rekey-family.ts";
+
+export function rekeyVerifyPaths({ dependencies }: CoreServices): readonly SystemPath[] {
+  const { seal } = dependencies;
+  const { operations } = seal;
+  return REKEY_FAMILIES.map(({ prefix, reply, listenerMayOpen }) =>
+    defineSystemPath({
+      pattern: `${prefix}/verify`,
+      access: "sudo",
+      open: ["read", "update"],
+      ceremony: { kind: "rekey", listenerMayOpen },
+      run: "effect",
+      reply,
+      fields: {
+        key: { type: "json", description: "One new share, in hexadecimal or base64." },
+        nonce: { type: "string", description: "The verification nonce." },
+      },
+      operations: {
+        read: {
+          summary: "Show the progress of the verification.",
+          handler: async () => ({ kind: "data", data: verificationBody(current(await operations.rekeyStatus())) }),
+        },
+        update: {
+          summary: "Submit a new share.",
+          handler: async (_context, fields) => {
+            const given = { key: fields.get("key"), nonce: fields.get("nonce") };
+            const { status, outcome } = await giveRekeyShare(seal, "verify", given);
+            if (outcome === "collecting") return { kind: "data", data: verificationBody(status) };
+            const data = { nonce: toUuid(status.verificationNonce), complete: outcome === "committed" };
+            return { kind: "data", data };
+          },
+        },
+        delete: {
+          summary: "Restart the verification with a new nonce; the rekey continues.",
+          handler: async () => ({
+            kind: "data",
+            data: verificationBody(current(await operations.restartRekeyVerification())),
+          }),
+        },
+      },
+      synopsis: "Verify a rekey with new shares.",
+      description:
+        "Once a threshold of the new shares was submitted, they are valid and the old ones are void. Restarting the " +
+        "verification needs a token with sudo.",
+    }),
+  );
+}
+
+function current(status: RekeyStatus): RekeyStatus {
+  if (status.nonce.length === 0) throw new LogicalError("invalid_request", "no rekey configuration found");
+  return status;
+}

@@ -1,0 +1,26 @@
+/** PGP keys in requests, and what was encrypted to them in responses. */
+
+import { base64Json, hexJson } from "@strongroom/core/common";
+import { type JsonNode, type JsonValue, LogicalError } from "@strongroom/logical";
+import { type PgpKey, parsePgpKey } from "@strongroom/seal";
+
+/** The keys of a list that names one for each of `shares` shares, or none. Throws `InvalidPgpKeyError`. */
+export async function pgpKeysOf(node: JsonNode | undefined, shares: number): Promise<readonly PgpKey[]> {
+  if (node === undefined || node.isNull()) return [];
+  const texts = node.kind === "array" ? node.elements().map((element) => element.asString()) : [undefined];
+  if (texts.length === 0) return [];
+  if (texts.length !== shares) {
+    throw new LogicalError("invalid_request", `pgp_keys must name one key for each of the ${shares} shares`);
+  }
+  const keys: PgpKey[] = [];
+  for (const text of texts) {
+    if (text === undefined) throw new LogicalError("invalid_request", "pgp_keys must be a list of texts in base64");
+    keys.push(await parsePgpKey(text));
+  }
+  return keys;
+}
+
+/** The members `keys` and `keys_base64` of a response. */
+export function keyMembers(keys: readonly Uint8Array[]): { readonly keys: JsonValue; readonly keys_base64: JsonValue } {
+  return { keys: keys.map(hexJson), keys_base64: keys.map(base64Json) };
+}

@@ -1,0 +1,117 @@
+/** `sys/rotate`, `sys/rotate/keyring`, their settings and `sys/key-status`: the key that encrypts new rows. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  keyUse,
+  MAX_OPERATIONS,
+  MIN_OPERATIONS,
+  readRotationSettings,
+  rotateKeyring,
+  writeRotationSettings,
+} from "@strongroom/core/node";
+import { formatTimestamp, LogicalError } from "@strongroom/logical";
+
+const DAY_SECONDS = 86_400;
+
+/** Vault's names, and those that OpenBao's clients use. */
+const ROTATE_PATTERNS = ["rotate", "rotate/keyring"];
+const CONFIG_PATTERNS = ["rotate/config", "rotate/keyring/config"];
+
+export function rotatePaths({ dependencies: { barrier } }: CoreServices): readonly SystemPath[] {
+  return ROTATE_PATTERNS.map((pattern) =>
+    defineSystemPath({
+      pattern,
+      access: "sudo",
+      run: "transaction",
+      reply: "envelope",
+      fields: {},
+      operations: {
+        update: {
+          summary: "Encrypt new rows with a new key.",
+          handler: ({ transaction, nowMs }) => {
+            rotateKeyring(transaction, barrier, nowMs);
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Rotate the keyring.",
+      description:
+        "Adds a data key and a key that authenticates commands. Older rows keep their keys until they are written " +
+        "again; names and tokens are hashed as before. sys/rekey replaces the key shares and the root key.",
+    }),
+  );
+}
+
+export function rotateConfigPaths({ dependencies: { barrier } }: CoreServices): readonly SystemPath[] {
+  return CONFIG_PATTERNS.map((pattern) =>
+    defineSystemPath({
+      pattern,
+      access: "sudo",
+      run: "transaction",
+      reply: "envelope",
+      fields: {
+        enabled: { type: "bool", description: "Rotate the key automatically." },
+        max_operations: {
+          type: "int",
+          description: `Number of operations after which the key is rotated, ${MIN_OPERATIONS} to ${MAX_OPERATIONS}.`,
+        },
+        interval: { type: "duration", description: "Age at which the key is rotated, at least 24h; 0 for any age." },
+      },
+      operations: {
+        read: {
+          summary: "Show when the key is rotated automatically.",
+          handler: ({ transaction }) => {
+            const { enabled, maxOperations, intervalMs } = readRotationSettings(transaction, barrier);
+            const data = { enabled, interval: intervalMs / 1000, max_operations: maxOperations };
+            return { kind: "data", data };
+          },
+        },
+        update: {
+          summary: "Set when the key is rotated automatically.",
+          handler: ({ transaction }, fields) => {
+            const before = readRotationSettings(transaction, barrier);
+            const maxOperations = fields.get("max_operations") ?? before.maxOperations;
+            if (maxOperations < MIN_OPERATIONS || maxOperations > MAX_OPERATIONS) {
+              throw new LogicalError(
+                "invalid_request",
+                `max_operations must be between ${MIN_OPERATIONS} and ${MAX_OPERATIONS}`,
+              );
+            }
+            const interval = fields.get("interval") ?? before.intervalMs / 1000;
+            const intervalMs = interval === 0 ? 0 : Math.max(interval, DAY_SECONDS) * 1000;
+            const enabled = fields.get("enabled") ?? before.enabled;
+            writeRotationSettings(transaction, barrier, { enabled, maxOperations, intervalMs });
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "The automatic rotation of the keyring.",
+      description: "The leader checks the age and the use of the key every five minutes.",
+    }),
+  );
+}
+
+export function keyStatusPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "key-status",
+    access: "policy",
+    run: "transaction",
+    reply: "top-level",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show the key that encrypts new rows.",
+        handler: ({ transaction }) => {
+          const { term, installedMs, operations } = keyUse(transaction, barrier);
+          return {
+            kind: "data",
+            data: { encryptions: operations, install_time: formatTimestamp(installedMs), term },
+          };
+        },
+      },
+    },
+    synopsis: "The newest key of the keyring.",
+    description: "The response has the key's term, its creation time, and how many commands were committed since.",
+  });
+}

@@ -1,0 +1,45 @@
+/** The response body of `sys/seal-status` and `sys/unseal`, in Vault's order of keys. */
+
+import type { SealGate, SealStatus } from "@strongroom/core/node";
+import type { JsonMembers } from "@strongroom/core/request";
+import type { CeremonyView } from "@strongroom/seal";
+import { API_VERSION } from "../api-version.ts";
+
+export function sealStatusBody(
+  status: SealStatus,
+  program: { readonly version: string; readonly buildDate: string; readonly commit?: string },
+): JsonMembers {
+  const identity =
+    status.sealed || status.clusterId === undefined
+      ? {}
+      : { cluster_name: status.clusterName ?? "", cluster_id: status.clusterId };
+  return {
+    type: status.type,
+    initialized: status.initialized,
+    sealed: status.sealed,
+    t: status.t,
+    n: status.n,
+    progress: status.progress,
+    nonce: status.nonce,
+    version: API_VERSION,
+    strongroom_version: program.version,
+    ...(program.commit === undefined ? {} : { strongroom_commit: program.commit }),
+    build_date: program.buildDate,
+    migration: status.migration ?? false,
+    ...identity,
+    recovery_seal: status.recoverySeal,
+    ...(status.recoverySeal ? { recovery_seal_type: "shamir" } : {}),
+    storage_type: "raft",
+    ...(status.migrationProblem ? { migration_problem: status.migrationProblem } : {}),
+    ...(status.problem === undefined ? {} : { unseal_problem: status.problem }),
+  };
+}
+
+/** The unseal in progress. Undefined if no share was given, or if the leader does not tell: older versions do not. */
+export async function runningUnseal(
+  { operations }: SealGate,
+  { progress }: SealStatus,
+): Promise<CeremonyView | undefined> {
+  if (progress === 0) return undefined;
+  return operations.look({ kind: "unseal" }).catch(() => undefined);
+}

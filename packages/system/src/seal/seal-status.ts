@@ -1,0 +1,49 @@
+/** `sys/seal-status`: the seal's state and the progress of an unseal. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { StaticKeyStatus } from "@strongroom/core/node";
+import type { JsonMembers } from "@strongroom/core/request";
+import { HOLD_KEY, type ReplicatedStore } from "@strongroom/storage";
+import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
+
+export function sealStatusPath({ dependencies }: CoreServices): SystemPath {
+  const { seal, store } = dependencies;
+  return defineSystemPath({
+    pattern: "seal-status",
+    access: "open",
+    run: "effect",
+    reply: "plain",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Show whether this node is sealed.",
+        handler: async () => {
+          const status = await seal.status();
+          const ceremony = await runningUnseal(seal, status);
+          const body = {
+            ...sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies),
+            ...(hasHold(store) ? { restore_hold: true } : {}),
+          };
+          const keys = (await seal.staticKeys?.()) ?? [];
+          return { kind: "data", data: keys.length === 0 ? body : { ...body, static_keys: keys.map(staticKeyBody) } };
+        },
+      },
+    },
+    synopsis: "The state of this node's seal.",
+    description: "Only an unsealed node shows the name and the ID of the cluster.",
+  });
+}
+
+function hasHold(store: ReplicatedStore): boolean {
+  const snapshot = store.localSnapshot();
+  try {
+    return snapshot.get(HOLD_KEY) !== undefined;
+  } finally {
+    snapshot.release();
+  }
+}
+
+function staticKeyBody({ name, keyId, next }: StaticKeyStatus): JsonMembers {
+  return { name, key_id: keyId, ...(next && { next_key_id: next.keyId, members_without_next_key: next.lacking }) };
+}

@@ -1,0 +1,26 @@
+/** `sys/seal`: seals this node by removing its keys from memory. */
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+
+export function sealPath({ dependencies, keyKeeper }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "seal",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Seal this node.",
+        handler: async () => {
+          await dependencies.seal.seal();
+          keyKeeper.clear();
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Seal this node.",
+    description:
+      "Removes the keys from this node's memory; it still votes and replicates. The other nodes stay unsealed.",
+  });
+}

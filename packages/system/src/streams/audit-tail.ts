@@ -1,0 +1,119 @@
+/** `sys/audit-tail`: the newest audit records of this node or of all members, and those that follow. */
+import {
+  AUDITED_OPERATIONS,
+  AuditSalt,
+  AuditTail,
+  type ClusterTailEvent,
+  clusterTail,
+  parseClusterCursor,
+  parseTailCursor,
+} from "@strongroom/audit";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { JsonMembers } from "@strongroom/core/request";
+import { requireRequest } from "@strongroom/core/streams";
+import { LogicalError, RawJson } from "@strongroom/logical";
+import { utf8 } from "@strongroom/runtime";
+import { visibleNamespaces } from "../audit/visible-namespaces.ts";
+
+const LAST_MAX = 1000;
+const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "stream"];
+
+export function auditTailPath({ streams, namespaces, dependencies }: CoreServices): SystemPath {
+  const { auditDisk: disk, auditMembers: members, barrier, clock, timers } = dependencies;
+  return defineSystemPath({
+    pattern: "audit-tail",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {
+      after: {
+        type: "string",
+        description:
+          "The last record received of each stream: STREAM:SEQ,STREAM:SEQ. For a cluster: the cursor of a bookmark.",
+        default: "",
+      },
+      last: {
+        type: "int",
+        description: `Without "after": earlier records to start with, at most ${LAST_MAX}.`,
+        default: 10,
+      },
+      cluster: { type: "bool", description: "Show the records of all members.", default: false },
+      follow: { type: "bool", description: "Wait for new records.", default: false },
+      path: { type: "string", description: "Show only requests whose path begins with this text.", default: "" },
+      types: { type: "comma-string-slice", description: `Show only records of these types: ${TYPES.join(", ")}.` },
+      operations: {
+        type: "comma-string-slice",
+        description: `Show only these operations: ${AUDITED_OPERATIONS.join(", ")}.`,
+      },
+      client: { type: "string", description: "Show only requests of this entity id or display name.", default: "" },
+      errors: { type: "bool", description: "Show only records with an error.", default: false },
+    },
+    operations: {
+      read: {
+        summary: "Show or follow the audit records of this node or of the cluster.",
+        handler: (context, fields) => {
+          const visible = visibleNamespaces(namespaces, context.namespace);
+          const filter = {
+            path: fields.get("path"),
+            types: chosen("types", fields.get("types") ?? [], TYPES),
+            operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
+            client: fields.get("client"),
+            errors: fields.get("errors"),
+            // A namespace that is created later shows up in a stream that is already open.
+            get namespaceIds() {
+              return visible();
+            },
+          };
+          const [after, last, follow] = [fields.get("after"), fields.get("last"), fields.get("follow")];
+          const withAccess = streams.admit(context);
+          const authorize = (): void => withAccess((acl) => requireRequest(acl, context.request, { sudo: true }));
+          if (fields.get("cluster")) {
+            const options = { from: startOf(after, last, parseClusterCursor, "1/000001-9f2c41d0:120"), follow, filter };
+            return streams.respond({
+              authorize,
+              source: (signal) => clusterMessages(clusterTail({ ...options, signal }, { members, clock, timers })),
+            });
+          }
+          const options = { from: startOf(after, last, parseTailCursor, "000001-9f2c41d0:120"), follow, filter };
+          const parts = { disk, salt: new AuditSalt(barrier), clock, timers };
+          return streams.respond({
+            authorize,
+            source: (signal) => messages(new AuditTail({ ...options, signal }, parts)),
+          });
+        },
+      },
+    },
+    synopsis: "The audit records of this node or of the cluster.",
+    description:
+      "A WebSocket, or a response with one JSON object a line. Secrets and accessors are HMACs, as for a device.",
+  });
+}
+
+async function* messages(tail: AuditTail): AsyncGenerator<JsonMembers, void> {
+  for await (const event of tail.events()) {
+    yield event.type === "record" ? { type: "record", record: new RawJson(event.json) } : event;
+  }
+}
+
+async function* clusterMessages(events: AsyncIterable<ClusterTailEvent>): AsyncGenerator<JsonMembers, void> {
+  for await (const event of events) {
+    yield event.type === "record"
+      ? { type: "record", node: event.node, record: new RawJson(utf8(event.json)) }
+      : { ...event };
+  }
+}
+
+function startOf<T>(after: string, last: number, parse: (text: string) => T | undefined, example: string): T | number {
+  if (last < 0 || last > LAST_MAX)
+    throw new LogicalError("invalid_request", `"last" must be between 0 and ${LAST_MAX}`);
+  const start = after === "" ? last : parse(after);
+  if (start !== undefined) return start;
+  throw new LogicalError("invalid_request", `"after" must name streams and records, as in ${example}`);
+}
+
+/** A misspelled name would select nothing, which looks like a quiet node. */
+function chosen(field: string, given: readonly string[], known: readonly string[]): readonly string[] {
+  if (given.every((name) => known.includes(name))) return given;
+  throw new LogicalError("invalid_request", `"${field}" takes only ${known.join(", ")}`);
+}

@@ -1,0 +1,135 @@
+/** `sys/events/subscribe/<type>`: the changes of all mounts in the form of Vault's events. */
+
+import { inNamespace, isBehindSeal, isWithin, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { FeedChange, FeedEvent } from "@strongroom/core/feed";
+import { ALL_MOUNTS } from "@strongroom/core/feed";
+import { type JsonMembers, namespacePrefix } from "@strongroom/core/request";
+import {
+  cloudEvent,
+  type EventFilter,
+  mayRead,
+  metadataOf,
+  parseEventFilter,
+  requireRequest,
+  type VaultEvent,
+} from "@strongroom/core/streams";
+import type { Bearer } from "@strongroom/core/token";
+import { matcher } from "@strongroom/core/token";
+import { LogicalError } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+
+/** The events that a subscriber asks for. */
+interface Selection {
+  readonly type: (type: string) => boolean;
+  /** For the namespaces below the request's, by their relative paths. */
+  readonly namespace: (path: string) => boolean;
+  readonly filter: EventFilter;
+}
+
+export function eventsSubscribePath(services: CoreServices): SystemPath {
+  const { streams, feed, dependencies } = services;
+  return defineSystemPath({
+    pattern: "events/subscribe/*type",
+    access: "policy",
+    run: "effect",
+    reply: "envelope",
+    fields: {
+      type: { type: "string", description: "The event type, such as kv-v2/data-write. * stands for any text." },
+      json: { type: "bool", description: "Must be true: events are sent as JSON.", default: false },
+      namespaces: {
+        type: "comma-string-slice",
+        description: "Namespaces below this one to include. * stands for any text.",
+      },
+      filter: { type: "string", description: 'A condition, such as data_path == "secret/data/app".', default: "" },
+      after: {
+        type: "string",
+        description: "The id of the last event received. Without it: from now on.",
+        default: "",
+      },
+    },
+    operations: {
+      read: {
+        summary: "Subscribe to events.",
+        handler: async (context, fields) => {
+          const pattern = fields.get("type") ?? "";
+          if (pattern === "") throw new LogicalError("invalid_request", "name an event type, such as kv*");
+          if (!fields.get("json"))
+            throw new LogicalError("invalid_request", "events are sent only as JSON: add json=true");
+          const namespaces = (fields.get("namespaces") ?? []).map((path) => path.replace(/\/$/, ""));
+          const selection = {
+            type: matcher([], [pattern]),
+            namespace: matcher([], namespaces),
+            filter: parseEventFilter(fields.get("filter")),
+          };
+          const withAccess = streams.admit(context);
+          const namespace = namespacePrefix(context.request);
+          const describe = (change: FeedChange): VaultEvent | undefined =>
+            withAccess((_acl, tx, bearer) => eventFor(services, tx, { bearer, selection, change }));
+          const resync = (reason: string): VaultEvent => {
+            const metadata = { modified: "false", reason };
+            return { type: "resync", timeMs: dependencies.store.logTimeMs(), metadata, namespace };
+          };
+          const events = await feed.subscribe({ subject: ALL_MOUNTS, after: fields.get("after"), selects: () => true });
+          return streams.respond({
+            authorize: () => withAccess((acl) => requireRequest(acl, context.request, { sudo: false })),
+            source: (signal) => messages(events(signal), describe, resync),
+          });
+        },
+      },
+    },
+    synopsis: "The changes of secrets, as Vault's events.",
+    description: "A WebSocket with a CloudEvent for each change of a secret that the token may read.",
+  });
+}
+
+/** Vault's clients expect no bookmarks. */
+async function* messages(
+  events: AsyncIterable<FeedEvent>,
+  describe: (change: FeedChange) => VaultEvent | undefined,
+  resync: (reason: string) => VaultEvent,
+): AsyncGenerator<JsonMembers, void> {
+  for await (const event of events) {
+    if (event.type === "bookmark") continue;
+    const described = event.type === "change" ? describe(event.change) : resync(event.reason);
+    if (described !== undefined) yield cloudEvent(event.revision, described);
+  }
+}
+
+/** Undefined unless the subscriber asked for the change and may read its secret. */
+function eventFor(
+  { mounts, namespaces, policies }: CoreServices,
+  tx: Transaction,
+  {
+    bearer,
+    selection,
+    change,
+  }: { readonly bearer: Bearer; readonly selection: Selection; readonly change: FeedChange },
+): VaultEvent | undefined {
+  const mount = mounts.all(tx, "read").enabled(change.mount);
+  const owner = mount && namespaces.tree(tx, "read").ownerOf(mount.entry);
+  if (mount?.backend.watchable === undefined || owner === undefined) return undefined;
+  if (!covers(selection, namespaceOf(tx), owner)) return undefined;
+  const { operation, timeMs } = change;
+  const type = `${mount.backend.watchable.family}/${operation}`;
+  const metadata = metadataOf(change, mount.info, mount.backend.watchable);
+  const fields = {
+    ...metadata,
+    operation,
+    event_type: type,
+    source_plugin_mount: mount.info.path,
+    namespace: owner.path,
+  };
+  if (!selection.type(type) || !selection.filter(fields)) return undefined;
+  const acl = inNamespace(tx, owner, () => policies.aclWith(tx, bearer.entry, bearer.identity, "read"));
+  return mayRead(acl, metadata.data_path)
+    ? { type, timeMs, metadata, namespace: owner.path, mount: mount.info }
+    : undefined;
+}
+
+function covers(selection: Selection, subscribed: Namespace, owner: Namespace): boolean {
+  if (!isWithin(owner, subscribed) || owner.closing || isBehindSeal(owner) || lockedBy(owner) !== undefined)
+    return false;
+  return owner.id === subscribed.id || selection.namespace(owner.path.slice(subscribed.path.length, -1).toLowerCase());
+}

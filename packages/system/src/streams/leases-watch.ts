@@ -1,0 +1,34 @@
+/** `sys/leases/watch`: the leases of the client's own token, and their ends. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { TokenLeases } from "@strongroom/core/streams";
+import { refused } from "@strongroom/logical";
+
+export function leasesWatchPath({ streams, leases, mounts, dependencies }: CoreServices): SystemPath {
+  const tokenLeases = new TokenLeases({ store: dependencies.store, rows: leases.rows, mounts });
+  return defineSystemPath({
+    pattern: "leases/watch",
+    access: "authenticated",
+    run: "effect",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "Watch the leases of the token.",
+        handler: async ({ bearer, namespace, request }) => {
+          if (bearer.entry.type === "batch") throw refused("a batch token has no leases of its own");
+          const withAccess = streams.admit({ request: { ...request, namespace: namespace.path.slice(0, -1) }, bearer });
+          return streams.respond({
+            authorize: () => withAccess(() => undefined),
+            source: (signal) => tokenLeases.follow(bearer.hash, signal),
+          });
+        },
+      },
+    },
+    synopsis: "The leases of the token, as they begin and end.",
+    description:
+      "A WebSocket, or a response with one JSON object a line. It lists the live leases that the token has requested, and then " +
+      "reports each change. It needs no rule of its own, and ends with the token.",
+  });
+}

@@ -1,0 +1,271 @@
+import { UnavailableError } from "@strongroom/storage";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { StreamWorld } from "../testing/stream-world.ts";
+
+let world: StreamWorld;
+beforeEach(async () => {
+  world = await StreamWorld.create();
+});
+afterEach(() => world.node.core.close());
+
+const DENIED = { code: "permission_denied" };
+
+describe("sys/watch", () => {
+  it("names the effect of each operation of KV", async () => {
+    const client = await world.open("sys/watch/secret/db");
+    await world.put("db");
+    await world.put("db2");
+    await expect(world.write("secret/data/db", { data: {}, options: { cas: 9 } })).rejects.toThrow("check-and-set");
+    await world.node.call("patch", "secret/data/db", {
+      body: { data: { b: 1 } },
+      contentType: "application/merge-patch+json",
+    });
+    await world.write("secret/delete/db", { versions: [1] });
+    await world.node.call("delete", "secret/data/db");
+    await world.write("secret/undelete/db", { versions: [2] });
+    await world.write("secret/metadata/db", { max_versions: 3 });
+    await world.write("secret/destroy/db", { versions: [2] });
+    await world.node.call("delete", "secret/metadata/db");
+    const changes = await client.take(8);
+    expect(changes.map(({ operation, kind, version }) => [operation, kind, version])).toEqual([
+      ["data-write", "put", 1],
+      ["data-patch", "put", 2],
+      ["delete", "metadata", 2],
+      ["data-delete", "delete", 2],
+      ["undelete", "put", 2],
+      ["metadata-write", "metadata", 2],
+      ["destroy", "delete", 2],
+      ["metadata-delete", "delete", 0],
+    ]);
+    expect(changes[0]).not.toHaveProperty("data");
+  });
+
+  it("sends the value of each version on request, as an audited read, and none that was destroyed", async () => {
+    const client = await world.open("sys/watch/secret?values=true");
+    for (const value of ["one", "two", "three"]) await world.put("db", value);
+    await world.write("secret/destroy/db", { versions: [2] });
+    expect((await client.take(3)).map(({ data }) => data)).toEqual([{ value: "one" }, undefined, { value: "three" }]);
+    expect(world.node.auditRecords().at(-1)).toMatchObject({ request: { operation: "read", path: "secret/data/db" } });
+  });
+
+  it("follows a mount without versions through its upgrade", async () => {
+    await world.write("sys/mounts/old", { type: "kv" });
+    const client = await world.open("sys/watch/old?values=true");
+    await world.write("old/a", { n: 1 });
+    expect(await client.take(1)).toMatchObject([{ operation: "write", version: 0, data: { n: 1 } }]);
+    await world.node.call("delete", "old/a");
+    await world.write("sys/mounts/old/tune", { options: { version: "2" } });
+    await world.write("old/data/a", { data: { n: 2 } });
+    expect(await client.take(2)).toMatchObject([{ kind: "delete" }, { version: 1, data: { n: 2 } }]);
+  });
+
+  it("sends only what the token may read at delivery", async () => {
+    await world.allow({ "secret/data/+/db": ["read"], "secret/data/b/db": ["deny"], "secret/data/w": ["update"] });
+    const client = await world.open("sys/watch/secret", await world.token());
+    for (const name of ["w", "b/db", "a/key", "a/db", "c/db", "d/key"]) await world.put(name);
+    expect(await client.take(1)).toMatchObject([{ path: "a/db" }]);
+    await world.allow({ "secret/data/d/*": ["read"] });
+    expect(await client.take(1)).toMatchObject([{ path: "d/key" }]);
+  });
+
+  it("refuses a token that may read nothing there, whether the mount exists or not", async () => {
+    await world.allow({ "secret/data/*": ["read"], "secret/data/hr*": ["update", "list"] });
+    const token = await world.token();
+    for (const path of ["secret/hr", "secret/hr/", "secret/hr/pay", "missing"]) {
+      await expect(world.open(`sys/watch/${path}`, token)).rejects.toMatchObject(DENIED);
+    }
+    await expect(world.open("sys/watch/missing")).rejects.toThrow("there is no mount");
+    await expect(world.open("sys/watch/secret", await world.token({ num_uses: 5 }))).rejects.toThrow("number of uses");
+  });
+
+  it("sends a bookmark within 10 s while nothing changes", async () => {
+    const client = await world.open("sys/watch/secret");
+    await client.next();
+    const next = client.next();
+    await world.pass(10);
+    expect(await next).toMatchObject({ type: "bookmark" });
+  });
+
+  it("ends when the mount is moved", async () => {
+    const client = await world.open("sys/watch/secret");
+    await world.write("sys/remount", { from: "secret", to: "moved" });
+    await expect(client.next()).rejects.toThrow("disabled or moved");
+  });
+});
+
+describe("a stream whose client reads nothing", () => {
+  const TARGETS = [
+    "sys/watch/secret",
+    "sys/events/subscribe/kv*?json=true",
+    "sys/audit-tail?follow=true",
+    "sys/monitor",
+  ];
+
+  /** The codes with which the streams have ended `seconds` after `fault`. */
+  async function endsAfter(seconds: number, fault: (token: string) => unknown): Promise<unknown[]> {
+    await world.allow({ "secret/*": ["read"], "sys/*": ["read", "sudo"] });
+    const token = await world.token({ ttl: "1m" });
+    const clients = await Promise.all(TARGETS.map((target) => world.open(target, token)));
+    for (const client of clients) client.next().catch(() => undefined);
+    await world.pass(1);
+    await fault(token);
+    await world.pass(seconds);
+    return clients.map(({ stream }) => (stream.signal.reason as { readonly code: string } | undefined)?.code);
+  }
+  const all = (code: string | undefined) => TARGETS.map(() => code);
+  const loseLeader = () =>
+    vi.spyOn(world.node.store, "linearizableSnapshot").mockRejectedValue(new UnavailableError("no leader"));
+
+  it("ends within a second after its token is revoked, expires or loses its policy", async () => {
+    expect(await endsAfter(1, (token) => world.write("auth/token/revoke", { token }))).toEqual(all(DENIED.code));
+    expect(await endsAfter(1, () => world.time.jumpWall(60_000))).toEqual(all(DENIED.code));
+    expect(await endsAfter(1, () => world.allow({ other: ["read"] }))).toEqual(all(DENIED.code));
+    expect(world.node.logs.listeners.size).toBe(0);
+  });
+
+  it("ends when its node is sealed", async () => {
+    expect(await endsAfter(1, () => world.node.barrier.seal())).toEqual(all("sealed"));
+  });
+
+  it("stays open through an election", async () => {
+    expect(await endsAfter(2, loseLeader)).toEqual(all(undefined));
+  });
+
+  it("ends within five seconds on a node without a leader, except for the log", async () => {
+    expect(await endsAfter(5, loseLeader)).toEqual(["unavailable", "unavailable", "unavailable", undefined]);
+  });
+});
+
+describe("sys/events/subscribe", () => {
+  const POLICY = `
+    path "sys/events/subscribe/*" { capabilities = ["read"] }
+    path "+/data/app/*" {
+      capabilities = ["read", "list", "subscribe"]
+      subscribe_event_types = ["*"]
+    }`;
+
+  it("sends Vault's events for what the token may read, also of a later mount", async () => {
+    await world.write("sys/policies/acl/client", { policy: POLICY });
+    const client = await world.open("sys/events/subscribe/kv*?json=true", await world.token());
+    await world.put("hidden");
+    await world.write("sys/mounts/later", { type: "kv-v2" });
+    await world.write("later/data/app/db", { data: { a: 1 } });
+    await world.write("later/destroy/app/db", { versions: [1] });
+    const metadata = {
+      path: "later/data/app/db",
+      data_path: "later/data/app/db",
+      modified: "true",
+      current_version: "1",
+    };
+    expect(await client.next()).toMatchObject({
+      specversion: "1.0",
+      data: {
+        event: { metadata },
+        event_type: "kv-v2/data-write",
+        plugin_info: { mount_path: "later/", plugin: "kv" },
+        namespace: "",
+      },
+    });
+    expect(await client.next()).toMatchObject({
+      data: { event: { metadata: { ...metadata, path: "later/destroy/app/db" } } },
+    });
+  });
+
+  it("selects by type and filter, and continues after the id of an event", async () => {
+    const target = "sys/events/subscribe/kv-v2/data-write?json=true&filter=data_path != secret/data/a";
+    const client = await world.open(target);
+    for (const name of ["a", "b"]) await world.put(name);
+    await world.node.call("delete", "secret/data/b");
+    await world.put("c");
+    const events = await client.take(2);
+    expect(events).toMatchObject(["b", "c"].map((name) => ({ data: { event: { metadata: { name } } } })));
+    expect(await (await world.open(`${target}&after=${String(events[0]?.["id"])}`)).next()).toEqual(events[1]);
+  });
+
+  it("stores no policy that an older member could not parse", async () => {
+    world.node.cluster.summary = { ...world.node.cluster.summary, clusterVersion: 5 };
+    await expect(world.write("sys/policies/acl/client", { policy: POLICY })).rejects.toThrow("upgrade all members");
+  });
+});
+
+describe("streams in a namespace", () => {
+  beforeEach(async () => {
+    for (const name of ["a", "b"]) {
+      await world.write(`sys/namespaces/${name}`, {});
+      await world.write(`${name}/sys/mounts/secret`, { type: "kv-v2" });
+    }
+  });
+
+  it("see only its own mounts, and those below it on request", async () => {
+    await world.allow({ "a/secret/data/app/*": ["read"], "sys/events/*": ["read"] });
+    const token = await world.token();
+    const watch = await world.open("a/sys/watch/secret?values=true", token);
+    const own = await world.open("a/sys/events/subscribe/*?json=true&namespaces=*");
+    const below = await world.open("sys/events/subscribe/*?json=true&namespaces=*", token);
+    const root = await world.open("sys/events/subscribe/*?json=true");
+    for (const prefix of ["b/", "", "a/"]) await world.write(`${prefix}secret/data/app/db`, { data: { prefix } });
+    expect(await watch.take(1)).toMatchObject([{ mount: "secret/", data: { prefix: "a/" } }]);
+    for (const client of [own, below]) expect(await client.next()).toMatchObject({ data: { namespace: "a/" } });
+    expect(await root.next()).toMatchObject({ data: { namespace: "" } });
+    await expect(world.open("b/sys/watch/secret", token)).rejects.toMatchObject(DENIED);
+    await expect(world.open("a/sys/monitor")).rejects.toThrow("root namespace");
+  });
+
+  it("follow a namespace at the start of the watched path", async () => {
+    await world.allow({ "a/secret/data/*": ["read"] });
+    const token = await world.token();
+    const watch = await world.open("sys/watch/a/secret?values=true", token);
+    for (const prefix of ["", "a/"]) await world.write(`${prefix}secret/data/db`, { data: { prefix } });
+    expect(await watch.take(1)).toMatchObject([{ mount: "a/secret/", data: { prefix: "a/" } }]);
+    await expect(world.open("sys/watch/b/secret", token)).rejects.toMatchObject(DENIED);
+  });
+
+  it("end when it is locked", async () => {
+    const watch = await world.open("a/sys/watch/secret");
+    await world.write("sys/namespaces/api-lock/lock/a", {});
+    await expect(watch.next()).rejects.toThrow("locked");
+  });
+});
+
+describe("sys/audit-tail", () => {
+  it("requires sudo, and refuses parameters that would select nothing", async () => {
+    await world.allow({ "sys/audit-tail": ["read"] });
+    await expect(world.open("sys/audit-tail", await world.token())).rejects.toMatchObject(DENIED);
+    for (const query of ["types=reply", "operations=write", "last=1001", "last=-1", "after=7"]) {
+      await expect(world.open(`sys/audit-tail?${query}`)).rejects.toMatchObject({ code: "invalid_request" });
+    }
+  });
+
+  it("selects records by type, path, operation, client and error", async () => {
+    const token = await world.token({ display_name: "ci" });
+    await world.put("a", "hunter2");
+    await expect(world.node.call("read", "secret/data/b", { token })).rejects.toMatchObject(DENIED);
+    const cases = {
+      "path=secret/data/a": "a",
+      "operations=create&path=secret/": "a",
+      "client=token-ci": "b",
+      "errors=true": "b",
+    };
+    for (const [query, name] of Object.entries(cases)) {
+      const messages = await (await world.open(`sys/audit-tail?types=response&${query}`)).take(2);
+      expect(messages).toMatchObject([{ record: { request: { path: `secret/data/${name}` } } }, { type: "end" }]);
+      expect(JSON.stringify(messages)).not.toContain("hunter2");
+    }
+  });
+});
+
+describe("sys/monitor", () => {
+  it("counts the lines that it drops for a slow client", async () => {
+    const reading = (await world.open("sys/monitor")).take(513);
+    for (let i = 0; i < 600; i++) world.node.logs.write(`line ${i}`);
+    expect((await reading).slice(-2)).toMatchObject([
+      { line: "line 511" },
+      { line: expect.stringContaining("dropped 88 lines") },
+    ]);
+  });
+
+  it("refuses unknown levels and formats", async () => {
+    await expect(world.open("sys/monitor?log_level=constructor")).rejects.toThrow("unknown log level");
+    await expect(world.open("sys/monitor?log_format=xml")).rejects.toThrow("unknown log format");
+  });
+});

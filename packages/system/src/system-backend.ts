@@ -1,0 +1,343 @@
+/** The mounts that no table lists, `sys/`, `auth/token/` and `identity/`, assembled from their endpoints. */
+
+import type { CoreServices, SystemBackend, SystemPath } from "@strongroom/core/endpoint";
+import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "@strongroom/core/mounts";
+import { defineBackend } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { auditDevicePath, auditPath } from "./audit/audit.ts";
+import { auditHashPath } from "./audit/audit-hash.ts";
+import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
+import { auditHeadsPath } from "./audit/audit-heads.ts";
+import { auditSearchPath } from "./audit/audit-search.ts";
+import { auditStatusPath } from "./audit/audit-status.ts";
+import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
+import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
+import { batchReadPath } from "./batch-read.ts";
+import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
+import { ceremonyClusterPath, ceremonyMembersPath } from "./ceremony/ceremony-cluster.ts";
+import { startRootTokenPath } from "./ceremony/start-root-token.ts";
+import { corsPath } from "./config/cors.ts";
+import { reloadPath } from "./config/reload.ts";
+import { sanitizedStatePath } from "./config/sanitized-state.ts";
+import { uiHeaderPath, uiHeadersPath } from "./config/ui-headers.ts";
+import { custodianProofPath } from "./custodians/custodian-proof.ts";
+import { custodiansPath } from "./custodians/custodians.ts";
+import { expiringPath } from "./expiring.ts";
+import { decodeTokenPath } from "./generate-root/decode-token.ts";
+import { generateRootAttemptPaths } from "./generate-root/generate-root-attempt.ts";
+import { generateRootUpdatePaths } from "./generate-root/generate-root-update.ts";
+import { identityPaths } from "./identity/identity-backend.ts";
+import { mfaValidatePath } from "./identity/mfa-validate.ts";
+import { leasesCountPath, leasesPath, leasesTidyPath } from "./leases/leases-irrevocable.ts";
+import { leasesListPath, leasesLookupPath } from "./leases/leases-lookup.ts";
+import { leaseRenewPaths } from "./leases/leases-renew.ts";
+import { leaseRevokePaths } from "./leases/leases-revoke.ts";
+import { leaseRevokePrefixPaths } from "./leases/leases-revoke-prefix.ts";
+import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
+import { authMountPath, mountPath } from "./mounts/mount.ts";
+import { authMountTunePath, mountTunePath } from "./mounts/mount-tune.ts";
+import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
+import { reloadBackendPath } from "./mounts/reload-backend.ts";
+import { remountPath, remountStatusPath } from "./mounts/remount.ts";
+import { namespaceLockPaths } from "./namespaces/api-lock.ts";
+import { namespacePath } from "./namespaces/namespace.ts";
+import { namespaceRekeyPaths } from "./namespaces/namespace-rekey.ts";
+import { namespaceSealPaths } from "./namespaces/namespace-seal.ts";
+import { internalUiNamespacesPath, namespacesPath } from "./namespaces/namespaces.ts";
+import { counterPaths } from "./node/counters.ts";
+import { haStatusPath } from "./node/ha-status.ts";
+import { healthPath } from "./node/health.ts";
+import { hostInfoPath } from "./node/host-info.ts";
+import { inFlightRequestsPath } from "./node/in-flight-requests.ts";
+import { leaderPath } from "./node/leader.ts";
+import { lockedUsersPath, unlockUserPath } from "./node/locked-users.ts";
+import { loggersPaths } from "./node/loggers.ts";
+import { metricsPath } from "./node/metrics.ts";
+import { overviewPath } from "./node/overview.ts";
+import { replicationStatusPath } from "./node/replication-status.ts";
+import { stepDownPath } from "./node/step-down.ts";
+import { versionHistoryPath } from "./node/version-history.ts";
+import { openApiPath } from "./openapi.ts";
+import { capabilitiesAccessorPath, capabilitiesPath, capabilitiesSelfPath } from "./policies/capabilities.ts";
+import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl.ts";
+import { policiesAclPath, policyPath } from "./policies/policies-acl.ts";
+import { policiesAclNamePath, policyNamePath } from "./policies/policies-acl-name.ts";
+import { policiesDetailedPaths } from "./policies/policies-detailed.ts";
+import { policiesDiffPath } from "./policies/policies-diff.ts";
+import { policiesExplainPath } from "./policies/policies-explain.ts";
+import { policiesPasswordPath } from "./policies/policies-password.ts";
+import { policiesPasswordGeneratePath } from "./policies/policies-password-generate.ts";
+import { policiesPasswordNamePath } from "./policies/policies-password-name.ts";
+import { policiesValidatePath } from "./policies/policies-validate.ts";
+import { policiesWhoCanPath } from "./policies/policies-who-can.ts";
+import { leaseQuotaPath, leaseQuotasPath } from "./quotas/lease-count.ts";
+import { quotasConfigPath, rateLimitPath, rateLimitsPath } from "./quotas/quotas.ts";
+import { raftAutopilotConfigurationPath, raftAutopilotStatePath } from "./raft/raft-autopilot.ts";
+import { raftBootstrapPaths } from "./raft/raft-bootstrap.ts";
+import { raftConfigurationPath } from "./raft/raft-configuration.ts";
+import { raftDigestPath } from "./raft/raft-digest.ts";
+import { raftHoldPath } from "./raft/raft-hold.ts";
+import { raftJoinPath } from "./raft/raft-join.ts";
+import { raftJoinTokenPath } from "./raft/raft-join-token.ts";
+import { raftDemotePath, raftPromotePath, raftTransferLeaderPath } from "./raft/raft-members.ts";
+import { raftRemovePeerPath } from "./raft/raft-remove-peer.ts";
+import { raftSnapshotForcePath, raftSnapshotPath } from "./raft/raft-snapshot.ts";
+import { rekeyBackupPaths } from "./rekey/rekey-backup.ts";
+import { rekeyInitPaths } from "./rekey/rekey-init.ts";
+import { rekeyUpdatePaths } from "./rekey/rekey-update.ts";
+import { rekeyVerifyPaths } from "./rekey/rekey-verify.ts";
+import { initPath } from "./seal/init.ts";
+import { memberUnsealPath } from "./seal/member-unseal.ts";
+import { keyStatusPath, rotateConfigPaths, rotatePaths } from "./seal/rotate.ts";
+import { sealPath } from "./seal/seal.ts";
+import { sealStatusPath } from "./seal/seal-status.ts";
+import { unsealPath } from "./seal/unseal.ts";
+import { auditTailPath } from "./streams/audit-tail.ts";
+import { eventsSubscribePath } from "./streams/events-subscribe.ts";
+import { leasesWatchPath } from "./streams/leases-watch.ts";
+import { monitorPath } from "./streams/monitor.ts";
+import { watchPath } from "./streams/watch.ts";
+import { websocketTicketPath } from "./streams/websocket-ticket.ts";
+import { tokenAccessorsPath } from "./token/accessors.ts";
+import { tokenCreateByRolePath, tokenCreateOrphanPath, tokenCreatePath } from "./token/create.ts";
+import { tokenLookupAccessorPath, tokenLookupPath, tokenLookupSelfPath } from "./token/lookup.ts";
+import { tokenRenewAccessorPath, tokenRenewPath, tokenRenewSelfPath } from "./token/renew.ts";
+import {
+  tokenRevokeAccessorPath,
+  tokenRevokeOrphanPath,
+  tokenRevokePath,
+  tokenRevokeSelfPath,
+} from "./token/revoke.ts";
+import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
+import { tokenTidyPath } from "./token/tidy.ts";
+import { hashByAlgorithmPath, hashPath } from "./tools/hash.ts";
+import { importRecordPaths } from "./tools/import-record.ts";
+import { randomByLengthPath, randomBySourcePath, randomPath } from "./tools/random.ts";
+import { wrappingLookupPath } from "./wrapping/lookup.ts";
+import { rewrapPath } from "./wrapping/rewrap.ts";
+import { unwrapPath } from "./wrapping/unwrap.ts";
+import { wrapPath } from "./wrapping/wrap.ts";
+
+/** Endpoints that concern the whole cluster. Only the root namespace has them. */
+const SYSTEM_PATHS = [
+  auditPath,
+  auditDevicePath,
+  auditHashPath,
+  auditHeaderPath,
+  auditHeadersPath,
+  auditHeadsPath,
+  auditStatusPath,
+  loggersPaths,
+  monitorPath,
+  ceremoniesPath,
+  ceremonyPath,
+  ceremonyWatchPath,
+  ceremonyMembersPath,
+  startRootTokenPath,
+  ceremonyClusterPath,
+  corsPath,
+  reloadPath,
+  sanitizedStatePath,
+  uiHeaderPath,
+  uiHeadersPath,
+  custodianProofPath,
+  custodiansPath,
+  decodeTokenPath,
+  generateRootAttemptPaths,
+  generateRootUpdatePaths,
+  haStatusPath,
+  healthPath,
+  hostInfoPath,
+  inFlightRequestsPath,
+  initPath,
+  overviewPath,
+  keyStatusPath,
+  leaderPath,
+  leasesTidyPath,
+  metricsPath,
+  leaseQuotaPath,
+  leaseQuotasPath,
+  quotasConfigPath,
+  rateLimitPath,
+  rateLimitsPath,
+  raftAutopilotConfigurationPath,
+  raftAutopilotStatePath,
+  raftBootstrapPaths,
+  raftConfigurationPath,
+  raftDemotePath,
+  raftDigestPath,
+  raftHoldPath,
+  raftJoinPath,
+  raftJoinTokenPath,
+  raftPromotePath,
+  raftRemovePeerPath,
+  raftSnapshotForcePath,
+  raftSnapshotPath,
+  raftTransferLeaderPath,
+  rekeyBackupPaths,
+  rekeyInitPaths,
+  rekeyUpdatePaths,
+  rekeyVerifyPaths,
+  rotateConfigPaths,
+  rotatePaths,
+  sealPath,
+  sealStatusPath,
+  snapshotAutoPaths,
+  snapshotLoadPaths,
+  replicationStatusPath,
+  stepDownPath,
+  unsealPath,
+  memberUnsealPath,
+];
+
+/** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
+const NAMESPACE_PATHS = [
+  auditSearchPath,
+  auditTailPath,
+  counterPaths,
+  authMountPath,
+  authMountsPath,
+  authMountTunePath,
+  batchReadPath,
+  hashByAlgorithmPath,
+  hashPath,
+  importRecordPaths,
+  internalUiMountPath,
+  internalUiMountsPath,
+  internalUiNamespacesPath,
+  internalUiResultantAclPath,
+  leaseRenewPaths,
+  leaseRevokePaths,
+  leaseRevokePrefixPaths,
+  leasesCountPath,
+  leasesListPath,
+  leasesLookupPath,
+  leasesWatchPath,
+  leasesPath,
+  lockedUsersPath,
+  mfaValidatePath,
+  mountPath,
+  mountsPath,
+  mountTunePath,
+  namespaceLockPaths,
+  namespacePath,
+  namespaceSealPaths,
+  namespacesPath,
+  policiesAclNamePath,
+  policiesAclPath,
+  policiesDetailedPaths,
+  policiesPasswordGeneratePath,
+  policiesPasswordNamePath,
+  policiesPasswordPath,
+  policiesValidatePath,
+  policyNamePath,
+  policyPath,
+  randomByLengthPath,
+  randomBySourcePath,
+  randomPath,
+  reloadBackendPath,
+  remountPath,
+  remountStatusPath,
+  rewrapPath,
+  unlockUserPath,
+  unwrapPath,
+  versionHistoryPath,
+  wrapPath,
+  wrappingLookupPath,
+  eventsSubscribePath,
+  watchPath,
+  websocketTicketPath,
+];
+
+/** Endpoints that describe all paths, these included. */
+const PATHS_ABOUT_PATHS = [
+  capabilitiesPath,
+  capabilitiesAccessorPath,
+  capabilitiesSelfPath,
+  expiringPath,
+  openApiPath,
+  policiesDiffPath,
+  policiesExplainPath,
+  policiesWhoCanPath,
+];
+
+const TOKEN_PATHS = [
+  tokenAccessorsPath,
+  tokenCreateByRolePath,
+  tokenCreateOrphanPath,
+  tokenCreatePath,
+  tokenLookupAccessorPath,
+  tokenLookupPath,
+  tokenLookupSelfPath,
+  tokenRenewAccessorPath,
+  tokenRenewPath,
+  tokenRenewSelfPath,
+  tokenRevokeAccessorPath,
+  tokenRevokeOrphanPath,
+  tokenRevokePath,
+  tokenRevokeSelfPath,
+  tokenRolePath,
+  tokenRolesPath,
+];
+
+export function systemBackends(services: CoreServices): readonly SystemBackend[] {
+  const backends: readonly SystemBackend[] = [
+    {
+      ...systemBackend(
+        "sys/",
+        SYSTEM_MOUNT,
+        [
+          ...SYSTEM_PATHS.flatMap((make) => make(services)),
+          ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
+          ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)).map(namespaced),
+        ],
+        "The server itself.",
+      ),
+      withOwnSeal: systemBackend(
+        "sys/",
+        SYSTEM_MOUNT,
+        namespaceRekeyPaths(services).map(namespaced),
+        "A namespace's seal.",
+      ),
+    },
+    systemBackend(
+      "auth/token/",
+      TOKEN_MOUNT,
+      [...TOKEN_PATHS.map((make) => make(services)).map(namespaced), tokenTidyPath(services)],
+      "Tokens.",
+    ),
+    systemBackend(
+      "identity/",
+      IDENTITY_MOUNT,
+      identityPaths(services).map(namespaced),
+      "Entities, groups and their policies.",
+    ),
+  ];
+  return backends;
+}
+
+function namespaced(declared: SystemPath): SystemPath {
+  return { ...declared, namespaced: true };
+}
+
+function systemBackend(
+  path: string,
+  mount: typeof SYSTEM_MOUNT,
+  paths: readonly SystemPath[],
+  help: string,
+): SystemBackend {
+  const backend = defineBackend({ type: mount.type, help, paths: paths.map((declared) => declared.path) });
+  const byDefinition = new Map(paths.map((declared) => [declared.path, declared]));
+  return {
+    mount: {
+      path,
+      type: mount.type,
+      accessor: mount.accessor,
+      uuid: mount.uuid,
+      options: new Map(),
+      config: { defaultLeaseTtlSeconds: 0, maxLeaseTtlSeconds: 0 },
+    },
+    backend,
+    declaration: (path) => present(byDefinition.get(path), "every path was declared"),
+  };
+}

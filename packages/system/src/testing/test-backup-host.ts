@@ -1,0 +1,17 @@
+import type { BackupHost } from "@strongroom/core/node";
+import { LogicalError } from "@strongroom/logical";
+
+const refuse = (): Promise<never> =>
+  Promise.reject(new LogicalError("invalid_request", "this node reads no snapshots"));
+
+/** A test node has no snapshot format, and writes no files. The tests of backups start real servers. */
+export const NO_BACKUP_HOST: BackupHost = {
+  checkPath() {
+    throw new LogicalError("invalid_request", "this node writes no files");
+  },
+  verify: refuse,
+  load: refuse,
+  rows: refuse,
+  unload: async () => {},
+  sweep: async () => {},
+};

@@ -1,0 +1,309 @@
+/** A whole core in memory: real barrier, real seal, a single-node store, and a cluster view that the test controls. */
+
+import { AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
+import { searchStreams } from "@strongroom/audit/search";
+import { MemoryAuditDisk } from "@strongroom/audit/testing";
+import { Barrier, SharedKeys } from "@strongroom/barrier";
+import { Core } from "@strongroom/core";
+import { randomUuid } from "@strongroom/core/common";
+import type { AuditDevicesView, CoreDependencies } from "@strongroom/core/endpoint";
+import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core/node";
+import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from "@strongroom/core/request";
+import {
+  type BackendFactory,
+  encodeJson,
+  type Operation,
+  type PasswordHasher,
+  type RawJson,
+} from "@strongroom/logical";
+import { MetricsRegistry, present, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
+import { SeededRandom } from "@strongroom/runtime/testing";
+import { MemoryStore } from "@strongroom/storage/testing";
+import { ENDPOINTS } from "../index.ts";
+import { SingleNodeGate } from "./single-node-gate.ts";
+import { NO_BACKUP_HOST } from "./test-backup-host.ts";
+import { TestLogs } from "./test-logs.ts";
+import { TestWorkerCalls } from "./test-worker-calls.ts";
+
+/** Records the requests that it gets. */
+export class TestClusterView implements ClusterView {
+  readonly calls: string[] = [];
+  summary: ClusterSummary = {
+    nodeId: 1,
+    leaderId: 1,
+    contact: "ok",
+    term: 1,
+    commitIndex: 7,
+    appliedIndex: 7,
+    configurationIndex: 1,
+    clusterVersion: 3,
+    members: [
+      {
+        nodeId: 1,
+        name: "node-1",
+        voter: true,
+        leader: true,
+        clusterAddress: "127.0.0.1:8201",
+        apiAddress: "https://127.0.0.1:8200",
+        online: true,
+        lastContactMs: 0,
+        match: 7,
+      },
+    ],
+  };
+
+  readonly joinVoucher: ClusterView["joinVoucher"] = {
+    challenge: async () => ({
+      period: 7,
+      sealedSecrets: [{ type: "static", name: "main", keyId: "1", ciphertext: Uint8Array.of(1, 2) }],
+    }),
+    admit: async ({ period, name, publicKey, mac }) => {
+      this.calls.push(`admit ${period} ${name} ${publicKey.length} ${mac.length}`);
+      return { sealedToken: Uint8Array.of(3), mac: Uint8Array.of(4) };
+    },
+  };
+
+  async status(): Promise<ClusterSummary> {
+    return this.summary;
+  }
+
+  damageMet(): void {
+    this.calls.push("damage met");
+  }
+
+  async digest(): Promise<{ index: number; sha256: string }> {
+    return { index: this.summary.appliedIndex, sha256: "5f".repeat(32) };
+  }
+
+  async leaderStatus(): Promise<ClusterSummary> {
+    return this.summary;
+  }
+
+  async snapshot(form: SnapshotForm): Promise<AsyncIterable<Uint8Array>> {
+    this.calls.push(`snapshot ${form}`);
+    async function* pieces(): AsyncGenerator<Uint8Array> {
+      yield utf8("snap");
+      yield utf8("shot");
+    }
+    return pieces();
+  }
+
+  async createJoinToken(options: JoinTokenOptions): Promise<{ token: SecretBytes; expiresAtMs: number }> {
+    this.calls.push(`join-token ${options.ttlSeconds} ${options.nodeName ?? "-"} ${options.open}`);
+    return { token: new SecretBytes(utf8("sr-join-token")), expiresAtMs: Date.UTC(2030, 0, 1) };
+  }
+
+  async removePeer(serverId: string): Promise<void> {
+    this.calls.push(`remove-peer ${serverId}`);
+  }
+
+  async promote(serverId: string): Promise<void> {
+    this.calls.push(`promote ${serverId}`);
+  }
+
+  async demote(serverId: string): Promise<void> {
+    this.calls.push(`demote ${serverId}`);
+  }
+
+  async transferLeadership(serverId: string | undefined): Promise<void> {
+    this.calls.push(`transfer ${serverId ?? "-"}`);
+  }
+
+  async stepDown(): Promise<void> {
+    this.calls.push("step-down");
+  }
+}
+
+export interface TestNodeOptions {
+  readonly seed?: number;
+  readonly store?: MemoryStore;
+  readonly workers?: TestWorkerCalls;
+  readonly kdf?: PasswordHasher;
+  readonly auditDevices?: AuditDevicesView;
+  /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
+  readonly background?: boolean;
+}
+
+/** Records are written at the end of the turn, independently of the test's time. */
+function soon(callback: () => void): () => void {
+  queueMicrotask(callback);
+  return () => undefined;
+}
+
+export interface CallOptions {
+  readonly body?: unknown;
+  /** Serves the request in place of the node's own. */
+  readonly core?: Core;
+  /** Null sends none. */
+  readonly token?: string | null;
+  readonly namespace?: string;
+  readonly query?: CoreRequest["query"];
+  readonly contentType?: string;
+  readonly remoteAddress?: string;
+  readonly clientCertificates?: CoreRequest["clientCertificates"];
+  readonly wrapTtlSeconds?: number;
+  readonly idempotencyKey?: string;
+  readonly engine?: CoreRequest["engine"];
+  /** By lower-case name. */
+  readonly headers?: Readonly<Record<string, readonly string[]>>;
+}
+
+const noKdf = (): never => {
+  throw new Error("this test hashes no passwords");
+};
+const NO_KDF: PasswordHasher = { hash: noKdf, verify: noKdf };
+
+export class TestNode {
+  readonly store: MemoryStore;
+  readonly barrier: Barrier;
+  readonly gate: SingleNodeGate;
+  readonly cluster: TestClusterView = new TestClusterView();
+  /** Contains the node's audit stream. */
+  readonly auditDisk: MemoryAuditDisk = new MemoryAuditDisk();
+  readonly logs: TestLogs = new TestLogs();
+  readonly core: Core;
+  readonly dependencies: CoreDependencies;
+  /** Set by `initialize`. */
+  rootToken = "";
+  unsealKeys: readonly string[] = [];
+
+  constructor(backends: readonly BackendFactory[], options: TestNodeOptions = {}) {
+    const entropy = new SeededRandom(options.seed ?? 1);
+    this.store = options.store ?? new MemoryStore();
+    const { clock, timers } = this.store;
+    this.barrier = new Barrier({}, { keys: SharedKeys.create(), entropy, logger: silentLogger });
+    this.gate = new SingleNodeGate({
+      store: this.store,
+      barrier: this.barrier,
+      entropy,
+      clock,
+      timers,
+      recordStep: (step) => this.dependencies.audit.ceremony(step),
+    });
+    const metrics = new MetricsRegistry();
+    this.dependencies = {
+      store: this.store,
+      barrier: this.barrier,
+      seal: this.gate,
+      cluster: this.cluster,
+      workers: options.workers ?? new TestWorkerCalls(),
+      backups: NO_BACKUP_HOST,
+      backends,
+      clock,
+      timers,
+      entropy,
+      kdf: options.kdf ?? NO_KDF,
+      audit: new AuditLog(
+        { node: "node-1", worker: "worker-0" },
+        {
+          disk: this.auditDisk,
+          salt: new AuditSalt(this.barrier),
+          clock,
+          timers: {
+            after: (delayMs, callback) => timers.after(delayMs, callback),
+            every: (intervalMs, callback) => timers.every(intervalMs, callback),
+            immediate: soon,
+          },
+          entropy,
+          logger: silentLogger,
+          metrics,
+        },
+      ),
+      process: {
+        reload: async () => true,
+        hostInfo: async () => ({}),
+        configuration: () => ({}),
+        runningRequests: async () => this.core.runningRequests(),
+      },
+      auditDevices: options.auditDevices ?? { statuses: () => [], probe: async () => undefined },
+      logger: silentLogger,
+      metrics,
+      auditDisk: this.auditDisk,
+      auditMembers: async () => [
+        {
+          nodeId: 1,
+          name: "node-1",
+          search: async (query) => searchStreams(this.auditDisk, query),
+          tail: (question) =>
+            tailBatch(question, { disk: this.auditDisk, salt: new AuditSalt(this.barrier), clock, timers }),
+        },
+      ],
+      logs: this.logs,
+      allMetrics: async () => [metrics.snapshot()],
+      version: "0.1.0",
+      buildDate: "2030-01-01T00:00:00Z",
+    };
+    this.core = this.openCore();
+    if (options.background !== false) this.core.background.start();
+  }
+
+  /** Opens a further core on the node's store, like that of another worker. */
+  openCore(overrides: Partial<CoreDependencies> = {}): Core {
+    return Core.open({ ...this.dependencies, ...overrides }, ENDPOINTS);
+  }
+
+  /** All written records, except those of the stream about itself. */
+  auditRecords(): Record<string, unknown>[] {
+    return this.auditDisk
+      .lines()
+      .map((line) => JSON.parse(line) as Record<string, unknown>)
+      .filter(({ type }) => type !== "stream");
+  }
+
+  /** Initialises with 3 shares and threshold 2, and unseals. */
+  async initialize(): Promise<void> {
+    const init = await this.call("update", "sys/init", { body: { secret_shares: 3, secret_threshold: 2 } });
+    const { keys, root_token: token } = bodyOf(init) as { keys: string[]; root_token: string };
+    this.unsealKeys = keys;
+    this.rootToken = token;
+    await this.unseal();
+  }
+
+  async unseal(): Promise<void> {
+    for (const key of this.unsealKeys.slice(0, 2)) await this.call("update", "sys/unseal", { body: { key } });
+  }
+
+  /** Sends a request with the root token or with `token`; `null` sends none. */
+  call(operation: Operation | "help", path: string, options: CallOptions = {}): Promise<CoreResult> {
+    const token = options.token === undefined ? this.rootToken : (options.token ?? "");
+    return (options.core ?? this.core).handle({
+      id: randomUuid(this.dependencies.entropy),
+      operation,
+      path,
+      query: options.query ?? new Map(),
+      remoteAddress: options.remoteAddress ?? "127.0.0.1",
+      clientCertificates: options.clientCertificates,
+      namespace: options.namespace ?? "",
+      header: (name) => options.headers?.[name] ?? [],
+      deadlineMs: this.store.clock.monotonicMs() + 10_000,
+      ...(token === "" ? undefined : { token: utf8(token) }),
+      ...(options.engine === undefined ? undefined : { engine: options.engine }),
+      ...(options.wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds: options.wrapTtlSeconds }),
+      ...(options.idempotencyKey === undefined ? undefined : { idempotencyKey: options.idempotencyKey }),
+      ...(options.contentType === undefined ? undefined : { contentType: options.contentType }),
+      ...(options.body === undefined ? undefined : { body: utf8(JSON.stringify(options.body)) }),
+    });
+  }
+}
+
+/** The token in the response to a login or a token creation. */
+export function authOf(result: CoreResult): Omit<AuthInfo, "clientToken"> & { readonly token: string } {
+  const { clientToken, ...auth } = present(result.kind === "data" ? result.auth : undefined, "it answers with auth");
+  return { ...auth, token: Buffer.from(clientToken).toString("latin1") };
+}
+
+/** The wrapping token that was returned in place of a response. */
+export function wrapOf(result: CoreResult): Omit<WrapInfo, "token"> & { readonly token: string } {
+  const { token, ...wrap } = present(result.kind === "data" ? result.wrap : undefined, "it is wrapped");
+  return { ...wrap, token: Buffer.from(token).toString("latin1") };
+}
+
+/** The members of a result's `data` or body as plain values; parses stored JSON in it. */
+export function bodyOf(result: CoreResult): unknown {
+  const members = result.kind === "data" ? result.data : result.kind === "plain" ? result.body : undefined;
+  return members === undefined || members === null ? undefined : plain(members);
+}
+
+function plain(members: JsonMembers | RawJson): unknown {
+  return JSON.parse(Buffer.from(encodeJson(members)).toString("utf8"));
+}

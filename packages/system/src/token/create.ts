@@ -1,0 +1,161 @@
+/** `auth/token/create`, `create-orphan` and `create/:role_name`: create a token. */
+
+import { namespaceOf } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Entity } from "@strongroom/core/identity";
+import { entityOfLogin, withIdentity } from "@strongroom/core/identity";
+import type { TokenRole } from "@strongroom/core/token";
+import { decideToken, matcher, type TokenWish } from "@strongroom/core/token";
+import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import { utf8 } from "@strongroom/runtime";
+import { durationField } from "./duration-field.ts";
+
+const FIELDS = {
+  id: { type: "string", description: "The token ID (default: random). Needs sudo.", default: "" },
+  role_name: { type: "string", description: "Ignored: the role is in the path." },
+  policies: { type: "comma-string-slice", description: "Policies (default: those of the parent)." },
+  meta: { type: "kv-pairs", size: "medium", description: "Metadata that is shown in logs and to operators." },
+  no_parent: {
+    type: "bool",
+    description: "Create an orphan, which is not revoked with its creator. Needs sudo.",
+    default: false,
+  },
+  no_default_policy: { type: "bool", description: 'Omit the policy "default".', default: false },
+  renewable: { type: "bool", description: "Allow renewals.", default: true },
+  ttl: { type: "json", description: "TTL, such as 90 or 1h." },
+  lease: { type: "json", description: "Older name of ttl." },
+  type: { type: "string", description: "The type of the token: service or batch.", default: "" },
+  explicit_max_ttl: { type: "json", description: "Maximum lifetime, including renewals." },
+  display_name: { type: "string", description: "A name that is shown in logs and to operators.", default: "" },
+  num_uses: {
+    type: "int",
+    description: "Number of requests that the token can be used for (0: unlimited).",
+    default: 0,
+  },
+  period: { type: "json", description: "Period of a token that can be renewed indefinitely. Needs sudo." },
+  entity_alias: {
+    type: "string",
+    description: "The entity of the token, by an alias that the role allows.",
+    default: "",
+  },
+} as const satisfies FieldSchemas;
+
+export function tokenCreatePath(services: CoreServices): SystemPath {
+  return pathOf(services, "create", false);
+}
+
+export function tokenCreateOrphanPath(services: CoreServices): SystemPath {
+  return pathOf(services, "create-orphan", true);
+}
+
+export function tokenCreateByRolePath(services: CoreServices): SystemPath {
+  const { role_name: _ignored, ...fields } = FIELDS;
+  return defineSystemPath({
+    pattern: "create/:role_name",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: { ...fields, role_name: { type: "string", description: "The token role." } },
+    operations: {
+      update: {
+        summary: "Create a token with a role.",
+        handler: (context, given) => {
+          const name = given.get("role_name") ?? "";
+          const role = services.roles.get(context.transaction, name);
+          if (role === undefined) {
+            throw refused(`unknown role ${name}`);
+          }
+          return create(services, context, given, { orphan: false, role: { name, role } });
+        },
+      },
+    },
+    synopsis: "Create a token with a role.",
+    description: "The role determines the allowed policies and limits the token's other properties.",
+  });
+}
+
+function pathOf(services: CoreServices, pattern: string, orphan: boolean): SystemPath {
+  return defineSystemPath({
+    pattern,
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: FIELDS,
+    operations: {
+      update: {
+        summary: orphan ? "Create a token without a parent." : "Create a token.",
+        handler: (context, fields) => create(services, context, fields, { orphan, role: undefined }),
+      },
+    },
+    synopsis: orphan ? "Create a token without a parent." : "Create a token.",
+    description:
+      "It is revoked together with its parent, if it has one, and cannot have policies that the parent lacks.",
+  });
+}
+
+type CreateFields = Omit<typeof FIELDS, "role_name">;
+
+function create(
+  { tokens, policies, mounts, identities }: CoreServices,
+  context: SystemContext,
+  fields: Fields<CreateFields & FieldSchemas>,
+  by: { readonly orphan: boolean; readonly role: { readonly name: string; readonly role: TokenRole } | undefined },
+): { readonly kind: "empty"; readonly warnings?: readonly string[] } {
+  const { transaction, bearer, sudo, nowMs, request } = context;
+  // With the mount's tuned TTLs.
+  const mount = mounts.table(transaction, "read").token.info;
+  const wish = wishOf(fields);
+  const namespace = namespaceOf(transaction);
+  const decided = decideToken(wish, { ...by, bearer, namespace, sudo, mount, nowMs, path: request.path });
+  const alias = fields.get("entity_alias").trim().toLowerCase();
+  const entity = alias === "" ? undefined : entityOfAlias(identities, context, { alias, mount, role: by.role?.role });
+  const token = entity === undefined ? decided.token : { ...decided.token, entityId: entity.id };
+  const identity = identities.of(transaction, token.entityId);
+  if (identity === undefined) throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+  if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
+    throw refused("cannot create a token with a duplicate ID");
+  }
+  context.answerAuth(withIdentity(tokens.issuer.issue(transaction, token, nowMs), identity));
+  const missing = decided.token.policies.filter(
+    (name) => name !== "root" && policies.get(transaction, name) === undefined,
+  );
+  const warnings = [...decided.warnings, ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`)];
+  return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
+}
+
+/** Creates the entity if it does not exist. Throws `LogicalError` unless the token role allows the alias. */
+function entityOfAlias(
+  identities: CoreServices["identities"],
+  { transaction, entropy, nowMs }: SystemContext,
+  wish: { readonly alias: string; readonly mount: SystemContext["mount"]; readonly role: TokenRole | undefined },
+): Entity | undefined {
+  const { alias, mount, role } = wish;
+  if (role === undefined) {
+    throw new LogicalError("invalid_request", "'entity_alias' is only allowed in combination with token role");
+  }
+  if (!matcher([], role.allowedEntityAliases)(alias)) {
+    throw refused("invalid 'entity_alias' value");
+  }
+  return entityOfLogin(transaction, identities, { aliasName: alias }, { mount, aliasCase: undefined, entropy, nowMs })
+    ?.entity;
+}
+
+function wishOf(fields: Fields<CreateFields & FieldSchemas>): TokenWish {
+  const numUses = fields.get("num_uses");
+  if (numUses < 0) throw new LogicalError("invalid_request", "number of uses cannot be negative");
+  return {
+    id: fields.get("id"),
+    policies: fields.get("policies") ?? [],
+    meta: fields.get("meta") ?? new Map(),
+    noParent: fields.get("no_parent"),
+    noDefaultPolicy: fields.get("no_default_policy"),
+    renewable: fields.get("renewable"),
+    ttlSeconds: durationField("ttl", fields.get("ttl")) || durationField("lease", fields.get("lease")),
+    explicitMaxTtlSeconds: durationField("explicit_max_ttl", fields.get("explicit_max_ttl")),
+    periodSeconds: durationField("period", fields.get("period")),
+    type: fields.get("type"),
+    displayName: fields.get("display_name"),
+    numUses,
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * `auth/token/lookup`, `lookup-self` and `lookup-accessor`: a token's properties. The token's id is returned only to
+ * clients that sent it.
+ */
+
+import { inNamespace, ROOT_NAMESPACE, textJson } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { PermissionDeniedError } from "@strongroom/core/request";
+import type { TokenEntry } from "@strongroom/core/token";
+import {
+  type DataResponse,
+  encodeJson,
+  formatTimestamp,
+  type JsonValue,
+  LogicalError,
+  RawJson,
+  refused,
+} from "@strongroom/logical";
+import { present, utf8 } from "@strongroom/runtime";
+import { namespaceOfNamed } from "./named-token.ts";
+
+export function tokenLookupSelfPath(services: CoreServices): SystemPath {
+  const lookup = (context: SystemContext): DataResponse => {
+    const { request, token } = context;
+    const id = present(request.token, "a request with a bearer has a token");
+    return { kind: "data", data: tokenBody(services, context, token, id) };
+  };
+  return defineSystemPath({
+    pattern: "lookup-self",
+    access: "policy",
+    follows: "token",
+    run: "transaction",
+    reply: "envelope",
+    fields: { token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    operations: {
+      read: { summary: "Show the token of this request.", handler: lookup },
+      update: { summary: "Show the token of this request.", handler: lookup },
+    },
+    synopsis: "The token of this request.",
+    description: "The default policy grants this to every token.",
+  });
+}
+
+export function tokenLookupPath(services: CoreServices): SystemPath {
+  const { tokens } = services;
+  const lookup = (context: SystemContext, named: string): DataResponse => {
+    const { request, token, transaction, nowMs } = context;
+    if (named === "") {
+      const own = present(request.token, "a request with a bearer has a token");
+      return { kind: "data", data: tokenBody(services, context, token, own) };
+    }
+    const id = utf8(named);
+    const { authenticator } = tokens;
+    const entry = authenticator.find(transaction, authenticator.present(id), "read", nowMs);
+    if (entry === undefined) throw new PermissionDeniedError("bad token");
+    namespaceOfNamed(services, transaction, entry);
+    return { kind: "data", data: tokenBody(services, context, entry, id) };
+  };
+  return defineSystemPath({
+    pattern: "lookup",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      token: {
+        type: "string",
+        size: "medium",
+        description: "The token to look up (default: the one of this request).",
+        default: "",
+      },
+    },
+    operations: {
+      read: {
+        summary:
+          "Look up the token in the query. Deprecated: URLs are logged in many places and must not contain tokens.",
+        handler: (context, fields) => lookup(context, fields.get("token")),
+      },
+      update: { summary: "Show a token.", handler: (context, fields) => lookup(context, fields.get("token")) },
+    },
+    synopsis: "Look up a token.",
+    description: "The token belongs in the body, never in the path.",
+  });
+}
+
+export function tokenLookupAccessorPath(services: CoreServices): SystemPath {
+  const { tokens } = services;
+  return defineSystemPath({
+    pattern: "lookup-accessor",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: { accessor: { type: "string", description: "The accessor of the token to look up." } },
+    operations: {
+      update: {
+        summary: "Show the token of an accessor.",
+        handler: (context, fields) => {
+          const { transaction, nowMs } = context;
+          const accessor = fields.get("accessor") ?? "";
+          if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
+          const hash = tokens.store.byAccessor(transaction, accessor, "read");
+          const entry = hash === undefined ? undefined : tokens.store.live(transaction, hash, "read", nowMs);
+          if (entry === undefined) throw refused("invalid accessor");
+          return {
+            kind: "data",
+            data: tokenBody(services, context, entry, new Uint8Array(0)),
+          };
+        },
+      },
+    },
+    synopsis: "Look up the token of an accessor.",
+    description: "Does not return the token itself.",
+  });
+}
+
+/** In alphabetical order, as in Vault. */
+function tokenBody(
+  { identities, namespaces }: CoreServices,
+  { transaction, nowMs }: SystemContext,
+  entry: TokenEntry,
+  id: Uint8Array,
+): { [key: string]: JsonValue } {
+  const home = present(namespaces.tree(transaction, "read").ownerOf(entry), "a valid token has a namespace");
+  const identity = inNamespace(transaction, home, () => identities.of(transaction, entry.entityId));
+  const ends = entry.expireTimeMs !== 0;
+  const renewed = entry.issueTimeMs > entry.creationTimeMs;
+  return {
+    accessor: entry.accessor,
+    ...(entry.boundCidrs.length === 0 ? undefined : { bound_cidrs: entry.boundCidrs }),
+    creation_time: Math.floor(entry.creationTimeMs / 1000),
+    creation_ttl: entry.ttlSeconds,
+    display_name: entry.displayName,
+    entity_id: entry.entityId,
+    expire_time: ends ? formatTimestamp(entry.expireTimeMs) : null,
+    explicit_max_ttl: entry.explicitMaxTtlSeconds,
+    // A valid token contains only characters that JSON does not escape.
+    id: textJson(id),
+    ...(identity === undefined || identity.policies.length === 0
+      ? undefined
+      : { identity_policies: identity.policies }),
+    issue_time: formatTimestamp(entry.creationTimeMs),
+    ...(renewed
+      ? {
+          last_renewal: formatTimestamp(entry.issueTimeMs),
+          last_renewal_time: Math.floor(entry.issueTimeMs / 1000),
+        }
+      : undefined),
+    meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
+    ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),
+    num_uses: entry.numUses,
+    orphan: entry.orphan,
+    path: entry.path,
+    ...(entry.periodSeconds === 0 ? undefined : { period: entry.periodSeconds }),
+    policies: entry.policies,
+    renewable: ends && entry.renewable,
+    ...(entry.role === "" ? undefined : { role: entry.role }),
+    ttl: ends ? Math.max(0, Math.floor((entry.expireTimeMs - nowMs) / 1000)) : 0,
+    type: entry.type,
+  };
+}

@@ -1,0 +1,229 @@
+/** `auth/token/renew`, `renew-self` and `renew-accessor`: renew a token. */
+
+import { enterNamespace, namespaceOf } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemOperation, type SystemPath } from "@strongroom/core/endpoint";
+import { EMPTY_IDENTITY, syncGroups, withIdentity } from "@strongroom/core/identity";
+import { findMount } from "@strongroom/core/mounts";
+import { requireAvailable } from "@strongroom/core/namespaces";
+import type { TokenEntry, TokenRole } from "@strongroom/core/token";
+import { isBatchId, renewToken } from "@strongroom/core/token";
+import {
+  type Backend,
+  type FieldSchemas,
+  type Fields,
+  type HeldLogin,
+  LogicalError,
+  type LogicalResponse,
+  PreparedStaleError,
+  type RequestContext,
+  refused,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { present, utf8 } from "@strongroom/runtime";
+import { namespaceOfNamed } from "./named-token.ts";
+
+const INCREMENT = {
+  increment: {
+    type: "duration",
+    description: "The TTL from now on (default: the one that the token was created with).",
+    default: 0,
+  },
+} as const satisfies FieldSchemas;
+
+interface Renewed {
+  readonly hash: Uint8Array;
+  readonly entry: TokenEntry;
+  readonly clientToken: Uint8Array;
+  readonly incrementSeconds: number;
+}
+
+/** The auth method that created a token, with the arguments of its hooks. */
+interface Login {
+  readonly backend: Backend;
+  readonly context: RequestContext;
+  readonly held: HeldLogin;
+}
+
+/** The result of an auth method's `prepareRenewal`, which may itself be undefined. */
+interface Prepared {
+  readonly value: unknown;
+}
+
+export function tokenRenewSelfPath(services: CoreServices): SystemPath {
+  const schemas = {
+    ...INCREMENT,
+    token: { type: "string", size: "medium", description: "This parameter is ignored." },
+  } as const;
+  return defineSystemPath({
+    pattern: "renew-self",
+    access: "policy",
+    follows: "token",
+    run: "transaction",
+    reply: "envelope",
+    fields: schemas,
+    operations: {
+      update: renewal<typeof schemas>(services, "Renew the token of this request.", (context, fields) => {
+        const { bearer, request } = context;
+        const clientToken = present(request.token, "a request with a bearer has a token");
+        return { ...bearer, clientToken, incrementSeconds: fields.get("increment") };
+      }),
+    },
+    synopsis: "Renew the token of this request.",
+    description: "The default policy grants this to every token.",
+  });
+}
+
+export function tokenRenewPath(services: CoreServices): SystemPath {
+  const { store } = services.tokens;
+  const schemas = {
+    ...INCREMENT,
+    token: { type: "string", size: "medium", description: "The token to renew." },
+  } as const;
+  return defineSystemPath({
+    pattern: "renew",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: schemas,
+    operations: {
+      update: renewal<typeof schemas>(services, "Renew a token.", (context, fields) => {
+        const { transaction, nowMs } = context;
+        const clientToken = utf8(fields.get("token") ?? "");
+        if (clientToken.length === 0) throw new LogicalError("invalid_request", "missing token ID");
+        if (isBatchId(clientToken)) throw batch();
+        const hash = store.hash(clientToken);
+        const entry = store.live(transaction, hash, "write", nowMs);
+        if (entry === undefined) throw refused("token not found");
+        enterNamespace(transaction, namespaceOfNamed(services, transaction, entry));
+        requireAvailable(namespaceOf(transaction));
+        return { hash, entry, clientToken, incrementSeconds: fields.get("increment") };
+      }),
+    },
+    synopsis: "Renew a token.",
+    description: "The token belongs in the body, never in the path.",
+  });
+}
+
+export function tokenRenewAccessorPath(services: CoreServices): SystemPath {
+  const { store } = services.tokens;
+  const schemas = {
+    ...INCREMENT,
+    accessor: { type: "string", description: "The accessor of the token to renew." },
+  } as const;
+  return defineSystemPath({
+    pattern: "renew-accessor",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: schemas,
+    operations: {
+      update: renewal<typeof schemas>(services, "Renew the token of an accessor.", (context, fields) => {
+        const { transaction, nowMs } = context;
+        const accessor = fields.get("accessor") ?? "";
+        if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
+        const hash = store.byAccessor(transaction, accessor, "write");
+        const entry = hash === undefined ? undefined : store.live(transaction, hash, "write", nowMs);
+        if (hash === undefined || entry === undefined) {
+          throw refused("invalid accessor");
+        }
+        return { hash, entry, clientToken: new Uint8Array(0), incrementSeconds: fields.get("increment") };
+      }),
+    },
+    synopsis: "Renew the token of an accessor.",
+    description: "The response does not contain the token.",
+  });
+}
+
+/** The operation that renews the token which `find` returns. */
+function renewal<S extends FieldSchemas>(
+  services: CoreServices,
+  summary: string,
+  find: (context: SystemContext, fields: Fields<S>) => Renewed,
+): SystemOperation<S, SystemContext> {
+  return {
+    summary,
+    preparesOnDemand: true,
+    prepare: async (context, fields): Promise<Prepared> => {
+      const login = loginOf(services, context, find(context, fields));
+      const { deadlineMs, signal } = context.request;
+      const { kdf } = services.dependencies;
+      return {
+        value: await login?.backend.prepareRenewal?.({ ...login.context, kdf, deadlineMs, signal }, login.held),
+      };
+    },
+    handler: (context, fields) => renew(services, context, find(context, fields)),
+  };
+}
+
+async function renew(services: CoreServices, context: SystemContext, token: Renewed): Promise<LogicalResponse> {
+  const { transaction, nowMs } = context;
+  if (token.entry.type === "batch") throw batch();
+  const login = loginOf(services, context, token);
+  const grant = login && (await currentGrant(login, context.prepared as Prepared | undefined));
+  const { identities } = services;
+  const entity = identities.of(transaction, token.entry.entityId)?.entity;
+  if (login !== undefined && grant !== undefined && entity !== undefined) {
+    const { mount, storage } = login.context;
+    const aliasCase = login.backend.aliasCase?.(storage);
+    syncGroups(transaction, identities, entity, { mount, aliasCase, groupAliases: grant.groupAliases });
+  }
+  const { auth, warnings } = renewToken(transaction, services.tokens, token, {
+    incrementSeconds: token.incrementSeconds,
+    nowMs,
+    mount: login?.context.mount ?? services.mounts.table(transaction, "read").token.info,
+    grant,
+    role: roleOf(services, context, token.entry),
+    clientToken: token.clientToken,
+  });
+  context.answerAuth(withIdentity(auth, identities.of(transaction, token.entry.entityId) ?? EMPTY_IDENTITY));
+  return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
+}
+
+/** Undefined for a token that no login created. */
+function loginOf(
+  { mounts, tokens, dependencies }: CoreServices,
+  context: SystemContext,
+  { entry, incrementSeconds }: Renewed,
+): Login | undefined {
+  const { transaction, nowMs } = context;
+  const lease = entry.leaseHandle === "" ? undefined : tokens.leases.lookup(transaction, entry.leaseHandle);
+  const table = mounts.table(transaction, "read");
+  const engine = (lease === undefined ? undefined : table.byUuid.get(lease.mountUuid)) ?? findMount(table, entry.path);
+  if (engine === undefined) return undefined;
+  const { backend, info } = engine;
+  return {
+    backend,
+    context: { storage: mounts.storage(transaction, engine), nowMs, mount: info, entropy: dependencies.entropy },
+    held: {
+      displayName: entry.displayName,
+      policies: entry.policies,
+      metadata: new Map(Object.entries(entry.meta)),
+      issueTimeMs: entry.creationTimeMs,
+      incrementSeconds,
+      clientCertificates: context.request.clientCertificates,
+      internal: lease?.internal ?? {},
+    },
+  };
+}
+
+/** What the auth method would grant today; undefined if it has no hook for renewals. */
+async function currentGrant(
+  { backend, context, held }: Login,
+  prepared: Prepared | undefined,
+): Promise<TokenGrant | undefined> {
+  if (backend.prepareRenewal !== undefined && prepared === undefined) throw new PreparedStaleError();
+  return backend.renewLogin?.({ ...context, prepared: prepared?.value }, held);
+}
+
+/** Throws `LogicalError` if the role that created the token no longer exists. */
+function roleOf({ roles }: CoreServices, { transaction }: SystemContext, entry: TokenEntry): TokenRole | undefined {
+  if (entry.role === "") return undefined;
+  const role = roles.get(transaction, entry.role);
+  if (role !== undefined) return role;
+  throw refused(`original token role ${JSON.stringify(entry.role)} could not be found, not renewing`);
+}
+
+function batch(): LogicalError {
+  return refused("batch tokens cannot be renewed");
+}

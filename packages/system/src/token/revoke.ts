@@ -1,0 +1,123 @@
+/**
+ * `auth/token/revoke`, `revoke-self`, `revoke-accessor` and `revoke-orphan`. The token is marked in the request's own
+ * command; its descendants are marked before the response, level by level. Rows, leases and cubbyholes are deleted in
+ * the background.
+ */
+
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Closing } from "@strongroom/core/token";
+import { isBatchId } from "@strongroom/core/token";
+import { LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { utf8 } from "@strongroom/runtime";
+import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
+import { namespaceOfNamed } from "./named-token.ts";
+
+const TOKEN = { token: { type: "string", size: "medium", description: "The token to revoke." } } as const;
+const DONE = { kind: "empty" } as const;
+
+export function tokenRevokeSelfPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "revoke-self",
+    access: "policy",
+    follows: "token",
+    run: "transaction",
+    reply: "envelope",
+    idempotent: true,
+    fields: { token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    operations: {
+      update: {
+        summary: "Revoke the token of this request.",
+        handler: (context) => {
+          const { bearer } = context;
+          if (bearer.entry.type === "batch") throw batch();
+          return revoke(services, context, bearer.hash, "tree");
+        },
+      },
+    },
+    synopsis: "Revoke the token of this request and all its descendants.",
+    description: "The default policy grants this to every token.",
+  });
+}
+
+export function tokenRevokePath(services: CoreServices): SystemPath {
+  return byId(services, "revoke", "tree");
+}
+
+export function tokenRevokeOrphanPath(services: CoreServices): SystemPath {
+  return byId(services, "revoke-orphan", "orphan");
+}
+
+export function tokenRevokeAccessorPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "revoke-accessor",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    idempotent: true,
+    fields: { accessor: { type: "string", description: "The accessor of the token to revoke." } },
+    operations: {
+      update: {
+        summary: "Revoke the token of an accessor.",
+        handler: (context, fields) => {
+          const accessor = fields.get("accessor") ?? "";
+          if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
+          const hash = services.tokens.store.byAccessor(context.transaction, accessor, "write");
+          if (hash === undefined) return { ...DONE, warnings: ["No token found with this accessor"] };
+          return revoke(services, context, hash, "tree");
+        },
+      },
+    },
+    synopsis: "Revoke the token of an accessor and all its descendants.",
+    description: "This path serves callers that do not know the token.",
+  });
+}
+
+function byId(services: CoreServices, pattern: string, closing: Closing): SystemPath {
+  const orphan = closing === "orphan";
+  return defineSystemPath({
+    pattern,
+    access: orphan ? "sudo" : "policy",
+    run: "transaction",
+    reply: "envelope",
+    idempotent: true,
+    fields: TOKEN,
+    operations: {
+      update: {
+        summary: orphan ? "Revoke a token but keep its children." : "Revoke a token.",
+        handler: (context, fields) => {
+          const id = utf8(fields.get("token") ?? "");
+          if (id.length === 0) throw new LogicalError("invalid_request", "missing token ID");
+          if (isBatchId(id)) throw batch();
+          return revoke(services, context, services.tokens.store.hash(id), closing);
+        },
+      },
+    },
+    synopsis: orphan ? "Revoke a token; its children become orphans." : "Revoke a token and all its descendants.",
+    description: "The token belongs in the body, never in the path. Revoking a token that does not exist is no error.",
+  });
+}
+
+/** A token that is already being revoked may have unmarked descendants, if the node that marked it has died. */
+async function revoke(
+  services: CoreServices,
+  own: SystemContext,
+  hash: Uint8Array,
+  closing: Closing,
+): Promise<LogicalResponse> {
+  const { store, revoker } = services.tokens;
+  const entry = store.lookup(own.transaction, hash, "write");
+  if (entry === undefined) return DONE;
+  namespaceOfNamed(services, own.transaction, entry);
+  const begun = entry.closing ? revoker.closingOf(own.transaction, hash) : closing;
+  if (!entry.closing) revoker.mark(own.transaction, hash, entry, closing);
+  own.doAfterCommit((commands) =>
+    begun === "orphan" ? revoker.orphanChildren(commands, hash) : revoker.markDescendants(commands, [hash]),
+  );
+  const warnings = await sealedLeaseWarnings(services, own.transaction, hash);
+  return warnings.length === 0 ? DONE : { ...DONE, warnings };
+}
+
+function batch(): LogicalError {
+  return new LogicalError("invalid_request", "batch tokens cannot be revoked");
+}

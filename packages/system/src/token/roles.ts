@@ -1,0 +1,212 @@
+/** `auth/token/roles`: roles, which determine the properties of tokens created with them. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
+import { type FieldSchemas, type Fields, type JsonValue, LogicalError, listResponse } from "@strongroom/logical";
+import { Networks } from "@strongroom/runtime";
+import { durationField } from "./duration-field.ts";
+
+const FIELDS = {
+  role_name: { type: "string", description: "The name of the role." },
+  allowed_policies: {
+    type: "comma-string-slice",
+    description: "Policies that clients can request; the default if they request none.",
+  },
+  disallowed_policies: { type: "comma-string-slice", description: "Policies that clients cannot request." },
+  allowed_policies_glob: {
+    type: "comma-string-slice",
+    description: "Patterns of the policies that tokens may have, with * as a wildcard.",
+  },
+  disallowed_policies_glob: {
+    type: "comma-string-slice",
+    description: "Patterns of the policies that tokens must not have, with * as a wildcard.",
+  },
+  orphan: { type: "bool", description: "Create tokens without a parent." },
+  renewable: { type: "bool", description: "Allow renewals of tokens." },
+  path_suffix: { type: "string", description: "Text that is appended to the creation path of tokens." },
+  allowed_entity_aliases: {
+    type: "comma-string-slice",
+    description: "The names that entity_alias may have when a token is created, with * as a wildcard.",
+  },
+  token_period: { type: "json", description: "Period of tokens that can be renewed indefinitely." },
+  token_explicit_max_ttl: { type: "json", description: "Maximum lifetime of tokens, including renewals." },
+  token_bound_cidrs: { type: "comma-string-slice", description: "Networks that tokens can be used from." },
+  token_no_default_policy: { type: "bool", description: 'Omit the policy "default".' },
+  token_num_uses: { type: "int", description: "Number of requests that a token can be used for (0: unlimited)." },
+  token_strictly_bind_ip: {
+    type: "bool",
+    description: "Must be false: a role's tokens are created for other clients.",
+  },
+  token_type: {
+    type: "string",
+    description: "The type of the tokens: service, batch, default-service or default-batch.",
+  },
+  period: { type: "json", description: "Older name of token_period." },
+  explicit_max_ttl: { type: "json", description: "Older name of token_explicit_max_ttl." },
+  bound_cidrs: { type: "comma-string-slice", description: "Older name of token_bound_cidrs." },
+} as const satisfies FieldSchemas;
+
+export function tokenRolePath({ roles }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "roles/:role_name",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: FIELDS,
+    existence: (context, fields) => roles.get(context.transaction, fields.get("role_name") ?? "") !== undefined,
+    operations: {
+      read: {
+        summary: "Show a token role.",
+        handler: (context, fields) => {
+          const name = fields.get("role_name") ?? "";
+          const role = roles.get(context.transaction, name);
+          return role === undefined ? { kind: "not-found" } : { kind: "data", data: roleBody(name, role) };
+        },
+      },
+      create: {
+        summary: "Create a token role.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          roles.put(transaction, nameOf(fields), changed(NEW_ROLE, fields));
+          return { kind: "empty" };
+        },
+      },
+      update: {
+        summary: "Change a token role.",
+        handler: (context, fields) => {
+          const { transaction } = context;
+          const name = nameOf(fields);
+          roles.put(transaction, name, changed(roles.get(transaction, name) ?? NEW_ROLE, fields));
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Delete a token role; its tokens can no longer be renewed.",
+        handler: (context, fields) => {
+          roles.delete(context.transaction, nameOf(fields));
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "A token role.",
+    description: "Tokens with update on auth/token/create/:role_name can create tokens with the role.",
+  });
+}
+
+export function tokenRolesPath({ roles }: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "roles",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      list: {
+        summary: "List all token roles.",
+        handler: async (context) => listResponse(await roles.list(context.transaction)),
+      },
+    },
+    synopsis: "List all token roles.",
+    description: "The list contains the names of the token roles in ascending order.",
+  });
+}
+
+const NAME = /^\w(?:[\w.-]{0,254}\w)?$/;
+const SUFFIX = /^[\w.-]*$/;
+const TYPES = ["service", "batch", "default-service", "default-batch"] as const;
+
+function nameOf(fields: Fields<typeof FIELDS>): string {
+  const name = fields.get("role_name") ?? "";
+  if (NAME.test(name)) return name;
+  throw new LogicalError("invalid_request", "a role name consists of letters, digits, _, . and -");
+}
+
+/** Changes only the given fields. */
+function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
+  const pathSuffix = fields.get("path_suffix") ?? role.pathSuffix;
+  if (!SUFFIX.test(pathSuffix)) {
+    throw new LogicalError("invalid_request", "path_suffix consists of letters, digits, _, . and -");
+  }
+  const numUses = fields.get("token_num_uses") ?? role.numUses;
+  if (numUses < 0) throw new LogicalError("invalid_request", "token_num_uses cannot be negative");
+  const boundCidrs = fields.get(fields.nameUsed("token_bound_cidrs", "bound_cidrs")) ?? role.boundCidrs;
+  if (Networks.parse(boundCidrs) === undefined) {
+    throw new LogicalError("invalid_request", "token_bound_cidrs must be addresses, or networks such as 10.0.0.0/8");
+  }
+  if (fields.get("token_strictly_bind_ip") === true) {
+    const instead = "token_strictly_bind_ip is not supported for token roles; set token_bound_cidrs";
+    throw new LogicalError("invalid_field", instead);
+  }
+  const next: TokenRole = {
+    allowedPolicies: fields.get("allowed_policies") ?? role.allowedPolicies,
+    disallowedPolicies: fields.get("disallowed_policies") ?? role.disallowedPolicies,
+    allowedPoliciesGlob: fields.get("allowed_policies_glob") ?? role.allowedPoliciesGlob,
+    disallowedPoliciesGlob: fields.get("disallowed_policies_glob") ?? role.disallowedPoliciesGlob,
+    orphan: fields.get("orphan") ?? role.orphan,
+    renewable: fields.get("renewable") ?? role.renewable,
+    pathSuffix,
+    allowedEntityAliases: fields.get("allowed_entity_aliases") ?? role.allowedEntityAliases,
+    periodSeconds: duration(fields, "token_period", "period") ?? role.periodSeconds,
+    explicitMaxTtlSeconds: duration(fields, "token_explicit_max_ttl", "explicit_max_ttl") ?? role.explicitMaxTtlSeconds,
+    boundCidrs,
+    noDefaultPolicy: fields.get("token_no_default_policy") ?? role.noDefaultPolicy,
+    numUses,
+    tokenType: typeOf(fields.get("token_type")) ?? role.tokenType,
+  };
+  checkBatch(next);
+  return next;
+}
+
+/** Batch tokens support none of these, so such a role could not create any token. */
+function checkBatch(role: TokenRole): void {
+  if (role.tokenType !== "batch") return;
+  const kinds = [
+    ["non-orphan tokens", !role.orphan],
+    ["periodic tokens", role.periodSeconds > 0],
+    ["renewable tokens", role.renewable],
+    ["tokens with an explicit max TTL", role.explicitMaxTtlSeconds > 0],
+  ] as const;
+  const wrong = kinds.find(([, is]) => is);
+  if (wrong === undefined) return;
+  throw new LogicalError("invalid_request", `'token_type' cannot be 'batch' when role is set to generate ${wrong[0]}`);
+}
+
+function duration(
+  fields: Fields<typeof FIELDS>,
+  name: "token_period" | "token_explicit_max_ttl",
+  oldName: "period" | "explicit_max_ttl",
+): number | undefined {
+  if (fields.has(name)) return durationField(name, fields.get(name));
+  return fields.has(oldName) ? durationField(oldName, fields.get(oldName)) : undefined;
+}
+
+function typeOf(asked: string | undefined): TokenRole["tokenType"] | undefined {
+  if (asked === undefined || asked === "" || asked === "default") return undefined;
+  const type = TYPES.find((known) => known === asked);
+  if (type === undefined)
+    throw new LogicalError("invalid_request", `invalid 'token_type' value ${JSON.stringify(asked)}`);
+  return type;
+}
+
+function roleBody(name: string, role: TokenRole): { readonly [key: string]: JsonValue } {
+  return {
+    allowed_entity_aliases: role.allowedEntityAliases.toSorted(),
+    allowed_policies: role.allowedPolicies.toSorted(),
+    allowed_policies_glob: role.allowedPoliciesGlob.toSorted(),
+    disallowed_policies: role.disallowedPolicies.toSorted(),
+    disallowed_policies_glob: role.disallowedPoliciesGlob.toSorted(),
+    explicit_max_ttl: role.explicitMaxTtlSeconds,
+    name,
+    orphan: role.orphan,
+    path_suffix: role.pathSuffix,
+    period: role.periodSeconds,
+    renewable: role.renewable,
+    token_bound_cidrs: role.boundCidrs,
+    token_explicit_max_ttl: role.explicitMaxTtlSeconds,
+    token_no_default_policy: role.noDefaultPolicy,
+    token_num_uses: role.numUses,
+    token_period: role.periodSeconds,
+    token_type: role.tokenType,
+  };
+}

@@ -1,0 +1,29 @@
+/** `auth/token/tidy`: starts a check of the tokens' indexes. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { TokenTidier } from "@strongroom/core/token";
+
+export function tokenTidyPath(_services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "tidy",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      update: {
+        summary: "Start a check of the tokens' indexes.",
+        handler: (context) => {
+          TokenTidier.ask(context.transaction);
+          const begun =
+            "Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs.";
+          return { kind: "empty", status: 202, warnings: [begun] };
+        },
+      },
+    },
+    synopsis: "Check the tokens' indexes for references to missing tokens.",
+    description:
+      "Runs in the background on the leader. Normally it finds none, since tokens and indexes are written together.",
+  });
+}

@@ -1,0 +1,77 @@
+/** `sys/tools/hash`: hashes the client's input. */
+import { createHash } from "node:crypto";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+
+const ALGORITHMS: ReadonlyMap<string, string> = new Map([
+  ["sha2-224", "sha224"],
+  ["sha2-256", "sha256"],
+  ["sha2-384", "sha384"],
+  ["sha2-512", "sha512"],
+  ["sha3-224", "sha3-224"],
+  ["sha3-256", "sha3-256"],
+  ["sha3-384", "sha3-384"],
+  ["sha3-512", "sha3-512"],
+]);
+
+const BODY = {
+  input: { type: "string", size: "body", description: "The input in base64." },
+  algorithm: {
+    type: "string",
+    description: "The hash function: sha2-224, -256, -384 or -512, or sha3-224, -256, -384 or -512.",
+    default: "sha2-256",
+  },
+  format: { type: "string", description: "The encoding of the result: hex or base64.", default: "hex" },
+} as const satisfies FieldSchemas;
+
+export function hashPath(_services: CoreServices): SystemPath {
+  return pathOf("tools/hash", {});
+}
+
+export function hashByAlgorithmPath(_services: CoreServices): SystemPath {
+  return pathOf("tools/hash/:urlalgorithm", {
+    urlalgorithm: { type: "string", description: "The algorithm, if it is given in the path." },
+  });
+}
+
+function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
+  const fields: FieldSchemas = { ...BODY, ...captures };
+  return defineSystemPath({
+    pattern,
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields,
+    operations: {
+      update: {
+        summary: "Hash the input.",
+        handler: (_context, given) => {
+          const name = (given.get("urlalgorithm") ?? given.get("algorithm")) as string;
+          const algorithm = ALGORITHMS.get(name);
+          if (algorithm === undefined) throw new LogicalError("invalid_request", `unsupported algorithm ${name}`);
+          const format = given.get("format") as string;
+          if (format !== "hex" && format !== "base64") {
+            throw new LogicalError(
+              "invalid_request",
+              `unsupported encoding format "${format}"; must be "hex" or "base64"`,
+            );
+          }
+          const sum = createHash(algorithm)
+            .update(inputOf(given.get("input") as string | undefined))
+            .digest(format);
+          return { kind: "data", data: { sum } };
+        },
+      },
+    },
+    synopsis: "Hash the input.",
+    description: "Nothing is stored.",
+  });
+}
+
+function inputOf(text: string | undefined): Uint8Array {
+  if (text === undefined) return new Uint8Array(0);
+  const bytes = Buffer.from(text, "base64");
+  if (/^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0) return bytes;
+  throw new LogicalError("invalid_request", "unable to decode input as base64");
+}

@@ -1,0 +1,84 @@
+/** `sys/tools/random`: random bytes from the server. */
+
+import { base64Json, hexJson } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type FieldSchemas, type Fields, LogicalError, type RawJson } from "@strongroom/logical";
+
+const DEFAULT_BYTES = 32;
+const MAX_BYTES = 128 * 1024;
+const SOURCES = ["platform", "seal", "all"];
+
+const BODY = {
+  bytes: { type: "int", description: "Number of bytes.", default: DEFAULT_BYTES },
+  format: { type: "string", description: "The encoding of the result: base64 or hex.", default: "base64" },
+} as const satisfies FieldSchemas;
+
+const URL_BYTES = { type: "string", description: "Number of bytes, or the source." } as const;
+const SOURCE = {
+  type: "string",
+  description: "The source of the bytes: platform, seal or all. They are the same here.",
+} as const;
+
+export function randomPath(_services: CoreServices): SystemPath {
+  return pathOf("tools/random", {}, () => undefined);
+}
+
+export function randomByLengthPath(_services: CoreServices): SystemPath {
+  return pathOf("tools/random/:urlbytes", { urlbytes: URL_BYTES }, (fields) => lengthOf(fields.get("urlbytes")));
+}
+
+export function randomBySourcePath(_services: CoreServices): SystemPath {
+  return pathOf("tools/random/:source/:urlbytes", { source: SOURCE, urlbytes: URL_BYTES }, (fields) => {
+    const source = fields.get("source") ?? "";
+    if (!SOURCES.includes(source)) throw new LogicalError("invalid_request", `unsupported entropy source "${source}"`);
+    return lengthOf(fields.get("urlbytes"));
+  });
+}
+
+type Captures = { readonly source?: typeof SOURCE; readonly urlbytes?: typeof URL_BYTES };
+
+function pathOf(
+  pattern: string,
+  captures: Captures,
+  bytesInPath: (fields: { get(name: string): string | undefined }) => number | undefined,
+): SystemPath {
+  return defineSystemPath({
+    pattern,
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: { ...BODY, ...captures },
+    operations: {
+      update: {
+        summary: "Generate random bytes.",
+        handler: (context, fields: Fields<typeof BODY & FieldSchemas>) => {
+          const named = bytesInPath({ get: (name) => fields.get(name) as string | undefined });
+          const bytes = named ?? fields.get("bytes");
+          if (bytes < 1) throw new LogicalError("invalid_request", '"bytes" cannot be less than 1');
+          if (bytes > MAX_BYTES) {
+            throw new LogicalError("invalid_request", `"bytes" should be less than or equal to ${MAX_BYTES}`);
+          }
+          const random = context.entropy.bytes(bytes);
+          return { kind: "data", data: { random_bytes: formatted(random, fields.get("format")) } };
+        },
+      },
+    },
+    synopsis: "Generate random bytes.",
+    description: "The bytes come from the operating system's random number generator, like the server's own keys.",
+  });
+}
+
+/** Undefined for the name of a source, which may take the place of a length. */
+function lengthOf(text: string | undefined): number | undefined {
+  if (text === undefined || SOURCES.includes(text)) return undefined;
+  if (!/^[0-9]{1,9}$/.test(text))
+    throw new LogicalError("invalid_request", `error parsing url-set byte count: ${text}`);
+  return Number(text);
+}
+
+function formatted(bytes: Uint8Array, format: string): RawJson {
+  if (format === "hex") return hexJson(bytes);
+  if (format === "base64") return base64Json(bytes);
+  throw new LogicalError("invalid_request", `unsupported encoding format "${format}"; must be "hex" or "base64"`);
+}

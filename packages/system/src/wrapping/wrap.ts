@@ -1,0 +1,30 @@
+/** `sys/wrapping/wrap`: wraps the client's data. */
+
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError, RawJson } from "@strongroom/logical";
+import { copyBytes } from "@strongroom/runtime";
+
+export function wrapPath(_services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "wrapping/wrap",
+    access: "policy",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    takesArbitraryInput: true,
+    operations: {
+      update: {
+        summary: "Wrap a JSON object.",
+        handler: (context, _fields, request) => {
+          if (context.request.wrapTtlSeconds === undefined) {
+            throw new LogicalError("invalid_request", "endpoint requires response wrapping to be used");
+          }
+          return { kind: "data", data: request.body === undefined ? {} : new RawJson(copyBytes(request.body.bytes())) };
+        },
+      },
+    },
+    synopsis: "Wrap a JSON object.",
+    description: "Needs X-Vault-Wrap-TTL. Unwrapping returns the object unchanged.",
+  });
+}
