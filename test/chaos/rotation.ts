@@ -14,7 +14,7 @@ import { HttpClient } from "@strongroom/network/http";
 import { freePort, startProgram, startService } from "@strongroom/network/testing";
 import { asError } from "@strongroom/runtime";
 import { PostgresClient } from "@strongroom/secrets/testing";
-import { AgentProcess, template } from "../e2e/agent-process.ts";
+import { AgentProcess, template } from "../e2e/delivery/agent-process.ts";
 import { mountDatabase } from "./database-users.ts";
 
 const BASE_PORT = 24_900;

@@ -3,7 +3,7 @@ import { Postgres } from "@strongroom/secrets/testing";
 import type { Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
 import { mountDatabase } from "../chaos/database-users.ts";
-import { PASSWORD, Slapd } from "../directory/slapd.ts";
+import { PASSWORD, Slapd } from "../engines/directory/slapd.ts";
 import { startProvider } from "../logins/oidc-provider.ts";
 import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";

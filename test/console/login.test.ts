@@ -5,7 +5,7 @@ import { pipeline } from "node:stream";
 import { connect } from "node:tls";
 import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { PASSWORD, Slapd } from "../directory/slapd.ts";
+import { PASSWORD, Slapd } from "../engines/directory/slapd.ts";
 import { startProvider } from "../logins/oidc-provider.ts";
 import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
 import { PLAIN_HOST } from "./chromium.ts";

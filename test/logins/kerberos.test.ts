@@ -1,8 +1,8 @@
 import { wireCode } from "@strongroom/system/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { Kdc, SERVICE } from "../directory/kdc.ts";
-import { Slapd } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
+import { Kdc, SERVICE } from "../engines/directory/kdc.ts";
+import { Slapd } from "../engines/directory/slapd.ts";
+import { World } from "../engines/directory/world.ts";
 
 const MINUTE_MS = 60_000;
 const slapd = new Slapd();

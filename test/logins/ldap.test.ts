@@ -1,8 +1,8 @@
 import { wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { dnOf, group, membership, PASSWORD, PEOPLE, person, Slapd } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
+import { dnOf, group, membership, PASSWORD, PEOPLE, person, Slapd } from "../engines/directory/slapd.ts";
+import { World } from "../engines/directory/world.ts";
 
 const ODD_NAME = "zoë (a*b), c+d/e";
 const ODD_DN = dnOf("zoë (a*b)\\, c\\+d/e");

@@ -5,9 +5,9 @@ import { decodeReply, encodeRequest } from "@strongroom/auth/testing";
 import { Service } from "@strongroom/network/testing";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { radiusConfig, radiusService } from "../directory/freeradius.ts";
-import { PASSWORD } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
+import { radiusConfig, radiusService } from "../engines/directory/freeradius.ts";
+import { PASSWORD } from "../engines/directory/slapd.ts";
+import { World } from "../engines/directory/world.ts";
 
 const PASSWORDS = ["x", "x".repeat(16), "x".repeat(17), "é".repeat(64)];
 const radius = new Service(

@@ -1,0 +1,88 @@
+/** OpenTofu takes the example of the manual through its life, against a follower of three nodes and PostgreSQL. */
+import { execFile } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { promisify } from "node:util";
+import type { LocalCluster } from "@strongroom/cli";
+import { SERVICE_START_MS } from "@strongroom/network/testing";
+import { Postgres } from "@strongroom/secrets/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { commandAt, threeNodes } from "../three-nodes.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const execute = promisify(execFile);
+const folder = mkdtempSync(join(tmpdir(), "strongroom-terraform-"));
+const postgres = new Postgres();
+let cluster: LocalCluster;
+let follower = 0;
+let program = "";
+
+threeNodes(async (up) => {
+  cluster = up;
+  follower = ((await up.leader()) + 1) % 3;
+  await postgres.query("CREATE ROLE provisioner LOGIN CREATEROLE PASSWORD 'change-me'");
+});
+
+beforeAll(async () => {
+  const [command = "", provider] = (await execute(join(root, "test/services/opentofu.sh"))).stdout.split("\n");
+  program = command;
+  cpSync(join(root, "docs/examples/terraform"), folder, { recursive: true });
+  const overrides = `provider_installation {\n dev_overrides {\n "hashicorp/vault" = "${provider}"\n }\n}\n`;
+  writeFileSync(join(folder, "tofurc"), overrides);
+}, SERVICE_START_MS);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Rejects unless OpenTofu exits with 0. */
+async function tofu(...args: string[]): Promise<void> {
+  const env = {
+    HOME: folder,
+    CHECKPOINT_DISABLE: "1",
+    TF_CLI_CONFIG_FILE: join(folder, "tofurc"),
+    TF_VAR_postgres_address: `127.0.0.1:${postgres.port}`,
+    TF_VAR_postgres_user: "provisioner",
+    TF_VAR_postgres_password: "change-me",
+    VAULT_ADDR: cluster.nodes[follower]?.apiAddress,
+    VAULT_CACERT: cluster.caCertificateFile,
+    VAULT_TOKEN: cluster.rootToken,
+  };
+  await execute(program, [...args, "-input=false", "-no-color"], { cwd: folder, env }).catch((error) => {
+    throw new Error(`tofu ${args.join(" ")}:\n${error.stdout}\n${error.stderr}`);
+  });
+}
+
+const command = (line: string): Promise<string> => commandAt(cluster, follower, line);
+const members = async () =>
+  JSON.parse(await command("read -format=json identity/group/name/on-call")).data.member_entity_ids ?? [];
+
+describe("OpenTofu", () => {
+  let account = { user: "", password: "" };
+
+  it("configures a cluster, and its second plan is empty", async () => {
+    await tofu("apply", "-auto-approve");
+    await tofu("plan", "-detailed-exitcode");
+    expect(await members()).toHaveLength(1);
+  });
+
+  it("lets an application log in and get a database user", async () => {
+    const roleId = await command("read -field=role_id auth/approle/role/orders/role-id");
+    const secretId = await command("write -f -field=secret_id auth/approle/role/orders/secret-id");
+    const token = await command(`write -field=token auth/approle/login role_id=${roleId} secret_id=${secretId}`);
+    const { json } = await cluster.request(follower, { method: "GET", path: "database/creds/orders", token });
+    const { username, password } = (json?.data ?? {}) as { username: string; password: string };
+    account = { user: username, password };
+    expect(await postgres.query("SELECT 1", account)).toEqual([1]);
+  });
+
+  it("removes the last member of a group", async () => {
+    await tofu("apply", "-auto-approve", "-var=on_call=false");
+    expect(await members()).toEqual([]);
+  });
+
+  it("destroys the configuration, after which the database user cannot log in", async () => {
+    await tofu("destroy", "-auto-approve");
+    await expect(postgres.query("SELECT 1", account)).rejects.toThrow(/authentication failed|not permitted to log in/);
+    expect(Object.keys(JSON.parse(await command("auth list -format=json")))).toEqual(["token/"]);
+  });
+});

@@ -1,0 +1,256 @@
+/** Renders the Helm chart and checks each object against the schema of its kind, and the configuration with the server. */
+import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
+import * as admission from "kubernetes-models/admissionregistration.k8s.io/v1";
+import * as apps from "kubernetes-models/apps/v1";
+import * as networking from "kubernetes-models/networking.k8s.io/v1";
+import * as policy from "kubernetes-models/policy/v1";
+import * as rbac from "kubernetes-models/rbac.authorization.k8s.io/v1";
+import * as core from "kubernetes-models/v1";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { parseAllDocuments } from "yaml";
+
+const root = resolve(import.meta.dirname, "../../..");
+const CHART = join(root, "packaging/helm/strongroom");
+/** Enough to install Helm on a busy machine. */
+const INSTALL_MS = 300_000;
+
+const SEAL = `
+server:
+  seal: |
+    seal "awskms" {
+      region     = "eu-central-1"
+      kms_key_id = "alias/strongroom"
+    }
+`;
+const EVERYTHING = `${SEAL}
+  ha: { replicas: 5 }
+  tls: { secretName: strongroom-tls }
+  auditStorage: { enabled: true, storageClass: fast }
+  authDelegator: { enabled: true }
+  networkPolicy: { enabled: true }
+  tolerations: [{ key: dedicated, operator: Exists }]
+  nodeSelector: { kubernetes.io/arch: arm64 }
+  extraLabels: { team: security }
+  extraEnvironmentVars: { AWS_REGION: eu-central-1 }
+  extraSecretEnvironmentVars: [{ envName: AWS_SECRET_ACCESS_KEY, secretName: kms, secretKey: secret }]
+  ingress: { enabled: true, ingressClassName: nginx, hosts: [{ host: vault.example.com }] }
+  backupStorage: { claimName: backups }
+  podAntiAffinity: preferred
+  volumes: [{ name: extra, emptyDir: {} }]
+  volumeMounts: [{ name: extra, mountPath: /extra }]
+serverTelemetry:
+  serviceMonitor: { enabled: true, selectors: { release: prometheus } }
+`;
+const PARTS = `
+controller: { enabled: true, installCRDs: false, watchNamespace: shop, sealedSecrets: { enabled: true } }
+injector: { enabled: true, namespaceSelector: { matchLabels: { team: shop } } }
+csi: { enabled: true, namespace: kube-system, requestTokens: true }
+`;
+const KMS = "{ global: { externalVaultAddr: https://vault.example.com }, kms: { enabled: true } }";
+const RESTORE = `
+server:
+  workers: 3
+  restore: { storage_type: aws-s3, aws_s3_bucket: backups, path_prefix: 'a "b" <c>', hold: false }
+`;
+const SECOND_SITE = `${SEAL}
+  ha: { nonVoter: true, retryJoin: [{ leader_api_addr: "https://main.example.com:8200" }] }
+`;
+
+interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly spec?: Readonly<Record<string, unknown>>;
+  readonly data?: Readonly<Record<string, string>>;
+}
+
+interface Model {
+  readonly prototype: { validate(this: unknown): void };
+}
+
+let helm: string;
+let folder: string;
+beforeAll(() => {
+  helm = execFileSync(join(root, "test/services/helm.sh"), { encoding: "utf8" }).trim();
+  folder = mkdtempSync(join(tmpdir(), "strongroom-helm-"));
+}, INSTALL_MS);
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+function render(values: string): readonly Manifest[] {
+  const file = join(folder, "values.yaml");
+  writeFileSync(file, values);
+  const text = execFileSync(helm, ["template", "vault", CHART, "--namespace", "secrets", "-f", file], {
+    encoding: "utf8",
+    stdio: "pipe",
+  });
+  return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
+}
+
+const specOf = (kind: string, values: string) => render(values).find((one) => one.kind === kind)?.spec;
+
+const MODELS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
+  v1: core,
+  "admissionregistration.k8s.io/v1": admission,
+  "apps/v1": apps,
+  "monitoring.coreos.com/v1": monitoring,
+  "networking.k8s.io/v1": networking,
+  "policy/v1": policy,
+  "rbac.authorization.k8s.io/v1": rbac,
+};
+
+function modelOf({ apiVersion, kind }: Manifest): Model {
+  const model = MODELS[apiVersion]?.[kind] as Model | undefined;
+  if (model === undefined) throw new Error(`there is no ${kind} in ${apiVersion}`);
+  return model;
+}
+
+/**
+ * Reports what a schema says against a manifest. The schemas accept unknown fields, as a cluster does, which then ignores a
+ * misspelled one; so fields that the schema never reads are faults, too.
+ */
+function faultsOf(manifest: Manifest): readonly string[] {
+  const unread = new Set<string>();
+  const watched = (value: unknown, path: string): unknown => {
+    if (typeof value !== "object" || value === null) return value;
+    for (const key of Object.keys(value)) unread.add(`${path}.${key}`);
+    const members = new Map(Object.entries(value).map(([key, member]) => [key, watched(member, `${path}.${key}`)]));
+    return new Proxy(value, {
+      get(target, key) {
+        unread.delete(`${path}.${String(key)}`);
+        return typeof key === "string" && members.has(key) ? members.get(key) : Reflect.get(target, key);
+      },
+    });
+  };
+  const model = modelOf(manifest);
+  const faults: string[] = [];
+  try {
+    // The constructor would read everything.
+    model.prototype.validate.call(watched(manifest, manifest.kind));
+  } catch (error) {
+    faults.push(String(error));
+  }
+  return [...faults, ...[...unread].map((path) => `unknown field ${path}`)];
+}
+
+describe("the Helm chart", () => {
+  it.each([
+    ["the default values", ""],
+    ["a seal", SEAL],
+    ["every setting", EVERYTHING],
+    ["plain HTTP", "global: { tlsDisable: true }"],
+    ["all parts", PARTS],
+    ["a single node", "server: { ha: { replicas: 1 } }"],
+  ])("renders valid objects with %s", (_, values) => {
+    const manifests = render(values);
+    expect(manifests.map(({ kind }) => kind)).toContain("StatefulSet");
+    expect(manifests.flatMap(faultsOf)).toEqual([]);
+  });
+
+  it("lets commands in a pod verify the server, by variables that no seal reads", () => {
+    const manifests = render(SEAL);
+    const pods = JSON.stringify(manifests.find(({ kind }) => kind === "StatefulSet"));
+    expect(pods).not.toMatch(/SKIP_VERIFY|(VAULT|BAO)_(CACERT|TLS_SERVER_NAME)/);
+    expect(pods).toContain('{"name":"STRONGROOM_CACERT","value":"/etc/strongroom-tls/ca.crt"}');
+    const [, name = ""] = /"STRONGROOM_TLS_SERVER_NAME","value":"([^"]+)"/.exec(pods) ?? [];
+    const pem = Buffer.from(manifests.find(({ kind }) => kind === "Secret")?.data?.["tls.crt"] ?? "", "base64");
+    expect(new X509Certificate(pem).checkHost(name)).toBe(name);
+  });
+
+  it("lets a minority of the pods be evicted", () => {
+    const budget = (replicas: number) =>
+      render(`server: { ha: { replicas: ${replicas} } }`).find(({ kind }) => kind === "PodDisruptionBudget")?.spec;
+    expect(budget(1)).toBeUndefined();
+    expect(budget(3)?.["maxUnavailable"]).toBe(1);
+    expect(budget(5)?.["maxUnavailable"]).toBe(2);
+    const none = "server: { ha: { disruptionBudget: { maxUnavailable: 0 } } }";
+    expect(specOf("PodDisruptionBudget", none)?.["maxUnavailable"]).toBe(0);
+  });
+
+  it("has a certificate for every name of the service and the pods", () => {
+    const secret = render("global: { clusterDomain: k8s.example }").find(({ kind }) => kind === "Secret");
+    const certificate = new X509Certificate(Buffer.from(secret?.data?.["tls.crt"] ?? "", "base64"));
+    const names = ["vault-strongroom", "vault-strongroom-0.vault-strongroom-internal"].flatMap((host) =>
+      ["", ".secrets", ".secrets.svc", ".secrets.svc.k8s.example"].map((domain) => host + domain),
+    );
+    expect(names.filter((name) => certificate.checkHost(name) === undefined)).toEqual([]);
+  });
+
+  it("gives csi in another namespace the same CA, and not the key", () => {
+    const [copy, ...others] = render(PARTS).filter(({ metadata }) => /-(?:csi-ca|tls)$/.test(metadata.name));
+    expect(copy?.data).toEqual({ "ca.crt": others[0]?.data?.["ca.crt"] });
+  });
+
+  it("renders the same objects each time with cert-manager", () => {
+    const values = "server: { tls: { certManager: { enabled: true } } }";
+    expect(render(values)).toEqual(render(values));
+    expect(render(values).findLast(({ kind }) => kind === "Certificate")?.spec).toMatchObject({
+      secretName: "vault-strongroom-tls",
+      dnsNames: expect.arrayContaining(["*.vault-strongroom-internal.secrets.svc"]),
+    });
+  });
+
+  it.each([
+    ["key shares", "server:\n"],
+    ["a seal", SEAL],
+  ])("replaces pods for a new configuration, and not when the cluster grows, with %s", (_, values) => {
+    const pods = (more: string) => specOf("StatefulSet", `${values}  ${more}`)?.["template"];
+    const before = pods("ha: { replicas: 3 }");
+    expect(pods("ha: { replicas: 5, bootstrap: false }")).toEqual(before);
+    expect(pods("extraConfig: 'log_level = \"debug\"'")).not.toEqual(before);
+  });
+
+  it("can leave the machine and the user to the platform", () => {
+    const pods = (values: string) => JSON.stringify(specOf("StatefulSet", values));
+    expect(pods("")).toMatch(/podAntiAffinity.*"preStop":\{"sleep":\{"seconds":5\}/);
+    expect(pods("{ server: { affinity: null }, global: { openshift: true } }")).not.toMatch(
+      /ffinity|runAsUser|fsGroup/,
+    );
+  });
+
+  it.each([
+    ["server: { sael: x }", "sael"],
+    ["server: { ha: { raft: { config: x } } }", "raft"],
+    ["server: { restore: { file: /a }, ha: { bootstrap: false } }", "needs server.ha.bootstrap"],
+    ["kms: { enabled: true }", "needs global.externalVaultAddr"],
+  ])("refuses %s", (values, message) => {
+    expect(() => render(values)).toThrow(message);
+  });
+
+  it("runs the KMS plugin without a server, a secret or a permission", () => {
+    const manifests = render(KMS);
+    expect(manifests.map(({ kind }) => kind)).toEqual(["ServiceAccount", "DaemonSet"]);
+    expect(manifests.flatMap(faultsOf)).toEqual([]);
+    expect(JSON.stringify(manifests)).not.toMatch(/secretName|secretKeyRef/);
+  });
+
+  it("has the definitions that the command prints: npm run generate:crds writes them", () => {
+    const printed = execFileSync(join(root, "bin/strongroom"), ["kubernetes", "crds"], { encoding: "utf8" });
+    expect(readFileSync(join(CHART, "files/crds.yaml"), "utf8")).toBe(printed);
+  });
+
+  it.each([
+    ["join tokens", ""],
+    ["a seal", SEAL],
+    ["a restore", RESTORE],
+    ["a second site", SECOND_SITE],
+  ])("writes a configuration that the server accepts, with %s", (_, values) => {
+    const config = render(values).find(({ kind }) => kind === "ConfigMap")?.data ?? {};
+    for (const [name, text] of Object.entries(config)) writeFileSync(join(folder, name), text);
+    const files = ["strongroom.hcl", "vault-strongroom-0.hcl"].map((name) => `-config=${join(folder, name)}`);
+    const env = {
+      PATH: process.env["PATH"],
+      HOME: folder,
+      VAULT_RAFT_NODE_ID: "vault-strongroom-0",
+      VAULT_API_ADDR: "https://vault-strongroom-0.vault-strongroom-internal.secrets.svc:8200",
+      VAULT_CLUSTER_ADDR: "vault-strongroom-0.vault-strongroom-internal.secrets.svc:8201",
+    };
+    const command = join(root, "bin/strongroom");
+    const printed = execFileSync(command, ["operator", "validate-config", ...files], { env, encoding: "utf8" });
+    expect(printed).toContain("The configuration is valid.");
+  });
+});

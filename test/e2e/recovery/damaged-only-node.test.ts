@@ -1,0 +1,46 @@
+/** A node without peers keeps its damaged table, which is the only copy. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { LocalCluster } from "@strongroom/cli";
+import { expect, it } from "vitest";
+import { joiningNodes } from "../joining-nodes.ts";
+
+let cluster: LocalCluster;
+joiningNodes(1, (created) => {
+  cluster = created;
+});
+
+const table = (): string => join(cluster.nodes[0]?.dataDir ?? "", "state-0-0");
+const tableFiles = (): readonly string[] => readdirSync(table()).filter((name) => name.endsWith(".ldb"));
+const put = (n: number) => {
+  const body = JSON.stringify({ data: { value: "v".repeat(200_000) } });
+  return cluster.request(0, { method: "PUT", path: `secret/data/${n}`, body });
+};
+
+it("serves the reads that it can confirm, and refuses the others and all writes", async () => {
+  await cluster.startNode(0);
+  await cluster.initialize();
+  await cluster.waitUntilServing(0);
+  await cluster.mountKv();
+  for (let n = 0; n < 50; n++) expect((await put(n)).status).toBe(200);
+  await expect.poll(tableFiles).toHaveLength(2);
+  await cluster.kill(0, "SIGTERM");
+  const path = join(table(), tableFiles().toSorted().at(-1) ?? "");
+  const bytes = readFileSync(path);
+  writeFileSync(path, bytes.fill(0, bytes.length >> 1, (bytes.length >> 1) + 8));
+  await cluster.restart(0);
+  await cluster.waitUntilServing(0);
+  const statuses = new Set<number>();
+  for (let n = 0; n < 50; n++)
+    statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
+  expect([...statuses].toSorted((a, b) => a - b)).toEqual([200, 503]);
+  expect((await put(50)).status).toBe(503);
+});
+
+it("keeps its files if LevelDB cannot find its manifest", async () => {
+  await cluster.kill(0);
+  const files = tableFiles();
+  rmSync(join(table(), "CURRENT"));
+  await expect(cluster.restart(0)).rejects.toThrow(/cannot open the table/);
+  expect(tableFiles()).toEqual(files);
+});
