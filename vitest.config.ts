@@ -10,7 +10,7 @@ export default defineConfig({
   test: {
     isolate: false,
     ...filesOf(process.env["TEST_SUITE"]),
-    setupFiles: ["./test/seed-properties.ts"],
+    setupFiles: ["./test/before-each-file.ts"],
     env: WITHOUT_METADATA_SERVERS,
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,

@@ -22,6 +22,7 @@ const WITH_SERVICES = [
   "test/conformance/{seal,seal/*}.test.ts",
   "test/{console,engines/directory}/*.test.ts",
   "test/logins/{cert,client-certificates,kerberos,ldap,radius}.test.ts",
+  "test/services/lib.test.ts",
   "test/{docs,metrics}.test.ts",
 ];
 

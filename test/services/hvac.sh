@@ -7,7 +7,7 @@ need ip iproute2
 # The LDAP server of the tests runs on Java.
 need java default-jre-headless
 if [ "$(cat "$dir/installed" 2>/dev/null)" = $version ]; then exit; fi
-python3 -m venv "$dir/venv"
+python3 -m venv --clear "$dir/venv"
 pip=("$dir/venv/bin/pip" -q --disable-pip-version-check)
 # With newer versions of requests, some tests fail in the client, before they reach a server.
 "${pip[@]}" install pytest==7.4.4 pytest-timeout==2.4.0 parameterized==0.9.0 requests==2.27.1 requests-mock==1.12.1 \

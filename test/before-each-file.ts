@@ -1,0 +1,8 @@
+/** Runs before each test file. The files share a process. */
+import fc from "fast-check";
+
+// Property-based tests get the same cases in every run, so that a red build is explained by its change.
+fc.configureGlobal({ seed: Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) });
+
+// An earlier file may have run a command in this process that sets a private umask, as `operator raft recover` does.
+process.umask(0o022);
