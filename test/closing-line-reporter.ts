@@ -1,16 +1,42 @@
-import type { Reporter, TestModule } from "vitest/node";
+import type { Reporter, TestModule, TestSuite } from "vitest/node";
 
-/** Ends a run with one plain line, `tests: N passed, N failed, N skipped`. */
+const SLOWEST_FILES = 10;
+
+type Outcome = "passed" | "failed" | "skipped";
+
+/** Ends a run with its slowest files and one plain line, `tests: N passed, N failed, N skipped`. */
 export default class ClosingLineReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
+    if (modules.length > 1) process.stdout.write(slowestFiles(modules));
     const count = { passed: 0, failed: unhandledErrors.length, skipped: 0 };
-    for (const module of modules) {
-      count.failed += module.errors().length;
-      for (const test of module.children.allTests()) {
-        const state = test.result().state;
-        count[state === "passed" ? "passed" : state === "failed" ? "failed" : "skipped"] += 1;
-      }
-    }
+    for (const outcome of modules.flatMap((module) => outcomes(module, false))) count[outcome] += 1;
     process.stdout.write(`tests: ${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped\n`);
   }
+}
+
+/**
+ * Lists the outcome of each test of a suite. Vitest reports the tests behind a failed `beforeAll` as skipped, but here they
+ * have failed. A suite whose error stopped no test, as in an import or an `afterAll`, adds one failure.
+ */
+function outcomes(suite: TestModule | TestSuite, hasBrokenParent: boolean): Outcome[] {
+  const isBroken = suite.errors().length > 0;
+  const found = [...suite.children].flatMap((child): Outcome[] => {
+    if (child.type === "suite") return outcomes(child, hasBrokenParent || isBroken);
+    const { state } = child.result();
+    if (state === "passed" || state === "failed") return [state];
+    return [hasBrokenParent || isBroken || state === "pending" ? "failed" : "skipped"];
+  });
+  return isBroken && !found.includes("failed") ? [...found, "failed"] : found;
+}
+
+function slowestFiles(modules: readonly TestModule[]): string {
+  const lines = modules
+    .map((module) => {
+      const { collectDuration, duration } = module.diagnostic();
+      return { file: module.relativeModuleId, seconds: (collectDuration + duration) / 1000 };
+    })
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, SLOWEST_FILES)
+    .map(({ file, seconds }) => `${seconds.toFixed(1).padStart(7)} s  ${file}\n`);
+  return `slowest files:\n${lines.join("")}`;
 }
