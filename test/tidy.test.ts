@@ -196,6 +196,17 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
 /** A longer file probably has more than one job. */
 const LINES_MAX = 500;
 
+/** The only tests that do not always run. */
+const CONDITIONAL_TESTS = [
+  // Not every database of the contract has TLS.
+  "packages/secrets/src/database/testing/driver-contract.ts: it.runIf(suite.tls !== undefined)",
+  // Only root can configure PAM.
+  "test/e2e/engines/ssh.test.ts: it.runIf(isRoot)",
+  // These compare with OpenBao, which not every machine can build.
+  "test/e2e/engines/transit-beside-openbao.test.ts: ({ skip }) =>",
+  "test/e2e/transfer/import.test.ts: ({ skip }) =>",
+];
+
 const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard"], {
   cwd: root,
   encoding: "utf8",
@@ -342,8 +353,16 @@ describe("the files", () => {
   });
 
   it("no test is skipped, focused or unfinished", () => {
-    const tests = files.filter((file) => file.endsWith(".test.ts") && file !== "test/tidy.test.ts");
-    expect(tests.filter((file) => /\b(it|test|describe)\.(skip|only|todo)\(/.test(text(file)))).toEqual([]);
+    const forms = [
+      /\b(?:it|test|describe|suite)(?:\.\w+)*\.(?:skip|only|todo|fails|runIf|skipIf)\b(?:\([^()]*\))?/g,
+      /\b(?:it|test|describe)\("[^"]*", \{[^{}]*\b(?:skip|only|todo|fails):/g,
+      /\b(?:context|ctx)\.skip\(|\(\{[\w, ]*\bskip\b[\w, ]*\}\) =>/g,
+    ];
+    const found = files
+      .filter((file) => file.endsWith(".ts") && file !== "test/tidy.test.ts" && /from "vitest"/.test(text(file)))
+      .filter((file) => file !== "test/closing-line-reporter.test.ts")
+      .flatMap((file) => forms.flatMap((form) => text(file).match(form) ?? []).map((form) => `${file}: ${form}`));
+    expect(new Set(found)).toEqual(new Set(CONDITIONAL_TESTS));
   });
 
   it("bytes are copied by copyBytes: the slice of a Buffer is a view", () => {
