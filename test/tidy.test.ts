@@ -109,6 +109,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [
     "common",
+    "budgets",
     "background",
     "request",
     "idempotency",

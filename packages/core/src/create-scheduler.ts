@@ -4,6 +4,8 @@ import type { JobContext, JobKind } from "@strongroom/logical";
 import { auditStep } from "./audit/job-audit.ts";
 import type { BackgroundTask } from "./background/background-work.ts";
 import { backupJobs } from "./backup/backup-job.ts";
+import { accountIn } from "./budgets/budgets.ts";
+import { Hold } from "./budgets/pool.ts";
 import { enterNamespace, isBehindSeal, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import type { CoreServices } from "./endpoint/services.ts";
@@ -24,6 +26,7 @@ export interface SchedulerServices
   extends Pick<
     CoreServices,
     | "dependencies"
+    | "budgets"
     | "namespaces"
     | "namespaceKeys"
     | "mounts"
@@ -110,7 +113,7 @@ function mountOwner(services: SchedulerServices, namespace: Namespace, mount: Mo
 
 /** Gives an engine's job the context that engines know. */
 function inCore(
-  { dependencies, mounts, policies, passwordPolicies, leases }: SchedulerServices,
+  { dependencies, budgets, mounts, policies, passwordPolicies, leases }: SchedulerServices,
   namespace: Namespace,
   { info, entry }: Mount,
   kind: JobKind,
@@ -118,22 +121,28 @@ function inCore(
   if ("apply" in kind) return kind;
   return {
     ...kind,
-    run: ({ store, signal }, name) => {
+    run: async ({ store, signal }, name) => {
       const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, commands: store });
       const someLease: JobContext["someLease"] = (test) => leases.revoker.someLease(store, info.uuid, test);
       const delegated =
         (mode: "read" | "write"): JobContext["readAs"] =>
         (delegation, body) =>
           store[mode]((tx) => body(work.storage(tx), delegatedPermissions(policies, tx, delegation, mode)));
+      const memory = new Hold(budgets.jobs, accountIn(namespace, info.uuid));
       const context: JobContext = {
         ...work.withLease(undefined),
         metrics: dependencies.metrics,
+        memory,
         audited: (step, perform) => auditStep(dependencies, { namespace, mount: entry }, step, perform),
         readAs: delegated("read"),
         writeAs: delegated("write"),
         someLease,
       };
-      return kind.run(context, name);
+      try {
+        return (await kind.run(context, name)) ?? undefined;
+      } finally {
+        memory.release();
+      }
     },
   };
 }

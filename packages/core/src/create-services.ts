@@ -61,7 +61,7 @@ export function createServices(
   background: BackgroundWork,
   handle: CoreServices["handle"],
 ): CoreServices {
-  const { store, barrier, backends, entropy, logger, metrics } = dependencies;
+  const { store, barrier, backends, budgets, entropy, logger, metrics } = dependencies;
   const namespaces = new NamespaceStore(barrier);
   const secrets = new VolatileSecrets(dependencies);
   const keys = new NamespaceKeys(barrier, namespaces, secrets);
@@ -109,6 +109,7 @@ export function createServices(
   const { configuredAuditDevices = [] } = dependencies;
   const scheduled = {
     dependencies,
+    budgets,
     namespaces,
     namespaceKeys: keys,
     mounts,
@@ -165,6 +166,7 @@ export function createServices(
   };
   return {
     dependencies,
+    budgets,
     namespaces,
     namespaceKeys: keys,
     namespaceSeals: seals,

@@ -7,6 +7,8 @@ export { AuditHeadWriter } from "./audit/audit-heads.ts";
 export type { IncomingRequest } from "./audit/audit-trail.ts";
 export type { ConfiguredAuditDevice } from "./audit/configured-devices.ts";
 export { Drill, type DrillReport } from "./backup/drill.ts";
+export { Budgets } from "./budgets/budgets.ts";
+export type { BudgetLimits } from "./budgets/limits.ts";
 export { randomUuid } from "./common/base62.ts";
 export type { Ttl, TtlQuestion } from "./common/ttl.ts";
 export { calculateTtl, SYSTEM_LEASE_TTL_SECONDS } from "./common/ttl.ts";

@@ -15,6 +15,7 @@ export type {
   PathDefinition,
 } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
+export type { JobMemory, Pacer } from "./budgets.ts";
 export type { ChangeKind, SecretChange, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";

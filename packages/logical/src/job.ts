@@ -4,6 +4,7 @@
  * to schedule or cancel it. The core also plans the rows of earlier releases.
  */
 import type { Metrics } from "@strongroom/runtime";
+import type { JobMemory } from "./budgets.ts";
 import type { EngineTransactions } from "./effect.ts";
 import type { JobSubject } from "./expiring.ts";
 import type { HeldLease } from "./grant.ts";
@@ -61,6 +62,7 @@ type DelegatedBody<T> = (storage: LogicalStorage, allowed: Pick<OtherPaths, "per
 
 export interface JobContext extends EngineTransactions {
   readonly metrics: Pick<Metrics, "counter">;
+  readonly memory: JobMemory;
   /**
    * Calls `perform` once the step's audit record is written, and then records its outcome. Throws the error of `perform`,
    * or that of the audit log.

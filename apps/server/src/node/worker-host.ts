@@ -14,7 +14,7 @@ import {
   WorkerStore,
 } from "@strongroom/cluster";
 import type { CoreDependencies } from "@strongroom/core";
-import { Core, type JsonMembers } from "@strongroom/core";
+import { Budgets, Core, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
 import { ENDPOINTS } from "@strongroom/system";
@@ -119,6 +119,7 @@ export class WorkerHost {
       },
       backups,
       backends: BACKENDS,
+      budgets: new Budgets(parts),
       clock,
       timers,
       entropy,

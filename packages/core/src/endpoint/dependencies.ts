@@ -6,6 +6,7 @@ import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import type { Clock, Entropy, Logger, Metrics, MetricsSnapshot, Timers } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { ConfiguredAuditDevice } from "../audit/configured-devices.ts";
+import type { Budgets } from "../budgets/budgets.ts";
 import type { LockoutDefaults, SystemTtls } from "../mounts/mounts.ts";
 import type { AuditMembers } from "../node/audit-members.ts";
 import type { BackupHost } from "../node/backup-host.ts";
@@ -31,6 +32,7 @@ export interface CoreDependencies {
   readonly backups: BackupHost;
   readonly process: ProcessView;
   readonly backends: readonly BackendFactory[];
+  readonly budgets: Budgets;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly entropy: Entropy;

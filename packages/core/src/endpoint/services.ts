@@ -3,6 +3,7 @@
 import type { AuditTable } from "../audit/audit-table.ts";
 import type { LoadedSnapshots } from "../backup/loaded-snapshots.ts";
 import type { Schedules } from "../backup/schedules.ts";
+import type { Budgets } from "../budgets/budgets.ts";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
@@ -32,6 +33,7 @@ import type { CoreDependencies } from "./dependencies.ts";
 
 export interface CoreServices {
   readonly dependencies: CoreDependencies;
+  readonly budgets: Budgets;
   readonly namespaces: NamespaceStore;
   readonly namespaceKeys: NamespaceKeys;
   readonly namespaceSeals: NamespaceSeals;

@@ -13,6 +13,7 @@ export async function runDueJobs(
   const withoutPolicies = () => Promise.reject(new Error("a job with a delegation needs a whole core"));
   const context: JobContext = {
     ...work,
+    memory: { draw: () => {}, give: () => {} },
     metrics: new MetricsRegistry(),
     audited: (_step, perform) => perform(),
     readAs: withoutPolicies,

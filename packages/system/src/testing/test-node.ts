@@ -4,7 +4,7 @@ import { AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
 import { searchStreams } from "@strongroom/audit/search";
 import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
-import { Core } from "@strongroom/core";
+import { type BudgetLimits, Budgets, Core } from "@strongroom/core";
 import { randomUuid } from "@strongroom/core/common";
 import type { AuditDevicesView, CoreDependencies } from "@strongroom/core/endpoint";
 import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core/node";
@@ -17,6 +17,7 @@ import {
   type RawJson,
 } from "@strongroom/logical";
 import { MetricsRegistry, present, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { ENDPOINTS } from "../index.ts";
@@ -118,6 +119,7 @@ export interface TestNodeOptions {
   readonly seed?: number;
   readonly store?: MemoryStore;
   readonly workers?: TestWorkerCalls;
+  readonly limits?: Partial<BudgetLimits>;
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
@@ -189,6 +191,8 @@ export class TestNode {
       workers: options.workers ?? new TestWorkerCalls(),
       backups: NO_BACKUP_HOST,
       backends,
+      // Work that waits for its turn goes on while the test's time stands still.
+      budgets: new Budgets({ clock, timers: nodeTimers, metrics }, options.limits),
       clock,
       timers,
       entropy,

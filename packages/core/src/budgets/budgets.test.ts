@@ -1,0 +1,161 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { MetricsRegistry, metricsText } from "@strongroom/runtime";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { BudgetError } from "./budget-error.ts";
+import { accountIn, accountOfToken, Budgets } from "./budgets.ts";
+import { type Account, Hold, type Pool } from "./pool.ts";
+
+const LIMIT = 1600;
+
+function ledger() {
+  const time = new VirtualTime();
+  const metrics = new MetricsRegistry();
+  const immediates: (() => void)[] = [];
+  const timers = {
+    immediate: (callback: () => void) => {
+      immediates.push(callback);
+      return () => {};
+    },
+  };
+  const turn = async (): Promise<void> => {
+    for (const callback of immediates.splice(0)) callback();
+    await nextTurn();
+  };
+  return { budgets: new Budgets({ clock: time, timers, metrics }, { streams: LIMIT }), time, metrics, turn };
+}
+
+function child(parent: Namespace, id: string): Namespace {
+  return { id, path: `${parent.path}${id}/`, parent, lockHash: "", closing: false };
+}
+
+/** Draws one at a time until the pool refuses. */
+function fill(pool: Pool, account: Account): { readonly count: number; readonly error: BudgetError } {
+  for (let count = 0; ; count++) {
+    try {
+      pool.draw(account, 1);
+    } catch (error) {
+      if (error instanceof BudgetError) return { count, error };
+      throw error;
+    }
+  }
+}
+
+const token = (accessor: string, namespaceId = "a") => ({
+  namespaceId,
+  accessor,
+  entityId: "",
+  path: "auth/token/create",
+});
+const TENANT = child(ROOT_NAMESPACE, "a");
+
+describe("a pool", () => {
+  it("gives a lone client more than half, and then names the limit and its setting", () => {
+    const { budgets, metrics } = ledger();
+    const { count, error } = fill(budgets.streams, accountIn(TENANT, "one"));
+    expect(count).toBe(900);
+    expect(error).toMatchObject({ status: 429, scope: "client" });
+    expect(error.message).toContain("open streams (limits.streams)");
+    const text = metricsText([metrics.snapshot()]);
+    expect(text).toContain('strongroom_budget_used{resource="streams"} 900');
+    expect(text).toContain('strongroom_budget_refusals_total{resource="streams",scope="client"} 1');
+  });
+
+  it("refuses with 413 what an idle worker could not hold", () => {
+    expect(() => ledger().budgets.streams.draw(accountIn(TENANT, "one"), 901)).toThrow(
+      expect.objectContaining({ status: 413 }),
+    );
+  });
+
+  it("gives a tenant no more for its child namespaces and its tokens", () => {
+    const { streams } = ledger().budgets;
+    let namespace = TENANT;
+    for (let index = 0; index < 50; index++) {
+      namespace = child(namespace, `n${index}`);
+      fill(streams, accountOfToken(namespace, token(`t${index}`, namespace.id)));
+    }
+    expect(streams.used).toBeLessThanOrEqual(1200);
+    expect(fill(streams, accountIn(child(ROOT_NAMESPACE, "b"), "one")).count).toBeGreaterThanOrEqual(200);
+  });
+
+  it("charges the tokens of an entity together, and a token of the root namespace there", () => {
+    const of = (accessor: string) => accountOfToken(TENANT, { ...token(accessor), entityId: "e" });
+    expect(of("one")).toEqual(of("two"));
+    expect(accountOfToken(TENANT, { accessor: "x", entityId: "", path: "" }).tenant).toBe("root");
+  });
+
+  it("keeps room for the root namespace whatever tenants do, and is empty after all holds are released", () => {
+    const draw = fc.tuple(fc.nat(8), fc.nat(3), fc.integer({ min: 1, max: 600 }), fc.boolean());
+    fc.assert(
+      fc.property(fc.array(draw, { maxLength: 200, size: "max" }), (draws) => {
+        const { streams } = ledger().budgets;
+        const holds = draws.map(([tenant, client, amount, givesHalf]) => {
+          const hold = new Hold(streams, { tenant: `t${tenant}`, client: `c${client}` });
+          try {
+            hold.draw(amount);
+          } catch (error) {
+            if (!(error instanceof BudgetError)) throw error;
+          }
+          if (givesHalf) hold.give(amount >> 1);
+          return hold;
+        });
+        const operator = new Hold(streams, accountIn(ROOT_NAMESPACE, "operator"));
+        operator.draw(100);
+        for (const hold of [operator, ...holds, ...holds]) hold.release();
+        expect(streams.used).toBe(0);
+      }),
+      { seed: 1, numRuns: 50 },
+    );
+  });
+});
+
+describe("a pacer", () => {
+  const request = { deadlineMs: 60_000 };
+
+  it("lets a short computation finish without a pause", () => {
+    const pacer = ledger().budgets.pacer({ namespace: TENANT, token: token("one"), request });
+    expect(pacer.step(1000)).toBeUndefined();
+  });
+
+  it("bounds the work of a turn however many computations a tenant runs, and gives another tenant half", async () => {
+    const { budgets, time, turn } = ledger();
+    const workedMs = new Map<string, number>();
+    let isOver = false;
+    const compute = async (namespace: Namespace, accessor: string): Promise<void> => {
+      const pacer = budgets.pacer({ namespace, token: token(accessor, namespace.id), request });
+      for (await pacer.step(); !isOver; await pacer.step()) {
+        time.advance(1);
+        workedMs.set(namespace.id, (workedMs.get(namespace.id) ?? 0) + 1);
+      }
+    };
+    for (let index = 0; index < 100; index++) void compute(TENANT, `t${index}`);
+    void compute(child(ROOT_NAMESPACE, "b"), "one");
+    await turn();
+    workedMs.clear();
+    for (let count = 0; count < 50; count++) {
+      const beforeMs = time.monotonicMs();
+      await turn();
+      expect(time.monotonicMs() - beforeMs).toBeLessThanOrEqual(12);
+    }
+    isOver = true;
+    expect(workedMs.get("b")).toBeGreaterThanOrEqual((workedMs.get("a") ?? 0) / 2);
+    expect(workedMs.get("a")).toBeGreaterThan(40);
+  });
+
+  it("ends a computation at its deadline and when its client cancels", () => {
+    const { budgets, time } = ledger();
+    const abort = new AbortController();
+    const late = budgets.pacer({ namespace: TENANT, token: token("one"), request: { deadlineMs: 10 } });
+    const cancelled = budgets.pacer({
+      namespace: TENANT,
+      token: token("one"),
+      request: { ...request, signal: abort.signal },
+    });
+    time.advance(11);
+    abort.abort(new Error("cancelled"));
+    expect(() => late.step()).toThrow("max_request_duration");
+    expect(() => cancelled.step()).toThrow("cancelled");
+  });
+});

@@ -1,0 +1,94 @@
+/**
+ * The ledger of one worker. Whatever grows with a client's input draws on it before it allocates, so that no tenant and
+ * no client can take what the others need.
+ */
+import type { Pacer } from "@strongroom/logical";
+import type { Clock, Metrics, Timers } from "@strongroom/runtime";
+import { type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { deadlinePassed } from "./budget-error.ts";
+import { type BudgetLimits, DEFAULT_BUDGET_LIMITS } from "./limits.ts";
+import { type Account, Pool } from "./pool.ts";
+import { SLICE_MS, Turns } from "./turns.ts";
+
+interface BudgetsParts {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "immediate">;
+  readonly metrics: Metrics;
+}
+
+/** The members of a token's entry that decide its account. */
+interface Holder {
+  readonly namespaceId?: string;
+  readonly entityId: string;
+  readonly accessor: string;
+  readonly path: string;
+}
+
+/** A request or the context of a handler that needs a token. */
+interface Computation {
+  readonly namespace: Namespace;
+  readonly token: Holder;
+  readonly request: { readonly deadlineMs: number; readonly signal?: AbortSignal };
+}
+
+/** The least charge for a step of a computation, whatever the clock says. */
+const STEP_MS = 0.0001;
+
+export class Budgets {
+  readonly responses: Pool;
+  readonly streams: Pool;
+  readonly jobs: Pool;
+  readonly turns: Turns;
+  readonly #clock: Clock;
+
+  constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}) {
+    const limits = { ...DEFAULT_BUDGET_LIMITS, ...given };
+    this.responses = new Pool("responses", limits.responses, metrics);
+    this.streams = new Pool("streams", limits.streams, metrics);
+    this.jobs = new Pool("jobs", limits.jobs, metrics);
+    this.turns = new Turns(timers, metrics);
+    this.#clock = clock;
+  }
+
+  /** Returns the pacer for one long computation of a request. A `SystemContext` is such a computation. */
+  pacer({ namespace, token, request }: Computation): Pacer {
+    const account = accountOfToken(namespace, token);
+    let sinceMs = 0;
+    /** The work since the computation last asked for its turn. Its first step asks. */
+    let sliceMs = SLICE_MS;
+    const check = (): void => {
+      request.signal?.throwIfAborted();
+      sinceMs = this.#clock.monotonicMs();
+      if (sinceMs > request.deadlineMs) throw deadlinePassed();
+    };
+    check();
+    return {
+      step: (count = 1) => {
+        const beforeMs = sinceMs;
+        check();
+        const workedMs = Math.max(sinceMs - beforeMs, count * STEP_MS);
+        this.turns.spend(account, workedMs);
+        sliceMs += workedMs;
+        if (sliceMs < SLICE_MS) return undefined;
+        sliceMs = 0;
+        return this.turns.isBusy(account) ? this.turns.wait(account, check) : undefined;
+      },
+    };
+  }
+}
+
+/** The account of a client in a namespace. Namespaces inside another one count with the outermost. */
+export function accountIn(namespace: Namespace, client: string): Account {
+  let outermost = namespace;
+  while (outermost.parent?.parent !== undefined) outermost = outermost.parent;
+  return { tenant: outermost.id, client };
+}
+
+/**
+ * The account of a token that acts in a namespace. The tokens of an entity count together, as do batch tokens from one
+ * path without an entity. A token of the root namespace is charged there, so a tenant cannot lock its operator out.
+ */
+export function accountOfToken(namespace: Namespace, token: Holder): Account {
+  const client = token.entityId || token.accessor || token.path;
+  return token.namespaceId === undefined ? { tenant: ROOT_NAMESPACE.id, client } : accountIn(namespace, client);
+}

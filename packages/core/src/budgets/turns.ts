@@ -1,0 +1,102 @@
+/**
+ * Divides a worker's CPU time. Each tenant may work for a few milliseconds in one turn of the event loop. Its further
+ * work waits for a later turn, in which the tenants that wait alternate, and so do the clients of each.
+ */
+import { asError, type Counter, type Metrics, type Timers } from "@strongroom/runtime";
+import { budgetWaits } from "./budget-metrics.ts";
+import type { Account } from "./pool.ts";
+
+/** A request needs about ten turns, so a busy tenant delays the requests of others by ten times this. */
+const TURN_MS = 4;
+/** The time after which the next tenant and the next client are served. */
+export const SLICE_MS = 1;
+/** The charge for resuming work, which bounds how much is resumed in one turn. */
+const RESUME_MS = 0.02;
+
+type Queues = Map<string, (() => void)[]>;
+
+export class Turns {
+  readonly #timers: Pick<Timers, "immediate">;
+  readonly #waits: Counter;
+  /** The time that each tenant has worked since the last turn began. */
+  readonly #spentMs = new Map<string, number>();
+  #totalMs = 0;
+  /** The work that waits, by tenant and client. Both maps are in the order of service. */
+  readonly #waiting = new Map<string, Queues>();
+  #isScheduled = false;
+
+  constructor(timers: Pick<Timers, "immediate">, metrics: Metrics) {
+    this.#timers = timers;
+    this.#waits = budgetWaits(metrics);
+  }
+
+  /** True if the account's work must `wait` first. */
+  isBusy({ tenant }: Account): boolean {
+    return (this.#spentMs.get(tenant) ?? 0) >= TURN_MS || this.#waiting.has(tenant);
+  }
+
+  /**
+   * Resolves when the account may work. `onResume` runs just before, and the promise rejects with what it throws. Await
+   * the promise directly, so that the work is charged before more is resumed.
+   */
+  wait({ tenant, client }: Account, onResume: () => void): Promise<void> {
+    const clients: Queues = this.#waiting.get(tenant) ?? new Map();
+    const queue = clients.get(client) ?? [];
+    this.#waiting.set(tenant, clients.set(client, queue));
+    this.#waits.add();
+    this.#schedule();
+    return new Promise((resolve, reject) => {
+      queue.push(() => {
+        try {
+          resolve(onResume());
+        } catch (error) {
+          reject(asError(error));
+        }
+      });
+    });
+  }
+
+  /** Charges work that was done. A new turn is begun early, so that a tenant with a light load never waits for one. */
+  spend({ tenant }: Account, ms: number): void {
+    const spentMs = (this.#spentMs.get(tenant) ?? 0) + ms;
+    this.#spentMs.set(tenant, spentMs);
+    this.#totalMs += ms;
+    if (spentMs >= TURN_MS / 2) this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#timers.immediate(() => void this.#turn());
+  }
+
+  /** The tenants that wait share one `TURN_MS`, so a turn does not grow with their number. */
+  async #turn(): Promise<void> {
+    this.#isScheduled = false;
+    this.#spentMs.clear();
+    this.#totalMs = 0;
+    // An entry that is set again moves to the end of its map, and the loop meets it again.
+    for (const [tenant, clients] of this.#waiting) {
+      if (this.#totalMs >= TURN_MS) break;
+      await this.#slice(clients);
+      this.#waiting.delete(tenant);
+      if (clients.size > 0) this.#waiting.set(tenant, clients);
+    }
+    if (this.#waiting.size > 0) this.#schedule();
+  }
+
+  async #slice(clients: Queues): Promise<void> {
+    const untilMs = this.#totalMs + SLICE_MS;
+    for (const [client, queue] of clients) {
+      if (this.#totalMs >= untilMs) return;
+      while (queue.length > 0 && this.#totalMs < untilMs) {
+        queue.shift()?.();
+        this.#totalMs += RESUME_MS;
+        // The resumed work runs before this continues.
+        await Promise.resolve();
+      }
+      clients.delete(client);
+      if (queue.length > 0) clients.set(client, queue);
+    }
+  }
+}
