@@ -81,6 +81,19 @@ describe("runTransaction, reading", () => {
 });
 
 describe("runTransaction, writing", () => {
+  it("commits nothing of an abandoned run, and does not repeat it on a fresher state", async () => {
+    store.lagBehind();
+    await put(A);
+    let runs = 0;
+    const abandon = (transaction: Transaction): number => {
+      transaction.put(B, 0, one);
+      transaction.abandon();
+      return ++runs;
+    };
+    expect(await write(abandon)).toEqual({ result: 1 });
+    expect((await read((transaction) => transaction.get(B))).result).toBeUndefined();
+  });
+
   it("commits the writes of the body once, and returns the revision", async () => {
     expect(await write((transaction) => increment(transaction, A))).toEqual({
       result: 1,

@@ -60,6 +60,7 @@ interface Answer<T> {
   readonly appliedIndex: number;
   /** Absent if there is nothing to commit. */
   readonly draft?: CommandDraft;
+  readonly isAbandoned?: boolean;
   /** Returns the body's result or throws its error. */
   give(): T;
 }
@@ -85,7 +86,8 @@ async function runWrite<T>(
       const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost });
       const { draft } = answer;
       if (draft === undefined) {
-        const newer = view.linearizable ? undefined : await newerState(store, answer.appliedIndex, options);
+        const isFinal = view.linearizable || answer.isAbandoned === true;
+        const newer = isFinal ? undefined : await newerState(store, answer.appliedIndex, options);
         if (newer === undefined) return { result: answer.give() };
         view = newer;
         continue;
@@ -134,7 +136,8 @@ async function runOnce<T>(
   try {
     const result = await body(transaction);
     const give = (): T => result;
-    return transaction.dirty ? { appliedIndex, draft: transaction.draft(), give } : { appliedIndex, give };
+    if (transaction.dirty) return { appliedIndex, draft: transaction.draft(), give };
+    return { appliedIndex, isAbandoned: transaction.isAbandoned, give };
   } catch (error) {
     if (!isFromState(error)) throw error;
     return {

@@ -19,6 +19,8 @@ import type { Row } from "./row.ts";
 import type { KeyedRow, RowIterator, SnapshotReader } from "./store.ts";
 
 export class Transaction {
+  /** True after `abandon`. */
+  isAbandoned = false;
   /** True if the transaction has no command and keeps no guards. */
   readonly readOnly: boolean;
   /** True if an earlier run lost a conflict. Many exact guards are then worth more than a few broad ones. */
@@ -152,6 +154,12 @@ export class Transaction {
     // The guard already ensures that there is nothing to delete.
     if (this.#guards.get(id)?.kind === "absent") this.#writes.delete(id);
     else this.#writes.set(id, { kind: "delete", key: this.#ownKey(id, key) });
+  }
+
+  /** Discards the writes, and declares that the body's result is no response: it needs no proof of a fresh state. */
+  abandon(): void {
+    this.discardWrites();
+    this.isAbandoned = true;
   }
 
   /** Discards the writes but keeps the guards. For a refusal that is committed together with something else. */

@@ -394,13 +394,12 @@ describe("deleting idempotency keys", () => {
     const send = () =>
       runTransaction(
         store,
-        (tx) =>
-          ids
-            .begin({ ...request, id: "", path: "p", namespace: "", remoteAddress: "", deadlineMs: 0 })
-            ?.run(tx, async () => {
-              tx.put(blind, 0, Uint8Array.of(++done));
-              return { kind: "empty" };
-            }),
+        (tx) => {
+          const once = ids.begin({ ...request, id: "", path: "p", namespace: "", remoteAddress: "", deadlineMs: 0 });
+          if (once?.stored(tx) !== undefined) return;
+          tx.put(blind, 0, Uint8Array.of(++done));
+          once?.store(tx, { kind: "empty" });
+        },
         { mode: "write", deadlineMs: Number.POSITIVE_INFINITY },
       );
     store.holdNext();

@@ -110,26 +110,22 @@ export class OnceOnly {
     this.#sealOf = parts.sealOf;
   }
 
-  /**
-   * Returns the stored response if the request was executed before. Otherwise returns the result of `write`, and stores
-   * it if the transaction writes anything and commits. Throws `IdempotencyKeyError` if the key was used for another
-   * request or its rows are being swept.
-   */
-  async run(tx: Transaction, write: () => Promise<CoreResult>, resolved?: ResolvedRequest): Promise<CoreResult> {
-    if (readFence(tx, this.#barrier, this.#bucket) >= this.#bucket) throw expired();
-    const rows = this.#barrier.rows(tx, ROW_PURPOSE);
-    const row = rows.get(this.#rowKey);
-    if (row !== undefined) return this.#stored(row, resolved);
-    const result = await write();
-    if (tx.dirty) {
-      const answer = encodeAnswer(result);
-      rows.put(this.#rowKey, this.#sealOf(resolved).seal(answer));
-      answer.fill(0);
-    }
-    return result;
+  /** Stores the response if the transaction writes anything. Call it after `stored` has found none. */
+  store(tx: Transaction, result: CoreResult, resolved?: ResolvedRequest): void {
+    if (!tx.dirty) return;
+    const answer = encodeAnswer(result);
+    this.#barrier.rows(tx, ROW_PURPOSE).put(this.#rowKey, this.#sealOf(resolved).seal(answer));
+    answer.fill(0);
   }
 
-  #stored(row: Uint8Array, resolved: ResolvedRequest | undefined): CoreResult {
+  /**
+   * Returns the stored response if the request was executed before. Throws `IdempotencyKeyError` if the key was used
+   * for another request or its rows are being swept.
+   */
+  stored(tx: Transaction, resolved?: ResolvedRequest): CoreResult | undefined {
+    if (readFence(tx, this.#barrier, this.#bucket) >= this.#bucket) throw expired();
+    const row = this.#barrier.rows(tx, ROW_PURPOSE).get(this.#rowKey);
+    if (row === undefined) return undefined;
     // A member of an earlier release seals its response for the request as it was sent.
     const answer = this.#sealOf(resolved).open(row) ?? this.#sealOf().open(row);
     if (answer !== undefined) return decodeAnswer(answer);

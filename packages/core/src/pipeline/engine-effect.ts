@@ -12,8 +12,9 @@ import { EngineWork } from "../mounts/engine-work.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import type { GrantedLease } from "./grants.ts";
+import type { EngineEffect } from "./outcome.ts";
 import { requestCommands } from "./request-commands.ts";
-import type { BegunEffect, RequestState } from "./request-state.ts";
+import type { RequestState } from "./request-state.ts";
 
 /** After the deadline, before the leader undoes the effect: the other system may still finish a statement. */
 const CLAIM_MARGIN_MS = 30_000;
@@ -32,7 +33,7 @@ export function claimUntilMs(logTimeMs: number, limitMs: number): number {
 export async function runEngineEffect(
   services: CoreServices,
   state: RequestState,
-  effect: BegunEffect,
+  effect: EngineEffect,
 ): Promise<CoreResult> {
   const { mount, response, granted } = effect;
   let outcome: EffectResult;
@@ -65,7 +66,7 @@ export async function runEngineEffect(
 function perform(
   { dependencies, mounts, passwordPolicies }: CoreServices,
   { request, namespace }: RequestState,
-  { mount, response, granted, deadlineMs }: BegunEffect,
+  { mount, response, granted, deadlineMs }: EngineEffect,
 ): Promise<EffectResult> {
   const { store, clock, entropy, timers, logger } = dependencies;
   return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
@@ -80,7 +81,7 @@ function confirm(
   tx: Transaction,
   services: CoreServices,
   state: RequestState,
-  { mount, granted }: BegunEffect,
+  { mount, granted }: EngineEffect,
 ): boolean {
   const { tokens, mounts, dependencies } = services;
   const { presented } = state;

@@ -1,35 +1,34 @@
 /**
- * The stages of a request, in order: namespace, token, path policy, body, parameter policy, audit, handler, its grants,
- * wrapping, token use. All of them are one transaction, which may run several times. Around it are the parts that must
- * run only once (preparations, effects) and the audit of the response.
+ * A request from its route to its response. `attempt.ts` has the stages of its transaction, which may run several
+ * times. Around it are the parts that run only once: the rate limit, effects, and the audit of the response.
  */
+import { NamespaceSealedError } from "@strongroom/barrier";
 import { LogicalError, PreparedStaleError } from "@strongroom/logical";
-import { StrongroomError } from "@strongroom/runtime";
 import { readSnapshot, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
-import { isLogin, resolveTarget, type Target, takesPolicy } from "../endpoint/target.ts";
+import { takesPolicy } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
 import { ApprovalNeeded } from "../identity/mfa/approvals.ts";
-import { IDENTITY_MOUNT, type MountEntry } from "../mounts/mount-entry.ts";
 import { QuotaError } from "../quotas/quota-error.ts";
 import { quotaViolations } from "../quotas/quota-metrics.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
-import type { Bearer, Presented } from "../token/authenticator.ts";
+import type { Presented } from "../token/authenticator.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { Mode } from "../token/token-store.ts";
-import { afterThisUse, spendUse } from "../token/token-use.ts";
-import { Attempt } from "./attempt.ts";
+import { runAttempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
 import { runEngineEffect } from "./engine-effect.ts";
-import { countFailedLogin, loginMethodOf } from "./login-metrics.ts";
+import { identify } from "./identify.ts";
+import { countFailedLogin } from "./login-metrics.ts";
+import type { Outcome, Restart } from "./outcome.ts";
 import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import { requestCommands } from "./request-commands.ts";
-import { changesState, type Outcome, type RequestState, RunAgain } from "./request-state.ts";
-import { enterRoute, Rerouted, type Route, type RoutedRequest, routeTo } from "./route.ts";
+import { changesState, type RequestState } from "./request-state.ts";
+import { enterRoute, type Route, routeTo } from "./route.ts";
 import { runEffect } from "./run-effect.ts";
 
 /** `login`: the path needs no token. `bearer`: the token may write to it. */
@@ -88,7 +87,8 @@ export class Pipeline {
       const route = routeTo(this.#systems, sent, namespaces.tree(tx, "read").locate(sent));
       const { request } = route;
       const routed = { ...route, presented: this.#present(sent), body: new RequestBody(undefined), trail };
-      const { target, bearer } = this.#identify(tx, routed, "read");
+      enterRoute(this.#services, tx, routed);
+      const { target, bearer } = identify(this.#services, tx, routed, "read");
       if (bearer === undefined) return "login";
       if (takesPolicy(target, request.operation))
         checkWritable(this.#services, tx, { bearer, request, target, mode: "read" });
@@ -146,34 +146,79 @@ export class Pipeline {
     return token === undefined ? undefined : this.#services.tokens.authenticator.present(token);
   }
 
+  /** Runs attempts until one answers. The `switch` has every way in which a request starts again. */
   async #serve(state: RequestState): Promise<CoreResult> {
-    const { clock } = this.#services.dependencies;
-    for (let prepares = false; ; ) {
+    const { dependencies, namespaceKeys } = this.#services;
+    for (let preparing = false; ; ) {
+      let end: Outcome;
       try {
-        if (prepares) state.prepared = { value: await this.#prepare(state) };
-        const outcome = await this.#transact(state, false);
-        if (outcome.kind === "answer" && outcome.afterCommit === undefined) return outcome.result;
-        return await this.#settle(state, outcome);
+        end = await this.#transact(state, preparing);
+        if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
+        if (end.kind !== "restart") return await this.#settle(state, end);
       } catch (error) {
-        prepares = error instanceof RunAgain && error.as === "prepared";
-        if (error instanceof RunAgain) {
-          state.writes ||= error.as === "write";
-        } else if (error instanceof Rerouted) {
-          const route = routeTo(this.#systems, state.sent, error.place);
+        end = restartAfter(error);
+      }
+      preparing = false;
+      switch (end.reason) {
+        case "moved": {
+          const route = routeTo(this.#systems, state.sent, end.place);
           Object.assign(state, route, { once: this.#once(route), prepared: undefined });
-        } else if (error instanceof ApprovalNeeded) {
-          await state.trail.written();
-          state.approvals = [...(state.approvals ?? []), await error.ask(state.request, this.#services.dependencies)];
-        } else if (error instanceof PreparedStaleError && clock.monotonicMs() < state.request.deadlineMs) {
+          break;
+        }
+        case "must-write":
+          state.writes = true;
+          break;
+        case "must-prepare":
+          preparing = true;
+          break;
+        case "prepared":
+          state.prepared = { value: end.value };
+          break;
+        case "preparation-stale":
+          if (dependencies.clock.monotonicMs() >= state.request.deadlineMs) throw end.error;
           state.prepared = undefined;
           state.stale = true;
-        } else if (state.tookEffect || !(await this.#services.namespaceKeys.recover(error))) throw error;
+          break;
+        case "needs-approval":
+          await state.trail.written();
+          state.approvals = [...(state.approvals ?? []), await end.needed.ask(state.request, dependencies)];
+          break;
+        case "needs-key":
+          if (state.tookEffect || !(await namespaceKeys.recover(end.error))) throw end.error;
+          break;
       }
     }
   }
 
-  /** The steps after the transaction. */
-  async #settle(state: RequestState, outcome: Outcome): Promise<CoreResult> {
+  async #transact(state: RequestState, preparing: boolean): Promise<Outcome> {
+    const { deadlineMs, signal, operation, path, batch } = state.request;
+    const [services, systems] = [this.#services, this.#systems];
+    const effect = state.system?.declared?.run === "effect";
+    const writing = changesState(operation) && !effect;
+    const mode: Mode = !preparing && (writing || state.writes) ? "write" : "read";
+    const run = async (tx: Transaction): Promise<Outcome> => {
+      try {
+        const outcome = await runAttempt({ services, systems, state, tx, mode, preparing });
+        if (outcome.kind === "restart") tx.abandon();
+        else if (tx.dirty) await state.trail.written();
+        return outcome;
+      } catch (error) {
+        throw mode === "read" ? error : withRouteFromState(error);
+      }
+    };
+    if (batch !== undefined) return readSnapshot(batch.snapshot, run);
+    const fresh = state.writes || (state.system === undefined && services.mounts.mostlyReads(state.namespace, path));
+    const options = { mode, fresh, deadlineMs, signal };
+    const { result, revision } = await runTransaction(services.dependencies.store, run, options);
+    if (revision !== undefined) {
+      state.tookEffect = true;
+      state.revision = revision;
+    }
+    return result;
+  }
+
+  /** Runs the steps after the transaction. */
+  async #settle(state: RequestState, outcome: Exclude<Outcome, Restart>): Promise<CoreResult> {
     await state.trail.written();
     switch (outcome.kind) {
       case "answer":
@@ -187,116 +232,20 @@ export class Pipeline {
         return runEngineEffect(this.#services, state, outcome);
       case "refusal":
         throw outcome.error;
-      case "prepared":
-        throw new TypeError("only a preparation prepares");
     }
-  }
-
-  /** Runs on a state at least as new as the request; the handler gets the result. */
-  async #prepare(state: RequestState): Promise<unknown> {
-    const outcome = await this.#transact(state, true);
-    if (outcome.kind !== "prepared") throw new TypeError("a preparation does nothing else");
-    return outcome.value;
-  }
-
-  async #transact(state: RequestState, preparing: boolean): Promise<Outcome> {
-    const { deadlineMs, signal, operation, path, batch } = state.request;
-    const { dependencies, mounts } = this.#services;
-    const effect = state.system?.declared?.run === "effect";
-    const writing = changesState(operation) && !effect;
-    const mode: Mode = !preparing && (writing || state.writes) ? "write" : "read";
-    const run = async (tx: Transaction): Promise<Outcome> => {
-      try {
-        const outcome = await this.#attempt(tx, state, mode, preparing);
-        if (tx.dirty) await state.trail.written();
-        return outcome;
-      } catch (error) {
-        throw mode === "read" ? error : withRouteFromState(error);
-      }
-    };
-    if (batch !== undefined) return readSnapshot(batch.snapshot, run);
-    const fresh = state.writes || (state.system === undefined && mounts.mostlyReads(state.namespace, path));
-    const options = { mode, fresh, deadlineMs, signal };
-    const { result, revision } = await runTransaction(dependencies.store, run, options);
-    if (revision !== undefined) {
-      state.tookEffect = true;
-      state.revision = revision;
-    }
-    return result;
-  }
-
-  #attempt(tx: Transaction, state: RequestState, mode: Mode, preparing: boolean): Promise<Outcome> {
-    const { target, bearer, nowMs } = this.#identify(tx, state, mode);
-    const attempt = (as: Bearer | undefined): Promise<Outcome> =>
-      new Attempt(this.#services, tx, state, {
-        systems: this.#systems,
-        target,
-        bearer: as,
-        mode,
-        nowMs,
-        preparing,
-      }).run();
-    if (bearer === undefined || !bearer.useLimited || preparing) return attempt(bearer);
-    // The response commits together with the token use, so rows that are read without a guard must be fresh too.
-    if (!state.writes) throw new RunAgain("write");
-    return this.#spendingUse(tx, bearer, attempt);
-  }
-
-  /** A refusal uses the token too. */
-  async #spendingUse(tx: Transaction, bearer: Bearer, attempt: (as: Bearer) => Promise<Outcome>): Promise<Outcome> {
-    let outcome: Outcome;
-    try {
-      outcome = await attempt(afterThisUse(bearer));
-    } catch (error) {
-      if (!(error instanceof StrongroomError) || error instanceof PreparedStaleError) throw error;
-      tx.discardWrites();
-      outcome = { kind: "refusal", error };
-    }
-    spendUse(tx, bearer, this.#services.tokens);
-    return outcome;
-  }
-
-  /**
-   * The target and the token of a request, in the transaction's state. The token is undefined where none is needed.
-   * Throws `PermissionDeniedError`.
-   */
-  #identify(
-    tx: Transaction,
-    routed: RoutedRequest,
-    mode: Mode,
-  ): { readonly target: Target | undefined; readonly bearer: Bearer | undefined; readonly nowMs: number } {
-    const { dependencies, tokens } = this.#services;
-    const nowMs = dependencies.store.logTimeMs();
-    const { request, system, presented, trail } = routed;
-    enterRoute(this.#services, tx, routed);
-    const target = resolveTarget(system, request.path, () => this.#services.mounts.table(tx, "read"));
-    trail.mount = this.#mountEntry(tx, target);
-    // Without a target, any new mount could have served the path.
-    if (trail.mount === undefined) this.#services.mounts.table(tx, mode);
-    else this.#services.mounts.guard(tx, trail.mount.uuid);
-    if (isLogin(target) && request.operation !== "help") {
-      routed.loginMethod = loginMethodOf(target);
-      return { target, bearer: undefined, nowMs };
-    }
-    const { remoteAddress } = request;
-    const bearer = tokens.authenticator.authenticate(tx, presented, mode, { remoteAddress, nowMs });
-    trail.entry = bearer.entry;
-    trail.identity = bearer.identity;
-    return { target, bearer, nowMs };
-  }
-
-  /** With the mount's current settings, such as the values that are audited in clear text. */
-  #mountEntry(tx: Transaction, target: Target | undefined): MountEntry | undefined {
-    if (target === undefined) return undefined;
-    if (target.kind === "engine") return target.engine.entry;
-    if (target.mount.path === IDENTITY_MOUNT.path) return IDENTITY_MOUNT;
-    const { system, token } = this.#services.mounts.table(tx, "read");
-    return target.mount.path === token.entry.path ? token.entry : system.entry;
   }
 
   #commands({ namespace, request: { deadlineMs, signal } }: Route): Commands {
     return requestCommands(this.#services.dependencies.store, namespace, { deadlineMs, signal });
   }
+}
+
+/** Translates the errors by which a handler reports that it lacks something. Throws any other error. */
+function restartAfter(error: unknown): Restart {
+  if (error instanceof PreparedStaleError) return { kind: "restart", reason: "preparation-stale", error };
+  if (error instanceof ApprovalNeeded) return { kind: "restart", reason: "needs-approval", needed: error };
+  if (error instanceof NamespaceSealedError) return { kind: "restart", reason: "needs-key", error };
+  throw error;
 }
 
 /**

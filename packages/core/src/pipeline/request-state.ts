@@ -1,12 +1,14 @@
-/** The state of one request: determined once and valid for each run of its transaction. */
-import type { EffectResponse, LogicalRequest, MountInfo, Operation } from "@strongroom/logical";
-import type { Revision } from "@strongroom/storage";
-import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
-import type { SystemTarget } from "../endpoint/target.ts";
+/** The state of one request, and of each run of its transaction. */
+import type { Operation } from "@strongroom/logical";
+import type { Revision, Transaction } from "@strongroom/storage";
+import type { CoreServices } from "../endpoint/services.ts";
+import type { SystemBackend } from "../endpoint/system-path.ts";
+import type { Target } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
 import type { CoreResult } from "../request/request.ts";
-import type { GrantedLease } from "./grants.ts";
+import type { Bearer } from "../token/authenticator.ts";
+import type { Mode } from "../token/token-store.ts";
 import type { RoutedRequest } from "./route.ts";
 
 export interface RequestState extends RoutedRequest {
@@ -32,41 +34,31 @@ export interface RequestState extends RoutedRequest {
   revision: Revision | undefined;
 }
 
-/** An engine's change to another system whose lease is committed. */
-export interface BegunEffect {
-  readonly mount: MountInfo;
-  readonly response: EffectResponse;
-  readonly granted: GrantedLease | undefined;
-  /** Monotonic. */
-  readonly deadlineMs: number;
+/** One run of a request's transaction. */
+export interface Run {
+  readonly services: CoreServices;
+  readonly systems: readonly SystemBackend[];
+  readonly state: RequestState;
+  readonly tx: Transaction;
+  readonly mode: Mode;
+  /** True if only the operation's `prepare` runs. */
+  readonly preparing: boolean;
 }
 
-/** The result of a run. */
-export type Outcome =
-  | { readonly kind: "answer"; readonly result: CoreResult; readonly afterCommit?: AfterCommit | undefined }
-  /** A refusal that is committed together with the token use. */
-  | { readonly kind: "refusal"; readonly error: unknown }
-  /** The token is authorized; the operation runs once, outside of the transaction. */
-  | {
-      readonly kind: "effect";
-      readonly target: SystemTarget;
-      readonly asked: LogicalRequest;
-      readonly context: SystemContext;
-    }
-  /** The handler's writes are committed; the engine then changes another system. */
-  | ({ readonly kind: "engine-effect" } & BegunEffect)
-  | { readonly kind: "prepared"; readonly value: unknown };
-
-/** Ends a run that must be repeated in another mode. */
-export class RunAgain extends Error {
-  readonly as: "write" | "prepared";
-
-  constructor(as: "write" | "prepared") {
-    super("the request runs again");
-    this.as = as;
-  }
+/** A run whose target and token are known. The stages pass it on. */
+export interface Attempt extends Run {
+  /** Undefined if no mount serves the path. */
+  readonly target: Target | undefined;
+  /** Undefined if the path needs no token. */
+  readonly bearer: Bearer | undefined;
+  /** The log time, constant during a run. */
+  readonly nowMs: number;
 }
 
 export function changesState(operation: Operation | "help"): boolean {
   return operation !== "read" && operation !== "list" && operation !== "help";
+}
+
+export function takesBody(operation: Operation): boolean {
+  return operation === "create" || operation === "update" || operation === "patch";
 }

@@ -27,16 +27,6 @@ export interface Route {
   namespace: Namespace;
 }
 
-/** Ends a run whose route came from outdated namespaces. */
-export class Rerouted extends Error {
-  readonly place: NamespacedPath;
-
-  constructor(place: NamespacedPath) {
-    super("the request runs again in another namespace");
-    this.place = place;
-  }
-}
-
 /** Resolves where a request goes. Throws `LogicalError` invalid_path for a malformed path. */
 export function routeTo(
   systems: readonly SystemBackend[],
@@ -63,18 +53,21 @@ export interface RoutedRequest extends Route {
   loginMethod?: string | undefined;
 }
 
-/** Binds the transaction to the request's namespace. Throws `Rerouted`, and the refusals of a namespace. */
-export function enterRoute(services: CoreServices, tx: Transaction, routed: RoutedRequest): void {
+/**
+ * Binds the transaction to the request's namespace. Returns the request's true place if its route came from outdated
+ * namespaces. Throws the refusals of a namespace.
+ */
+export function enterRoute(services: CoreServices, tx: Transaction, routed: RoutedRequest): NamespacedPath | undefined {
   const tree = services.namespaces.tree(tx, "read");
   const place = tree.locate(routed.sent);
   if (place === undefined) throw new NamespaceNotFoundError();
-  if (place.path !== routed.request.path) throw new Rerouted(place);
+  if (place.path !== routed.request.path) return place;
   const namespace = followed(services, tx, routed, { tree, named: place.namespace }) ?? place.namespace;
   routed.namespace = namespace;
   routed.trail.place = { namespace, path: place.path };
   enterNamespace(tx, namespace);
   services.namespaces.guard(tx, namespace);
-  if (namespace.parent === undefined) return;
+  if (namespace.parent === undefined) return undefined;
   // An operator must be able to find and force the leases that hold up a deletion.
   if (namespace.closing && !place.path.startsWith("sys/leases")) throw new NamespaceNotFoundError();
   // Throws if the namespace is sealed.
@@ -84,6 +77,7 @@ export function enterRoute(services: CoreServices, tx: Transaction, routed: Rout
   if (declared !== undefined && declared.namespaced !== true) {
     throw refused("operation only available in root namespace");
   }
+  return undefined;
 }
 
 /** The namespace to which the endpoint's `follows` leads, if there is one. Throws the errors of a malformed body. */

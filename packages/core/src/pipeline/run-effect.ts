@@ -5,11 +5,12 @@ import type { CoreResult } from "../request/request.ts";
 import { systemResult } from "../request/result.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
-import type { Outcome, RequestState } from "./request-state.ts";
+import type { SystemEffect } from "./outcome.ts";
+import type { RequestState } from "./request-state.ts";
 
 export async function runEffect(
   state: RequestState,
-  { target, asked, context }: Extract<Outcome, { readonly kind: "effect" }>,
+  { target, asked, context }: SystemEffect,
   commands: Commands,
   wrapper: ResponseWrapper,
 ): Promise<CoreResult> {

@@ -1,0 +1,69 @@
+/** The stage that runs the code of an engine or endpoint. */
+import { type Call, callOf, helpFor, type LogicalResponse, runCall } from "@strongroom/logical";
+import { accessOf } from "../endpoint/system-path.ts";
+import type { Target } from "../endpoint/target.ts";
+import { type Admitted, noHandler } from "./admit.ts";
+import { filteredList } from "./filtered-list.ts";
+import { type Answer, MUST_PREPARE, MUST_WRITE, type Restart } from "./outcome.ts";
+import type { Attempt } from "./request-state.ts";
+import { serveFromSnapshot } from "./snapshot-request.ts";
+
+type Response = LogicalResponse | Promise<LogicalResponse>;
+
+/** Returns a restart if the handler needs a transaction that writes, or the result of its `prepare`. */
+export function unmetNeed({ state, mode }: Attempt, { definition }: Call): Restart | undefined {
+  if (definition.writes === true && mode === "read") return MUST_WRITE;
+  const prepares = definition.prepare !== undefined && (definition.preparesOnDemand !== true || state.stale);
+  return prepares && state.prepared === undefined ? MUST_PREPARE : undefined;
+}
+
+/** Runs the operation's `prepare`, which may call other systems, once the request is in the audit log. */
+export async function prepare({ services, state }: Attempt, { target, asked, context }: Admitted): Promise<Restart> {
+  await state.trail.written();
+  const { definition, fields } = callOf(target.match, asked);
+  const { deadlineMs, signal } = state.request;
+  const { kdf, logger } = services.dependencies;
+  const value = await definition.prepare?.(Object.assign(context, { kdf, logger, deadlineMs, signal }), asked, fields);
+  return { kind: "restart", reason: "prepared", value };
+}
+
+/** Runs the handler: on the current rows or those of a loaded snapshot, and repeatedly for a filtered list. */
+export function callHandler(attempt: Attempt, admitted: Admitted, call: Call): Response {
+  const { target, context, showsKey, snapshotUse: use } = admitted;
+  if (showsKey !== undefined) return filtered(attempt, admitted, call, showsKey);
+  if (use === undefined) return runCall(call, context);
+  const { services, tx, state, bearer } = attempt;
+  return serveFromSnapshot(services, tx, { use, state, target, bearer, call, context });
+}
+
+/** Answers `?help=1`, which every valid token may request. */
+export function help({ services, state: { request, trail }, tx, target }: Attempt): Answer {
+  trail.request(services.auditTable.settings(tx), false);
+  const body = target && helpOf(target, services.dependencies.version);
+  if (body === undefined) throw noHandler(request.path);
+  return { kind: "answer", result: { kind: "plain", status: 200, body } };
+}
+
+function filtered(
+  attempt: Attempt,
+  admitted: Admitted,
+  { request, fields }: Call,
+  shows: (key: string) => boolean,
+): Response {
+  const { match } = admitted.target;
+  const declared = match?.route.fields ?? {};
+  const unfiltered = { ...admitted, showsKey: undefined };
+  return filteredList({
+    query: request.query,
+    limit: "after" in declared && "limit" in declared ? Number(fields.get("limit") ?? 0) : 0,
+    list: (query) => callHandler(attempt, unfiltered, callOf(match, { ...request, query })),
+    shows,
+    timers: attempt.services.dependencies.timers,
+  });
+}
+
+function helpOf(target: Target, version: string): ReturnType<typeof helpFor> {
+  const { backend, below } = target;
+  if (target.kind === "engine") return helpFor(backend, below, version);
+  return helpFor(backend, below, version, (path) => accessOf(target.system.declaration(path)));
+}

@@ -1,0 +1,54 @@
+/** How one attempt at a request ends, unless it throws a refusal. */
+import type { EffectResponse, LogicalRequest, MountInfo } from "@strongroom/logical";
+import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
+import type { SystemTarget } from "../endpoint/target.ts";
+import type { ApprovalNeeded } from "../identity/mfa/approvals.ts";
+import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
+import type { CoreResult } from "../request/request.ts";
+import type { GrantedLease } from "./grants.ts";
+
+export interface Answer {
+  readonly kind: "answer";
+  readonly result: CoreResult;
+  readonly afterCommit?: AfterCommit | undefined;
+}
+
+/** A refusal that is committed together with something else: a token use, or the count of a failed login. */
+interface Refusal {
+  readonly kind: "refusal";
+  readonly error: unknown;
+}
+
+/** An endpoint that the token may use, and that runs once, outside of the transaction. */
+export interface SystemEffect {
+  readonly kind: "effect";
+  readonly target: SystemTarget;
+  readonly asked: LogicalRequest;
+  readonly context: SystemContext;
+}
+
+/** An engine's change to another system, which begins when the handler's writes and the lease are committed. */
+export interface EngineEffect {
+  readonly kind: "engine-effect";
+  readonly mount: MountInfo;
+  readonly response: EffectResponse;
+  readonly granted: GrantedLease | undefined;
+  /** The deadline, in monotonic milliseconds. */
+  readonly deadlineMs: number;
+}
+
+/** The attempt has changed nothing, and the request starts again. `Pipeline` says what happens first. */
+export type Restart = { readonly kind: "restart" } & (
+  | { readonly reason: "must-write" }
+  | { readonly reason: "must-prepare" }
+  | { readonly reason: "prepared"; readonly value: unknown }
+  | { readonly reason: "preparation-stale"; readonly error: unknown }
+  | { readonly reason: "moved"; readonly place: NamespacedPath }
+  | { readonly reason: "needs-approval"; readonly needed: ApprovalNeeded }
+  | { readonly reason: "needs-key"; readonly error: unknown }
+);
+
+export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | Restart;
+
+export const MUST_WRITE: Restart = { kind: "restart", reason: "must-write" };
+export const MUST_PREPARE: Restart = { kind: "restart", reason: "must-prepare" };

@@ -1,0 +1,53 @@
+/** The stage that checks a request against its token's policies: the path, and then the parameters. */
+import { DEFAULT_JSON_LIMITS, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
+import { aclPathOf, type Target, takesPolicy, targetOf } from "../endpoint/target.ts";
+import { Authorization } from "./authorize.ts";
+import { type Attempt, changesState, takesBody } from "./request-state.ts";
+import type { Resolved } from "./resolve.ts";
+
+export interface Permit {
+  /** The request with its body. */
+  readonly asked: LogicalRequest;
+  readonly sudo: boolean;
+  /** Set if the policy hides keys from this list. */
+  readonly showsKey: ((key: string) => boolean) | undefined;
+}
+
+/** Throws `PermissionDeniedError`, and `LogicalError` if the body is not a JSON object. */
+export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved): Permit {
+  const { services, state, tx, target, bearer, mode } = attempt;
+  const { request, trail } = state;
+  const recovers = snapshotUse?.recovers === true;
+  if (recovers) trail.operation = "recover";
+  const authorization =
+    bearer === undefined || !takesPolicy(target, operation)
+      ? undefined
+      : Authorization.byPath(services, tx, {
+          bearer,
+          request,
+          operation: recovers ? "recover" : operation,
+          target,
+          mode,
+        });
+  const hasBody = !recovers && takesBody(operation) && target?.match?.route.rawBody !== true;
+  const limits = bearer === undefined ? UNAUTHENTICATED_JSON_LIMITS : DEFAULT_JSON_LIMITS;
+  const body = hasBody ? state.body.object(limits) : undefined;
+  authorization?.checkParameters(changesState(operation) ? body : request.query);
+  const showsKey =
+    operation === "list" && target && authorization ? keyFilter(attempt, target, authorization) : undefined;
+  if (!recovers) trail.operation = operation;
+  trail.body = body;
+  trail.grantedBy = authorization?.grantedBy ?? [];
+  return { asked: { ...asked, operation, body }, sudo: authorization?.sudo ?? false, showsKey };
+}
+
+function keyFilter(
+  { services: { mounts }, systems, tx, mode }: Attempt,
+  target: Target,
+  authorization: Authorization,
+): Permit["showsKey"] {
+  const folder = target.path.endsWith("/") ? target.path : `${target.path}/`;
+  return authorization.keyFilter(folder, (path) =>
+    aclPathOf(targetOf(systems, mounts.table(tx, mode), path), path, (mount) => mounts.storage(tx, mount)),
+  );
+}

@@ -1,0 +1,112 @@
+/** The stage that turns a request into what its handler gets: a logical request, and a context. */
+import {
+  LogicalError,
+  type LogicalRequest,
+  type Operation,
+  type RequestContext,
+  resolveOperation,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { SystemContext } from "../endpoint/system-context.ts";
+import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
+import { renderFor } from "../identity/identities.ts";
+import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import { delegate } from "../policies/delegation.ts";
+import { callerOf } from "../token/authenticator.ts";
+import { cubbyholeOf } from "../token/cubbyhole.ts";
+import { declaredHeaders, givenHeaders } from "./mount-headers.ts";
+import { otherPaths } from "./other-paths.ts";
+import { type Attempt, takesBody } from "./request-state.ts";
+import { type SnapshotUse, snapshotUseOf } from "./snapshot-request.ts";
+
+export interface Resolved {
+  /** The request without its body, which is parsed only after the path is authorized. */
+  readonly asked: LogicalRequest;
+  /** The request's operation, but `create` for a write to a path that does not exist yet. */
+  readonly operation: Operation;
+  /** Undefined if no mount serves the path. */
+  readonly context: RequestContext | undefined;
+  /** Set if the request names a loaded snapshot. */
+  readonly snapshotUse: SnapshotUse | undefined;
+}
+
+/** Throws `LogicalError`. */
+export function resolve(attempt: Attempt, sent: Operation): Resolved {
+  const { target, state } = attempt;
+  if (takesBody(sent) && state.request.path.endsWith("/")) {
+    throw new LogicalError("invalid_request", "cannot write to a path ending in '/'");
+  }
+  const snapshotUse = snapshotUseOf(state.request);
+  const asked = logicalRequest(attempt, sent, snapshotUse);
+  if (target === undefined) return { asked, operation: sent, context: undefined, snapshotUse };
+  const context = target.kind === "engine" ? engineContext(attempt, target) : systemContext(attempt, target);
+  return { asked, operation: resolveOperation(target.match, context, asked), context, snapshotUse };
+}
+
+function logicalRequest(
+  { state: { request }, target, bearer }: Attempt,
+  operation: Operation,
+  snapshotUse: SnapshotUse | undefined,
+): LogicalRequest {
+  const { id, query, contentType, remoteAddress, path, header, clientCertificates } = request;
+  const headers =
+    target?.kind === "engine"
+      ? givenHeaders(target.engine.entry, header, target.match?.route.requestHeaders)
+      : declaredHeaders(header, target?.match?.route.requestHeaders);
+  const asked = {
+    id,
+    operation,
+    path: target?.below ?? path,
+    query: snapshotUse?.query ?? query,
+    body: undefined,
+    contentType,
+    remoteAddress,
+    clientCertificates,
+    ...(headers && { headers }),
+    ...(target?.match?.route.rawBody && { rawBody: request.body ?? new Uint8Array(0) }),
+  };
+  return bearer === undefined ? asked : { ...asked, caller: callerOf(bearer) };
+}
+
+function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, target: EngineTarget): RequestContext {
+  const { dependencies, identities, mounts, passwordPolicies, policies } = services;
+  const { entropy, timers } = dependencies;
+  const entry = bearer?.entry;
+  const isCubbyhole = target.engine.entry.type === CUBBYHOLE_MOUNT.type;
+  const context = {
+    storage: isCubbyhole ? cubbyholeOf(tx, services.namespaceKeys, bearer) : mounts.storage(tx, target.engine),
+    nowMs,
+    mount: target.mount,
+    entropy,
+    timers,
+    generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
+    renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
+    others: otherPaths(
+      mounts,
+      tx,
+      mode,
+      () => policies.aclOf(tx, present(entry, "a login involves no other paths"), mode),
+      (path) => state.trail.read(path),
+    ),
+    client: entry && { displayName: entry.displayName, entityId: entry.entityId },
+    delegate: (names: readonly string[]) => delegate(policies, tx, present(entry, "a login delegates nothing"), names),
+    clusterVersion: () => services.clusterVersion.of(tx),
+  };
+  return state.prepared === undefined ? context : { ...context, prepared: state.prepared.value };
+}
+
+function systemContext({ services, state, tx, bearer, nowMs }: Attempt, target: SystemTarget): SystemContext {
+  return new SystemContext({
+    namespace: state.namespace,
+    nowMs,
+    mount: target.mount,
+    entropy: services.dependencies.entropy,
+    request: state.request,
+    // An effect runs after the transaction.
+    transaction: target.declared?.run === "effect" ? undefined : tx,
+    bearer,
+    prepared: state.prepared?.value,
+    approvals: state.approvals,
+    recordRead: (path, namespace) => state.trail.read(path, namespace),
+  });
+}
