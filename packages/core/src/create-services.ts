@@ -50,6 +50,8 @@ import { QuotaStore } from "./quotas/quota-store.ts";
 import { RateLimiter } from "./quotas/rate-limiter.ts";
 import { OpenStreams } from "./streams/open-streams.ts";
 import { Tickets } from "./streams/tickets.ts";
+import { BATCH_LOGIN_JOBS } from "./token/batch-logins.ts";
+import { CUTOFF_JOBS } from "./token/cutoffs.ts";
 import { TokenRoles } from "./token/token-role.ts";
 import { tokenServices } from "./token/token-services.ts";
 import { TokenSweeper } from "./token/token-sweeper.ts";
@@ -77,6 +79,8 @@ export function createServices(
     aliasIndexJob(identities),
     groupSweepJobs(identities.groups),
     keyRotationJobs(identities.oidc, entropy),
+    CUTOFF_JOBS,
+    BATCH_LOGIN_JOBS,
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
   const policies = new PolicyStore(keys, identities);
@@ -102,7 +106,7 @@ export function createServices(
       if (mountSweeper.waitsFor(mountUuid)) void background.run(mountSweeper.name);
     },
   });
-  const tokens = tokenServices({ barrier, mounts, identities, leases: leases.manager, entropy });
+  const tokens = tokenServices({ barrier, mounts, identities, namespaces, leases: leases.manager, entropy });
   const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
@@ -142,6 +146,7 @@ export function createServices(
     new IdempotencySweeper(barrier),
     new FeedSweeper(barrier),
     tokenSweeper,
+    tokens.batchLogins,
     new HoldReporter(dependencies),
     ...createScheduler(scheduled),
     new ExpiringCounter(expiring, metrics),

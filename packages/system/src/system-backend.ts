@@ -108,6 +108,7 @@ import {
   tokenRevokePath,
   tokenRevokeSelfPath,
 } from "./token/revoke.ts";
+import { tokenRevokeBatchPath } from "./token/revoke-batch.ts";
 import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
 import { hashByAlgorithmPath, hashPath } from "./tools/hash.ts";
@@ -273,6 +274,7 @@ const TOKEN_PATHS = [
   tokenRenewPath,
   tokenRenewSelfPath,
   tokenRevokeAccessorPath,
+  tokenRevokeBatchPath,
   tokenRevokeOrphanPath,
   tokenRevokePath,
   tokenRevokeSelfPath,

@@ -99,6 +99,7 @@ const REQUESTS: readonly (readonly [string, string, unknown?])[] = [
   ["token renew -accessor acc", "POST /v1/auth/token/renew-accessor", { accessor: "acc" }],
   ["token revoke -self", "PUT /v1/auth/token/revoke-self", {}],
   ["token revoke -accessor acc", "PUT /v1/auth/token/revoke-accessor", { accessor: "acc" }],
+  ["token revoke -mode=batch e", "PUT /v1/auth/token/revoke-batch", { entity_id: "e" }],
   ["token revoke -mode=orphan t", "PUT /v1/auth/token/revoke-orphan", { token: "t" }],
   ["token capabilities secret/data/a", "POST /v1/sys/capabilities-self", { paths: ["secret/data/a"] }],
   ["token capabilities t secret/data/a", "POST /v1/sys/capabilities", { token: "t", paths: ["secret/data/a"] }],

@@ -1,6 +1,7 @@
 /** The stored form of a lease: JSON with a version, encrypted by the barrier. It does not contain the leased secret. */
 import { type Internal, JsonRow } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
+import type { Provenance } from "./lease-store.ts";
 
 export interface LeaseEntry {
   readonly kind: "secret" | "token";
@@ -36,6 +37,8 @@ export interface LeaseEntry {
   readonly quotaId?: string | undefined;
   /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
+  /** Set for the secret of a batch token. */
+  readonly batch?: Provenance | undefined;
 }
 
 type Stored = Omit<LeaseEntry, "tokenHash"> & { readonly token: string };

@@ -2,9 +2,11 @@
  * Keys of the lease indexes, `40 ‖ index ‖ …`; see docs/formats/leases.md. The index of due leases is ordered by time,
  * so a search finds the next work first, and nothing is kept in memory.
  */
+import { createHash } from "node:crypto";
 import { assert, fromHex, toHex } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { DueIndex } from "../background/due-index.ts";
+import { type Owned, ownerId } from "../common/namespace.ts";
 
 const INDEX = { due: 1, token: 2, irrevocable: 3, task: 4 } as const;
 
@@ -33,6 +35,13 @@ export function tokenKey(tokenHash: Uint8Array, { mountId, leaseHash }: LeaseKey
 export function tokenRange(tokenHash: Uint8Array): KeyRange {
   assert(tokenHash.length === HASH_BYTES, "a token's hash has 32 bytes");
   return prefixRange(makeKey(KEY_KIND.index, Uint8Array.of(INDEX.token), tokenHash));
+}
+
+/** The hash under which the index of tokens lists the leases of all batch tokens of a namespace. */
+export function batchHolder(owner: Owned): Uint8Array {
+  return createHash("sha256")
+    .update(`batch tokens of ${ownerId(owner)}`)
+    .digest();
 }
 
 export function isTokenKey(key: Uint8Array): boolean {

@@ -53,7 +53,7 @@ export class LeaseManager implements LeaseStore {
     mounts.guard(tx, lease.mountUuid);
     const table = mounts.table(tx, "read");
     const mountPath = mountPathOf(table, lease.mountUuid);
-    const { kind, tokenHash, loginRole } = lease;
+    const { kind, tokenHash, loginRole, batch } = lease;
     const path = lease.path.replace(/\/$/, "");
     // A lease that has ended already is registered only to be revoked, which no quota may prevent.
     const quotaId = lease.expireTimeMs > nowMs() ? leaseQuotas.admit(tx, table, path, loginRole) : undefined;
@@ -86,6 +86,7 @@ export class LeaseManager implements LeaseStore {
       madeAtIndex: 0,
       quotaId,
       loginRole,
+      batch,
     });
     return leaseId;
   }
@@ -156,7 +157,7 @@ export class LeaseManager implements LeaseStore {
     if (found !== undefined) this.#parts.rows.remove(tx, found.ref, found.entry);
   }
 
-  async revokeOf(store: LeaderStore, tokenHash: Uint8Array): Promise<void> {
+  async revokeOf(store: LeaderStore, tokenHash: Uint8Array, only?: (entry: LeaseEntry) => boolean): Promise<void> {
     const { rows } = this.#parts;
     let { gte, lt } = tokenRange(tokenHash);
     for (;;) {
@@ -167,7 +168,7 @@ export class LeaseManager implements LeaseStore {
         for (const row of page) {
           const ref = rows.refOf(row);
           const entry = rows.get(tx, ref);
-          if (entry?.state === "live") this.queue(tx, { ref, entry }, { force: false });
+          if (entry?.state === "live" && only?.(entry) !== false) this.queue(tx, { ref, entry }, { force: false });
         }
       });
       gte = keyAfter(last.key);

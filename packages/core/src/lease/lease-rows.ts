@@ -11,7 +11,7 @@ import type { KeyedRow, Transaction } from "@strongroom/storage";
 import { ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
 import { decodeLeaseEntry, encodeLeaseEntry, type LeaseEntry } from "./lease-entry.ts";
-import { dueKey, irrevocableKey, type LeaseKeyParts, mountUuidOf, tokenKey } from "./lease-keys.ts";
+import { batchHolder, dueKey, irrevocableKey, type LeaseKeyParts, mountUuidOf, tokenKey } from "./lease-keys.ts";
 
 /** The location of a lease's row, independent of its mount's path. */
 export interface LeaseRef {
@@ -47,9 +47,7 @@ export class LeaseRows {
     const parts = this.#parts(tx, ref);
     this.view(tx, ref.mountUuid).put(ref.path, encodeLeaseEntry(entry), { isNew: true });
     this.#putIndex(tx, dueKey(entry.dueMs, parts), ref);
-    if (entry.kind === "secret" && entry.tokenHash !== undefined) {
-      this.#putIndex(tx, tokenKey(entry.tokenHash, parts), ref);
-    }
+    for (const holder of holdersOf(entry)) this.#putIndex(tx, tokenKey(holder, parts), ref);
   }
 
   /** `before` is the result of `get` in this transaction. */
@@ -69,7 +67,7 @@ export class LeaseRows {
     this.view(tx, ref.mountUuid).delete(ref.path);
     tx.delete(placeOf(entry, parts));
     adjustLeaseCount(tx, entry.quotaId, -1);
-    if (entry.kind === "secret" && entry.tokenHash !== undefined) tx.delete(tokenKey(entry.tokenHash, parts));
+    for (const holder of holdersOf(entry)) tx.delete(tokenKey(holder, parts));
   }
 
   /** True if `key` is the lease's current row in the index of due leases. */
@@ -116,6 +114,11 @@ export function leaseScope(mountId: Uint8Array): Scope {
   assert(mountId.length === 16, "a mount's uuid has 16 bytes");
   const hash = createHash("sha256").update(SCOPE_LABEL).update(mountId).digest();
   return { namespaceId: ROOT_NAMESPACE_ID, mountId: new Uint8Array(hash.subarray(0, 16)) };
+}
+
+/** The hashes under which the index of tokens lists a lease. */
+function holdersOf({ kind, tokenHash, batch }: LeaseEntry): readonly Uint8Array[] {
+  return kind === "secret" ? [tokenHash, batch && batchHolder(batch)].filter((hash) => hash !== undefined) : [];
 }
 
 function placeOf(entry: LeaseEntry, parts: LeaseKeyParts): Uint8Array {

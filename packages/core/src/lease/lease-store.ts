@@ -5,6 +5,14 @@
 import type { HeldLease, Internal } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
+import type { Owned } from "../common/namespace.ts";
+
+/** Says which cutoffs of a namespace end something that was issued (`token/cutoffs.ts`). */
+export interface Provenance extends Owned {
+  /** The time of the namespace's latest cutoff at the issue. */
+  readonly seenMs: number;
+  readonly subjects: readonly string[];
+}
 
 export interface NewLease {
   /** `secret`: granted by a backend; `token`: the expiry of a token itself. */
@@ -23,6 +31,8 @@ export interface NewLease {
   readonly maxTtlSeconds?: number;
   /** The auth method's role, for the token of a login. */
   readonly loginRole?: string | undefined;
+  /** Set for the secret of a batch token, from cluster version 9 on. */
+  readonly batch?: Provenance | undefined;
 }
 
 export interface Lease extends NewLease, Omit<HeldLease, "path" | "incrementSeconds"> {}

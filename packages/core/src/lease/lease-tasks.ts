@@ -9,14 +9,14 @@ import { asError, type Entropy, type Logger } from "@strongroom/runtime";
 import { type Invalidation, type KeyedRow, keyAfter, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { ROOT_NAMESPACE } from "../common/namespace.ts";
+import { type Owned, ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { adjustLeaseCount } from "../quotas/lease-counts.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
-import { DUE_LEASES, isTaskKey, taskKey, taskRange } from "./lease-keys.ts";
+import { batchHolder, DUE_LEASES, isTaskKey, taskKey, taskRange } from "./lease-keys.ts";
 import type { FoundLease, LeaseManager } from "./lease-manager.ts";
 import { prefixesOf } from "./lease-paths.ts";
 import type { LeaseRows } from "./lease-rows.ts";
@@ -32,6 +32,13 @@ export interface PrefixTask {
   readonly force: boolean;
 }
 
+/** Ends the leases of the batch tokens that a cutoff has ended. */
+interface BatchTask extends Owned {
+  readonly type: "revoke-batch";
+  readonly subjects: readonly string[];
+  readonly notBeforeMs: number;
+}
+
 /** Ends leases whose token no longer exists, and deletes index rows that refer to nothing. */
 interface TidyTask {
   readonly type: "tidy";
@@ -43,7 +50,7 @@ interface RecountTask {
   readonly path: string;
 }
 
-export type LeaseTask = PrefixTask | TidyTask | RecountTask;
+export type LeaseTask = PrefixTask | BatchTask | TidyTask | RecountTask;
 
 const PURPOSE = "lease-task";
 const ROW = new JsonRow<LeaseTask>("a lease task", { version: 1 });
@@ -107,6 +114,7 @@ export class LeaseTasks implements BackgroundTask {
 
   async #do(store: LeaderStore, task: LeaseTask, askedAtIndex: number): Promise<void> {
     if (task.type === "recount") return this.#recount(store, task);
+    if (task.type === "revoke-batch") return this.#revokeBatch(store, task);
     if (task.type === "revoke-prefix") {
       const marked = await this.#queueBelow(store, task, ({ madeAtIndex }) => madeAtIndex <= askedAtIndex);
       this.#parts.logger.info("leases under a prefix are being revoked", { mount: task.mountUuid, leases: marked });
@@ -137,6 +145,13 @@ export class LeaseTasks implements BackgroundTask {
       task,
       (tx, lease) => wanted(lease.entry) && this.#parts.manager.queue(tx, lease, task),
     );
+  }
+
+  #revokeBatch(store: LeaderStore, task: BatchTask): Promise<void> {
+    const ended = new Set(task.subjects);
+    const hasEnded = ({ batch }: LeaseEntry): boolean =>
+      batch !== undefined && batch.seenMs < task.notBeforeMs && batch.subjects.some((each) => ended.has(each));
+    return this.#parts.manager.revokeOf(store, batchHolder(task), hasEnded);
   }
 
   async #recount(store: LeaderStore, task: RecountTask): Promise<void> {

@@ -14,6 +14,7 @@ import type { CoreServices } from "../endpoint/services.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
+import { hasCutoffs } from "../token/cutoffs.ts";
 import { type LoginRequest, logIn } from "../token/mfa-login.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
@@ -58,7 +59,7 @@ export function grantLease(
   tx: Transaction,
   { mount, path, bearer, nowMs }: Grantee,
   lease: LeaseGrant,
-  { leases }: TokenServices,
+  { leases, cutoffs }: TokenServices,
   options?: { readonly claimedUntilMs: number },
 ): GrantedLease {
   const { entry, hash, useLimited } = present(bearer, "a secret is leased to a token");
@@ -80,7 +81,7 @@ export function grantLease(
     nowMs,
   });
   const issueTimeMs = Math.floor(nowMs);
-  // A lease cannot be revoked together with a batch token, so it expires no later than the token.
+  // The expiry of a batch token revokes nothing, so its lease expires no later than the token.
   const latestMs = entry.type === "batch" && entry.expireTimeMs !== 0 ? entry.expireTimeMs : Number.POSITIVE_INFINITY;
   const expireTimeMs = Math.min(issueTimeMs + granted.ttlSeconds * 1000, latestMs);
   const renewable = lease.renewable && entry.type !== "batch";
@@ -89,6 +90,7 @@ export function grantLease(
     path,
     mountUuid: mount.uuid,
     tokenHash: entry.type === "batch" ? entry.parentHash : hash,
+    batch: entry.type === "batch" && hasCutoffs(tx) ? cutoffs.provenanceOf(tx, entry) : undefined,
     issueTimeMs,
     expireTimeMs,
     renewable,

@@ -10,6 +10,7 @@ import type { Identity } from "../identity/identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
+import type { Cutoffs } from "./cutoffs.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { isBatchId } from "./token-id.ts";
 import { hasExpired, type Mode, type TokenStore } from "./token-store.ts";
@@ -40,17 +41,20 @@ interface Circumstances {
 export class Authenticator {
   readonly #tokens: TokenStore;
   readonly #batch: BatchTokens;
+  readonly #cutoffs: Cutoffs;
   readonly #mounts: Mounts;
   readonly #identities: Pick<Identities, "ofToken">;
 
   constructor(parts: {
     readonly tokens: TokenStore;
     readonly batch: BatchTokens;
+    readonly cutoffs: Cutoffs;
     readonly mounts: Mounts;
     readonly identities: Pick<Identities, "ofToken">;
   }) {
     this.#tokens = parts.tokens;
     this.#batch = parts.batch;
+    this.#cutoffs = parts.cutoffs;
     this.#mounts = parts.mounts;
     this.#identities = parts.identities;
   }
@@ -90,6 +94,7 @@ export class Authenticator {
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     if (batch === undefined) return this.#tokens.live(tx, hash, mode, nowMs);
     if (hasExpired(batch, nowMs)) return undefined;
+    if (this.#cutoffs.endsBatch(tx, batch)) return undefined;
     const { parentHash } = batch;
     if (parentHash !== undefined && this.#tokens.live(tx, parentHash, mode, nowMs) === undefined) return undefined;
     return batch;

@@ -1,6 +1,6 @@
 /**
  * Batch tokens: the entry itself, encrypted by the barrier, as base64url after `hvb.`. They are not stored, so they
- * cannot be listed, renewed or revoked. A batch token ends at its expiry, and with its parent unless it is an orphan.
+ * cannot be listed, renewed or revoked one by one. A batch token ends at its expiry, with its parent, and at a cutoff.
  */
 import type { Barrier } from "@strongroom/barrier";
 import { ByteReader, ByteWriter, ShortInputError, StrongroomError, utf8 } from "@strongroom/runtime";

@@ -2,11 +2,13 @@
 
 export type { Bearer } from "./authenticator.ts";
 export { decideToken, type TokenWish } from "./create-token.ts";
+export { hasCutoffs } from "./cutoffs.ts";
 export { liveAccessors, liveTokens } from "./live-accessors.ts";
 export { completeLogin } from "./mfa-login.ts";
 export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.ts";
 export { renewToken } from "./renew-token.ts";
 export { createRootToken, generateRootToken } from "./root-token.ts";
+export { entitySubjects, pathSubject } from "./subjects.ts";
 export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export { matcher } from "./token-policies.ts";

@@ -45,6 +45,8 @@ export interface TokenEntry extends Owned {
   readonly closing: boolean;
   /** The result of `LeaseStore.register` for the token's own expiry; empty if it does not expire. */
   readonly leaseHandle: string;
+  /** A batch token's record in `BatchLogins`, and the latest cutoff at its issue. Missing before cluster version 9. */
+  readonly record?: { readonly id: string; readonly seenMs: number };
 }
 
 /** Version 1 supported only root tokens. */

@@ -8,6 +8,7 @@ import type { Transaction } from "@strongroom/storage";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import type { AuthInfo } from "../request/request.ts";
+import type { BatchLogins } from "./batch-logins.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { randomAccessor, randomServiceId } from "./token-id.ts";
@@ -40,6 +41,7 @@ export interface NewToken
 export interface TokenIssuerParts {
   readonly tokens: TokenStore;
   readonly batch: BatchTokens;
+  readonly batchLogins: BatchLogins;
   readonly leases: LeaseStore;
   readonly entropy: Entropy;
 }
@@ -57,7 +59,7 @@ export class TokenIssuer {
     { mountUuid, leasePath, internal, loginRole, id, ...token }: NewToken,
     nowMs: number,
   ): AuthInfo {
-    const { tokens, batch, leases, entropy } = this.#parts;
+    const { tokens, batch, batchLogins, leases, entropy } = this.#parts;
     const creationTimeMs = Math.floor(nowMs);
     const entry: TokenEntry = {
       ...token,
@@ -71,7 +73,7 @@ export class TokenIssuer {
       leaseHandle: "",
     };
     if (entry.type === "batch") {
-      const clientToken = batch.seal(entry);
+      const clientToken = batch.seal(batchLogins.record(tx, entry));
       if (clientToken === undefined) {
         throw new LogicalError("invalid_request", "the metadata and policies are too large for a batch token");
       }

@@ -4,8 +4,11 @@ import type { Entropy } from "@strongroom/runtime";
 import type { Identities } from "../identity/identities.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { Authenticator } from "./authenticator.ts";
+import { BatchLogins } from "./batch-logins.ts";
 import { BatchTokens } from "./batch-tokens.ts";
+import { Cutoffs } from "./cutoffs.ts";
 import { TokenIssuer } from "./token-issuer.ts";
 import { TokenRevoker } from "./token-revoker.ts";
 import { TokenStore } from "./token-store.ts";
@@ -13,6 +16,8 @@ import { TokenStore } from "./token-store.ts";
 export interface TokenServices {
   readonly store: TokenStore;
   readonly batch: BatchTokens;
+  readonly batchLogins: BatchLogins;
+  readonly cutoffs: Cutoffs;
   readonly authenticator: Authenticator;
   readonly issuer: TokenIssuer;
   readonly revoker: TokenRevoker;
@@ -22,18 +27,25 @@ export interface TokenServices {
 export function tokenServices(parts: {
   readonly barrier: Barrier;
   readonly mounts: Mounts;
-  readonly identities: Pick<Identities, "ofToken">;
+  readonly identities: Pick<Identities, "ofToken" | "rows">;
+  readonly namespaces: NamespaceStore;
   readonly leases: LeaseStore;
   readonly entropy: Entropy;
 }): TokenServices {
   const { barrier, mounts, identities, leases, entropy } = parts;
   const store = new TokenStore(barrier);
   const batch = new BatchTokens(barrier);
+  const { rows } = identities;
+  const cutoffs = new Cutoffs({ ...parts, rows });
+  const authenticator = new Authenticator({ tokens: store, batch, cutoffs, mounts, identities });
+  const batchLogins = new BatchLogins({ rows, cutoffs, authenticator, mounts, barrier });
   return {
     store,
     batch,
-    authenticator: new Authenticator({ tokens: store, batch, mounts, identities }),
-    issuer: new TokenIssuer({ tokens: store, batch, leases, entropy }),
+    batchLogins,
+    cutoffs,
+    authenticator,
+    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, entropy }),
     revoker: new TokenRevoker(store),
     leases,
   };

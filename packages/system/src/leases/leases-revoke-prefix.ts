@@ -2,12 +2,14 @@
  * `sys/leases/revoke-prefix` and `revoke-force`, and Vault's older names: revoke all leases whose ids begin with a
  * prefix. The request is committed as one command, however many leases there are; the leader then processes it, and
  * with `sync` the response waits for that. With force, a lease is deleted even if undoing its effect fails; this also
- * lets a mount close that only waits for such leases.
+ * lets a mount close that only waits for such leases. Under `auth/`, the same command ends the batch tokens.
  */
 
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { awaitRevocation, type LeasePrefix, prefixesOf, type Spellings, spellingsOf } from "@strongroom/core/lease";
+import { isAuthMount } from "@strongroom/core/mounts";
+import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { revocationOf } from "./lease-body.ts";
@@ -24,6 +26,9 @@ const MAX_MOUNTS = 1000;
 const OTHER_SPELLINGS =
   "There are too many names to find all spellings of this one. Leases that an earlier release issued under another " +
   "spelling may remain: revoke that spelling, or a shorter prefix.";
+const BATCH_TOKENS_LIVE_ON =
+  "Batch tokens that were issued under this path stay valid until they expire, because a node still runs an earlier " +
+  "release. Disable their entity or their auth method, or revoke the path again after the upgrade.";
 
 export function leaseRevokePrefixPaths(services: CoreServices): readonly SystemPath[] {
   return [
@@ -63,7 +68,7 @@ function pathOf(services: CoreServices, pattern: string, force: boolean): System
       : "Revoke all leases under a prefix.",
     description: force
       ? "Leases that their engine cannot revoke are deleted, and their credentials may stay valid: the log lists them."
-      : "Failed revocations are retried; the response has the first error.",
+      : "Failed revocations are retried; the response has the first error. A prefix under auth/ also ends the batch tokens that were issued there, and stops the links and webhooks of those logins.",
   });
 }
 
@@ -100,10 +105,10 @@ interface Order {
 /** Commits the tasks. Throws `LogicalError`. */
 function order(
   services: CoreServices,
-  { transaction, prepared }: SystemContext,
+  { transaction, prepared, nowMs }: SystemContext,
   { prefix, force }: { readonly prefix: string; readonly force: boolean },
 ): Order {
-  const { leases, mounts } = services;
+  const { leases, mounts, tokens } = services;
   if (prefix === "") throw new LogicalError("invalid_request", "a prefix must be specified");
   (force ? leases.metrics.forcedRevocations : leases.metrics.prefixRevocations).add();
   const one = prefix.endsWith("/") ? undefined : leases.manager.find(transaction, prefix, "write");
@@ -123,6 +128,11 @@ function order(
   }
   if (covered.length > MAX_MOUNTS) {
     throw new LogicalError("invalid_request", `the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
+  }
+  const logins = covered.filter(({ mount }) => isAuthMount(mount)).map(pathSubject);
+  if (logins.length > 0) {
+    if (hasCutoffs(transaction)) tokens.cutoffs.set(transaction, logins, nowMs);
+    else warnings.push(BATCH_TOKENS_LIVE_ON);
   }
   return { settled: revokePrefixes(services, transaction, covered, force), warnings };
 }

@@ -31,7 +31,11 @@ Remove leases even though their engine cannot revoke the credentials:
       ...(flags.prefix ? {} : { lease_id: given }),
       ...(flags.sync ? { sync: true } : {}),
     });
-    const { status } = await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path, body });
+    const { status, json } = await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path, body });
+    // The first warning of a queued revocation only says that it is queued.
+    for (const warning of json?.warnings?.slice(status === 202 ? 1 : 0) ?? []) {
+      context.terminal.error(`WARNING! ${warning}\n`);
+    }
     context.terminal.out(
       status === 202
         ? "All revocation operations queued successfully!\n"

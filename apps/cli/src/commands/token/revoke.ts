@@ -6,27 +6,29 @@ import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
 
 export const tokenRevoke: Command = defineCommand({
-  usage: "[options] [TOKEN | ACCESSOR | -]",
+  usage: "[options] [TOKEN | ACCESSOR | PATH | ENTITY_ID | -]",
   description: `Revokes a token with all its children and leases. Once this command succeeds, no node accepts any of them. \`-\` reads the token from standard input, which keeps it out of the process list.
 
   strongroom token revoke -self
   strongroom token revoke -accessor 8609694a-…
-  strongroom token revoke -mode=orphan -         its children stay valid`,
+  strongroom token revoke -mode=orphan -         its children stay valid
+  strongroom token revoke -mode=path auth/userpass/login/mia
+  strongroom token revoke -mode=batch ENTITY_ID`,
   flags: {
     ...CONNECTION_FLAGS,
     self: { kind: "switch", help: "Revoke the token in use." },
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
     mode: {
       kind: "string",
-      help: "orphan: the children stay valid. path: revoke all tokens that were created at the given path.",
+      help: "orphan: the children stay valid. path: revoke all tokens that were created at the given path, batch tokens too. batch: revoke the batch tokens of the given entity.",
     },
   },
   positional: { min: 0, max: 1 },
   async run(context, { flags, positional }) {
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
-    if (flags.mode !== undefined && flags.mode !== "orphan" && flags.mode !== "path")
-      throw new LocalError('Invalid -mode: use "orphan" or "path".');
+    if (flags.mode !== undefined && !["orphan", "path", "batch"].includes(flags.mode))
+      throw new LocalError('Invalid -mode: use "orphan", "path" or "batch".');
     // Two ways to select tokens are probably a mistake, and a revocation cannot be undone.
     if (flags.self && (flags.accessor || flags.mode !== undefined))
       throw new LocalError("-self cannot be combined with -accessor or -mode.");
@@ -34,9 +36,13 @@ export const tokenRevoke: Command = defineCommand({
     if (flags.self === (named !== undefined))
       throw new LocalError("Give a token, an accessor with -accessor, or -self.");
     const api = new ServerApi(connectionFrom(context, flags));
-    const call = (path: string, body: object) => api.call({ method: "PUT", path, body: JSON.stringify(body) });
+    const call = async (path: string, body: object): Promise<void> => {
+      const { json } = await api.call({ method: "PUT", path, body: JSON.stringify(body) });
+      for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+    };
     if (flags.self) await call("auth/token/revoke-self", {});
     else if (flags.mode === "path") await call(`sys/leases/revoke-prefix/${trimEnd(named ?? "", "/")}`, {});
+    else if (flags.mode === "batch") await call("auth/token/revoke-batch", { entity_id: named });
     else if (flags.mode === "orphan") await call("auth/token/revoke-orphan", { token: named });
     else if (flags.accessor) await call("auth/token/revoke-accessor", { accessor: named });
     else await call("auth/token/revoke", { token: named });

@@ -1,0 +1,116 @@
+/**
+ * Records which batch tokens may still be valid, for reviews of access. Tokens that differ only in their times, metadata
+ * and display name share a record. It expires somewhat later than they do, so most logins write nothing.
+ */
+import { createHash } from "node:crypto";
+import type { Barrier } from "@strongroom/barrier";
+import { expiringRows } from "@strongroom/logical";
+import { type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
+import type { BackgroundTask } from "../background/background-work.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
+import type { CoreJobKind } from "../jobs/job-owner.ts";
+import type { Mounts } from "../mounts/mounts.ts";
+import { readVersionHistory } from "../node/version-history.ts";
+import type { Authenticator } from "./authenticator.ts";
+import { type Cutoffs, hasCutoffs, longestTokenTtlMs } from "./cutoffs.ts";
+import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
+
+const DIRECTORY = "batch-login/";
+const SINCE_PATH = "core/batch-logins-since";
+const ID_CHARACTERS = 22;
+/** A record outlives its tokens by this share of their lifetime, and at least by `MIN_SLACK_MS`. */
+const SLACK_SHARE = 1 / 8;
+const MIN_SLACK_MS = 300_000;
+const PAGE = 256;
+/** The releases that kept no records. */
+const UNRECORDING = /^0\.[0-3]\./;
+const UNSHARED = { meta: {}, displayName: "", creationTimeMs: 0, issueTimeMs: 0, ttlSeconds: 0, expireTimeMs: 0 };
+
+interface BatchLoginsParts {
+  readonly rows: IdentityRows;
+  readonly cutoffs: Cutoffs;
+  readonly authenticator: Authenticator;
+  readonly mounts: Mounts;
+  readonly barrier: Barrier;
+}
+
+/** As a background task, it notes the time from which on an upgraded cluster keeps records. */
+export class BatchLogins implements BackgroundTask {
+  readonly name = "batch-logins";
+  readonly everyMs = 600_000;
+  readonly #parts: BatchLoginsParts;
+
+  constructor(parts: BatchLoginsParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the new batch token with a reference to its record, which is written if it does not cover the token. */
+  record(tx: Transaction, token: TokenEntry): TokenEntry {
+    if (!hasCutoffs(tx)) return token;
+    const shared = encodeTokenEntry({ ...token, ...UNSHARED });
+    const id = createHash("sha256").update(shared).digest("base64url").slice(0, ID_CHARACTERS);
+    const recorded = { ...token, record: { id, seenMs: this.#parts.cutoffs.latestMs(tx) } };
+    const view = this.#parts.rows.view(tx);
+    const known = view.decoded(DIRECTORY + id, decodeTokenEntry);
+    if (known?.record?.seenMs === recorded.record.seenMs && known.expireTimeMs >= token.expireTimeMs) return recorded;
+    const slackMs = Math.ceil(Math.max(MIN_SLACK_MS, token.ttlSeconds * 1000 * SLACK_SHARE));
+    const expireTimeMs = Math.max(known?.expireTimeMs ?? 0, token.expireTimeMs + slackMs);
+    view.put(DIRECTORY + id, encodeTokenEntry({ ...recorded, meta: {}, expireTimeMs }));
+    return recorded;
+  }
+
+  /**
+   * Yields an entry for each record of the transaction's namespace whose tokens may be valid, unless their entity is
+   * disabled or deleted, which the caller checks. Its expiry is an upper bound, and it has no metadata.
+   */
+  async *live(tx: Transaction, nowMs: number): AsyncGenerator<TokenEntry> {
+    const view = this.#parts.rows.view(tx);
+    let after: Uint8Array | undefined;
+    do {
+      const page = await view.walk(DIRECTORY, { after, limit: PAGE });
+      for (const { path } of page) {
+        const row = view.get(path);
+        const batch = row && decodeTokenEntry(row);
+        if (batch && this.#parts.authenticator.find(tx, { hash: NO_HASH, batch }, "read", nowMs)) yield batch;
+      }
+      after = page.at(-1)?.storageKey;
+    } while (after !== undefined);
+  }
+
+  /** The time until which the namespace may have batch tokens from before the records began; 0 if it cannot. */
+  unrecordedUntilMs(tx: Transaction, nowMs: number): number {
+    if (hasCutoffs(tx) && !this.#wasUpgraded(tx)) return 0;
+    const sinceMs = this.#sinceMs(tx) ?? Math.floor(nowMs);
+    const untilMs = sinceMs + longestTokenTtlMs(this.#parts.mounts.table(tx, "read"));
+    return untilMs > nowMs ? untilMs : 0;
+  }
+
+  wakesOn(event: Invalidation): boolean {
+    return event.type === "all" || event.keys.some((key) => key[0] === KEY_KIND.cluster);
+  }
+
+  async run(store: LeaderStore): Promise<void> {
+    const isDue = (tx: Transaction): boolean =>
+      hasCutoffs(tx) && this.#wasUpgraded(tx) && this.#sinceMs(tx) === undefined;
+    if (!(await store.readLocally(isDue))) return;
+    await store.write((tx) => {
+      const since = { sinceMs: Math.floor(store.nowMs()) };
+      if (isDue(tx)) writeJson(this.#parts.barrier.view(tx, SYSTEM_SCOPE), SINCE_PATH, since);
+    });
+  }
+
+  #wasUpgraded(tx: Transaction): boolean {
+    return readVersionHistory(tx, this.#parts.barrier).some(({ version }) => UNRECORDING.test(version));
+  }
+
+  #sinceMs(tx: Transaction): number | undefined {
+    return readJson<{ readonly sinceMs: number }>(this.#parts.barrier.view(tx, SYSTEM_SCOPE), SINCE_PATH)?.sinceMs;
+  }
+}
+
+/** A batch token is not found by its hash. */
+const NO_HASH = new Uint8Array(0);
+
+export const BATCH_LOGIN_JOBS: CoreJobKind = expiringRows(DIRECTORY, (_id, row) => decodeTokenEntry(row).expireTimeMs);

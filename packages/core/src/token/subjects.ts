@@ -1,0 +1,54 @@
+/** The names under which cutoffs find tokens. They contain a mount's UUID, so they outlive a move of the mount. */
+import { ownerId } from "../common/namespace.ts";
+import type { Entity } from "../identity/entity.ts";
+import type { LeasePrefix } from "../lease/lease-paths.ts";
+import { type MountEntry, TOKEN_MOUNT } from "../mounts/mount-entry.ts";
+import type { ClusterMounts } from "../mounts/mount-table.ts";
+import { resolveBelow } from "../mounts/resolved-path.ts";
+import type { TokenEntry } from "./token-entry.ts";
+
+/** The tokens of merged entities keep their former ids, so each of those is a subject. */
+export function entitySubjects({ id, mergedIds }: Pick<Entity, "id" | "mergedIds">): readonly string[] {
+  return [id, ...mergedIds].map((each) => `entity:${each}`);
+}
+
+/** Stands for the tokens that were issued at or below a directory of an auth method. */
+export function pathSubject({ mount, prefix }: LeasePrefix): string {
+  return `path:${mount.uuid}/${prefix}`;
+}
+
+/** Stands for the batch tokens of one record of `BatchLogins`. */
+export function recordSubject(id: string): string {
+  return `record:${id}`;
+}
+
+/** The subjects whose cutoffs apply to a token. */
+export function subjectsOf(mounts: ClusterMounts, token: TokenEntry): readonly string[] {
+  const { entityId, record } = token;
+  return [
+    ...(entityId === "" ? [] : entitySubjects({ id: entityId, mergedIds: [] })),
+    ...(record === undefined ? [] : [recordSubject(record.id)]),
+    ...placesOf(mounts, token).map(pathSubject),
+  ];
+}
+
+/** The directories that enclose the token's path. Earlier releases kept the path in the client's spelling. */
+function placesOf(mounts: ClusterMounts, token: TokenEntry): readonly LeasePrefix[] {
+  const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.origin);
+  const mount = (method ?? mounts.of(ownerId(token)).token).entry;
+  const directories = new Set([""]);
+  for (const below of pathsBelow(mount, token.path)) {
+    const canonical = method === undefined ? below : resolveBelow("", method.backend, below).path;
+    for (const segments of [below.split("/"), canonical.split("/")]) {
+      for (let count = 1; count <= segments.length; count++) directories.add(`${segments.slice(0, count).join("/")}/`);
+    }
+  }
+  return [...directories].map((prefix) => ({ mount, prefix }));
+}
+
+/** A mount remembers only its last paths. If `path` is older than those, the mount's part may end at any slash. */
+function pathsBelow({ path: current, formerPaths }: MountEntry, path: string): readonly string[] {
+  const known = [current, ...formerPaths].filter((each) => path.startsWith(each));
+  if (known.length > 0) return known.map((each) => path.slice(each.length));
+  return path.split("/").map((_segment, at, segments) => segments.slice(at).join("/"));
+}
