@@ -27,6 +27,10 @@ export interface ListenerConfig {
   readonly address: { readonly host: string; readonly port: number } | SocketFile;
   readonly tls: ListenerTls | undefined;
   readonly requiresRequestHeader: boolean;
+  /** The names in `Host` for which the auto-auth token is used, in lower case. A leading `*` matches any text. */
+  readonly allowedHosts: readonly string[] | undefined;
+  /** The origins of the web pages that may use the auto-auth token, or `*`. */
+  readonly allowedOrigins: readonly string[];
   readonly metricsOnly: boolean;
   readonly allowsQuit: boolean;
   readonly maxRequestBytes: number;
@@ -73,6 +77,14 @@ export function readListener(section: Section, type: string): ListenerConfig {
     address: type === "tcp" ? readHostAndPort(section) : readSocketFile(section),
     tls: readTls(section, type),
     requiresRequestHeader: section.boolean("require_request_header") ?? false,
+    allowedHosts: readNames(
+      section,
+      "allowed_hosts",
+      /^(?:\*|(?:\*\.)?[\w.-]+)$/,
+      "proxy.example.com or *.example.com",
+    ),
+    allowedOrigins:
+      readNames(section, "allowed_origins", /^(?:\*|[a-z-]+:\/\/[^/*\s]+)$/, "https://app.example.com") ?? [],
     metricsOnly: section.choice("role", ["default", "metrics_only"]) === "metrics_only",
     allowsQuit: [section.merged("agent_api", quit), section.merged("proxy_api", quit)].includes(true),
     maxRequestBytes: size < 0 ? REQUEST_BYTES.max : size,
@@ -125,6 +137,13 @@ function readTokenUse(section: Section): TokenUse | undefined {
   if (["true", "t", "1"].includes(text)) return "if-missing";
   if (["false", "f", "0"].includes(text)) return "never";
   throw new ConfigError('use_auto_auth_token must be true, false or "force"', node.at);
+}
+
+function readNames(section: Section, key: string, form: RegExp, example: string): string[] | undefined {
+  const at = section.at(key);
+  const names = section.texts(key)?.map((name) => name.toLowerCase());
+  if (names?.some((name) => !form.test(name))) throw new ConfigError(`${key} must list names such as ${example}`, at);
+  return names;
 }
 
 function readHostAndPort(section: Section): ListenerConfig["address"] {

@@ -1,5 +1,5 @@
 /** Passes a client's requests to the cluster, with the auto-auth token where the configuration asks for it. */
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import type { Delivery } from "@strongroom/delivery";
@@ -7,14 +7,19 @@ import { trimAround } from "@strongroom/runtime";
 import type { AgentConfig } from "../config/agent-config.ts";
 import type { ListenerConfig } from "../config/proxy-config.ts";
 import type { Parts } from "../parts.ts";
-import { type ApiCall, editJson, keyOf } from "./api-call.ts";
+import { type ApiCall, keyOf } from "./api-call.ts";
 import type { LeaseCache } from "./lease-cache.ts";
-import { endToEndHeaders, Refusal, type Reply, readBody, sendReply } from "./messages.ts";
+import { endToEndHeaders, Refusal, type Reply, readBody, type Stream, sendReply } from "./messages.ts";
+import { describesToken, headersWithoutToken, refuseSealedCopy, withoutToken } from "./own-token.ts";
 import type { Upstream } from "./upstream.ts";
+import { refuseWebPage } from "./web-pages.ts";
+
+/** The agent's login. */
+export type Login = Pick<Delivery, "status" | "token" | "authenticated" | "send">;
 
 interface ProxyParts extends Parts {
   readonly upstream: Upstream;
-  readonly delivery: Delivery;
+  readonly delivery: Login;
   readonly cache: LeaseCache | undefined;
 }
 
@@ -23,9 +28,17 @@ interface Call extends ApiCall {
   readonly isLent: boolean;
 }
 
-const JSON_BYTES_MAX = 256 * 2 ** 20;
-/** The responses of these routes describe the token that was sent. */
-const OWN_TOKEN_ROUTE = /\/auth\/token\/+(?:lookup|renew)/i;
+interface Incoming {
+  readonly request: IncomingMessage;
+  readonly method: string;
+  readonly body: Buffer;
+}
+
+type Answer = Reply | Stream;
+
+const REPLY_BYTES_MAX = 256 * 2 ** 20;
+/** A response of these types is a document, which the proxy reads to its end. */
+const DOCUMENT_TYPE = /^(?:application\/json\b|text\/(?!event-stream)|message\/)/i;
 
 export class ApiProxy {
   readonly #config: AgentConfig;
@@ -40,86 +53,87 @@ export class ApiProxy {
   }
 
   /** Throws `Refusal` or `NetworkError`. */
-  async forward(
-    incoming: { request: IncomingMessage; method: string; body: Buffer },
-    response: ServerResponse,
-    listener: ListenerConfig,
-  ): Promise<void> {
-    const { timers, metrics } = this.#parts;
+  async forward(incoming: Incoming, response: ServerResponse, listener: ListenerConfig): Promise<void> {
     const stop = new AbortController();
     response.once("close", () => response.writableFinished || stop.abort());
+    const answer = await this.#respond(incoming, listener, stop, (call) => this.#answer(call, stop.signal));
+    if ("body" in answer) return sendReply(response, answer);
+    response.writeHead(answer.status, answer.headers).flushHeaders();
+    await pipeline(answer.message, response);
+  }
+
+  /** Connects a WebSocket to the cluster. Throws `Refusal` or `NetworkError` before it has written anything. */
+  async tunnel(request: IncomingMessage, socket: Socket, listener: ListenerConfig): Promise<void> {
+    const stop = new AbortController();
+    socket.once("close", () => stop.abort());
+    const answer = await this.#respond(
+      { request, method: "GET", body: Buffer.alloc(0) },
+      listener,
+      stop,
+      async (call) => {
+        const headers = { ...call.request.headers, connection: "Upgrade", upgrade: request.headers.upgrade ?? "" };
+        return answerOf(await this.#parts.upstream.upgrade({ ...call.request, headers }, stop.signal), call);
+      },
+    );
+    const isUpgraded = answer.status === 101;
+    socket.write(
+      headOf(answer.status, isUpgraded ? answer.headers : { ...answer.headers, connection: "close" }),
+      "latin1",
+    );
+    if ("body" in answer) {
+      socket.end(answer.body, () => socket.destroy());
+      return;
+    }
+    const peer = answer.message.socket;
+    await Promise.allSettled(
+      isUpgraded ? [pipeline(peer, socket), pipeline(socket, peer)] : [pipeline(answer.message, socket)],
+    );
+    peer.destroy();
+    socket.destroy();
+  }
+
+  /** Every answer for a client comes from here, whether from the cluster or the cache. */
+  async #respond(
+    incoming: Incoming,
+    listener: ListenerConfig,
+    stop: AbortController,
+    ask: (call: Call) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { timers, metrics } = this.#parts;
     const cancel = timers.after(listener.maxRequestDurationMs, () => stop.abort());
-    let answer: Reply | IncomingMessage;
     try {
-      const call = await this.#callOf(incoming, stop.signal);
-      answer = await this.#answer(call, stop.signal);
-      if (call.isLent && "body" in answer && answer.status === 403 && (await this.#hasNewToken(call.token))) {
-        answer = await this.#answer(await this.#callOf(incoming, stop.signal), stop.signal);
+      let call = await this.#callOf(incoming, listener, stop.signal);
+      let answer = await ask(call);
+      if (answer.status === 403) {
+        await this.#parts.cache?.check(call.token);
+        if (call.isLent && "body" in answer && (await this.#hasNewToken(call.token))) {
+          call = await this.#callOf(incoming, listener, stop.signal);
+          answer = await ask(call);
+        }
       }
+      (answer.status < 400 ? metrics.proxied : metrics.refused).add();
+      if (!call.isLent) return answer;
+      if ("body" in answer) return withoutToken(answer, call);
+      return { ...answer, headers: headersWithoutToken(answer.headers, call.token) };
     } catch (error) {
       metrics.unanswered.add();
       throw error;
     } finally {
       cancel();
     }
-    const status = ("body" in answer ? answer.status : answer.statusCode) ?? 502;
-    (status < 400 ? metrics.proxied : metrics.refused).add();
-    if ("body" in answer) return sendReply(response, answer);
-    const length = answer.headers["content-length"];
-    response.writeHead(status, { ...endToEndHeaders(answer.headers), ...(length && { "content-length": length }) });
-    response.flushHeaders();
-    await pipeline(answer, response);
   }
 
-  /** Connects a WebSocket to the cluster. Throws `Refusal` or `NetworkError` before it has written anything. */
-  async tunnel(request: IncomingMessage, socket: Socket, listener: ListenerConfig): Promise<void> {
-    const stop = new AbortController();
-    const cancel = this.#parts.timers.after(listener.maxRequestDurationMs, () => stop.abort());
-    socket.once("close", () => stop.abort());
-    let answer: IncomingMessage;
-    try {
-      const call = await this.#callOf({ request, method: "GET", body: Buffer.alloc(0) }, stop.signal);
-      // Browsers let any page open a WebSocket to a local port.
-      if (call.isLent && request.headers.origin !== undefined)
-        throw new Refusal(403, "a web page cannot use the auto-auth token");
-      const headers = { ...call.request.headers, connection: "Upgrade", upgrade: request.headers.upgrade ?? "" };
-      answer = await this.#parts.upstream.upgrade({ ...call.request, headers }, stop.signal);
-    } finally {
-      cancel();
-    }
-    const isUpgraded = answer.statusCode === 101;
-    const headers = isUpgraded ? answer.headers : { ...endToEndHeaders(answer.headers), connection: "close" };
-    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-    (isUpgraded ? this.#parts.metrics.proxied : this.#parts.metrics.refused).add();
-    socket.write(`HTTP/1.1 ${answer.statusCode} ${answer.statusMessage}\r\n${lines.join("")}\r\n`, "latin1");
-    const peer = answer.socket;
-    await Promise.allSettled(
-      isUpgraded ? [pipeline(peer, socket), pipeline(socket, peer)] : [pipeline(answer, socket)],
-    );
-    peer.destroy();
-    socket.destroy();
-  }
-
-  async #callOf(
-    { request, method, body }: { request: IncomingMessage; method: string; body: Buffer },
-    signal: AbortSignal,
-  ): Promise<Call> {
+  async #callOf({ request, method, body }: Incoming, listener: ListenerConfig, signal: AbortSignal): Promise<Call> {
     const { tokenUse, prependsNamespace, cluster } = this.#config;
     const headers = Object.fromEntries(
       Object.entries(endToEndHeaders(request.headers)).map(([name, value]) => [name, String(value)]),
     );
     // The proxy must be able to read the response.
-    delete headers["accept-encoding"];
+    headers["accept-encoding"] = "identity";
     const bearer = /^bearer (.*)$/i.exec(headers["authorization"] ?? "")?.[1]?.trim();
     const given = headers["x-vault-token"] || bearer || "";
     const isLent = tokenUse === "force" || (tokenUse === "if-missing" && given === "");
     const { target, path } = targetOf(request.url ?? "");
-    if (isLent && OWN_TOKEN_ROUTE.test(path) && "x-vault-wrap-ttl" in headers) {
-      throw new Refusal(403, "the description of the auto-auth token cannot be wrapped");
-    }
-    const token = isLent ? await this.#ownToken(signal) : given;
-    if (isLent) headers["x-vault-token"] = token;
-    if (isLent && bearer !== undefined) delete headers["authorization"];
     const spaces = [prependsNamespace ? cluster.namespace : "", headers["x-vault-namespace"]].map((one) =>
       trimAround(one ?? "", "/"),
     );
@@ -127,6 +141,15 @@ export class ApiProxy {
     const namespace =
       inner === outer || inner.startsWith(`${outer}/`) ? inner : spaces.filter((one) => one !== "").join("/");
     if (namespace !== "") headers["x-vault-namespace"] = namespace;
+    if (isLent) {
+      refuseWebPage(request.headers, listener);
+      refuseSealedCopy({ path, namespace }, headers);
+      headers["x-vault-token"] = await this.#ownToken(signal);
+      if (bearer !== undefined) delete headers["authorization"];
+      // A gateway that serves ranges would hand out the token in pieces.
+      delete headers["range"];
+    }
+    const token = headers["x-vault-token"] || given;
     const hasBody = body.length > 0 || ["POST", "PUT", "PATCH"].includes(method);
     return { request: { method, target, headers, body: hasBody ? body : undefined }, path, token, namespace, isLent };
   }
@@ -155,7 +178,7 @@ export class ApiProxy {
     return delivery.token !== undefined && delivery.token !== refused;
   }
 
-  async #answer(call: Call, signal: AbortSignal): Promise<Reply | IncomingMessage> {
+  async #answer(call: Call, signal: AbortSignal): Promise<Answer> {
     const { cache, metrics } = this.#parts;
     if (cache === undefined) return this.#fetch(call, signal);
     const key = keyOf(call);
@@ -173,27 +196,35 @@ export class ApiProxy {
     return "body" in answer ? { ...answer, headers: { ...answer.headers, "x-cache": "MISS" } } : answer;
   }
 
-  /** Returns JSON and empty responses complete, and all others as streams. */
-  async #fetch(call: Call, signal: AbortSignal): Promise<Reply | IncomingMessage> {
+  async #fetch(call: Call, signal: AbortSignal): Promise<Answer> {
     const { upstream, cache, clock } = this.#parts;
     const sentMs = clock.wallMs();
-    const message = await upstream.open(call.request, signal);
-    const { statusCode: status = 502 } = message;
-    const isJson = /^application\/json\b/.test(message.headers["content-type"] ?? "");
-    if (call.request.method === "HEAD" || call.path.endsWith("/sys/monitor") || !(isJson || status === 204))
-      return message;
-    const body = await readBody(message, JSON_BYTES_MAX);
-    if (body === undefined) {
-      message.destroy();
-      throw new Refusal(502, "the response is too large for the proxy");
-    }
-    if (status < 300) cache?.observe(call, body, sentMs);
-    return {
-      status,
-      headers: endToEndHeaders(message.headers),
-      body: call.isLent ? withoutToken(body, call, status) : body,
-    };
+    const answer = await answerOf(await upstream.open(call.request, signal), call);
+    if ("body" in answer && answer.status < 300) cache?.observe(call, answer.body, sentMs);
+    return answer;
   }
+}
+
+/** Reads a response to its end, unless it is a stream or a download. Throws `Refusal`. */
+async function answerOf(message: IncomingMessage, call: Call): Promise<(Reply & { body: Buffer }) | Stream> {
+  const { statusCode: status = 502 } = message;
+  if (status === 101) return { status, headers: message.headers, message };
+  const { "content-type": type = "", "content-length": length, "content-encoding": encoding } = message.headers;
+  const headers = endToEndHeaders(message.headers);
+  const isStream = call.path.endsWith("/sys/monitor") || !(DOCUMENT_TYPE.test(type) || describesToken(call));
+  if (call.request.method === "HEAD" || (status === 200 && isStream)) {
+    return { status, headers: { ...headers, ...(length && { "content-length": length }) }, message };
+  }
+  const isOpaque = call.isLent && encoding !== undefined && encoding !== "identity";
+  const body = isOpaque ? undefined : await readBody(message, REPLY_BYTES_MAX);
+  if (body !== undefined) return { status, headers, body };
+  message.destroy();
+  throw new Refusal(502, `the response is ${isOpaque ? "compressed, and so unreadable" : "too large"} for the proxy`);
+}
+
+function headOf(status: number, headers: Readonly<IncomingHttpHeaders>): string {
+  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
+  return `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${lines.join("")}\r\n`;
 }
 
 /** Resolves dot segments, so that the proxy judges the same path as the cluster. Throws `Refusal`. */
@@ -205,14 +236,4 @@ function targetOf(given: string): { target: string; path: string } {
   } catch {
     throw new Refusal(400, "the path of the request is malformed");
   }
-}
-
-/** A client may use the agent's token only through the agent. */
-function withoutToken(body: Buffer, { token, path }: Call, status: number): Buffer | string {
-  if (status !== 200 || !OWN_TOKEN_ROUTE.test(path) || !body.includes(token)) return body;
-  return editJson(body.toString(), (response) => {
-    const [data, auth] = [response["data"], response["auth"]] as (Record<string, unknown> | null | undefined)[];
-    if (data?.["id"] === token) for (const name of ["id", "accessor"]) delete data[name];
-    if (auth?.["client_token"] === token) Object.assign(auth, { client_token: "", accessor: "" });
-  });
 }

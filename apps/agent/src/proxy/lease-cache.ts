@@ -1,6 +1,8 @@
 /**
  * Keeps the responses that contain a renewable lease or a new token, renews them, and answers equal requests with them.
  * A lease is cached only if its token is the agent's or is cached too: it would end with a token that is not renewed.
+ * The token of a login, and any other without a parent, is renewed but never handed out again: it outlives the password
+ * or token in the request, and only the cluster knows whether that is still valid.
  */
 import { parseObject, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, type Cancel, fromUtf8, trimAround, utf8 } from "@strongroom/runtime";
@@ -8,7 +10,7 @@ import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
 import { type ApiCall, editJson, fieldOf, keyOf, memberOf, textIn } from "./api-call.ts";
 import { type Reply, readBody } from "./messages.ts";
-import type { Upstream } from "./upstream.ts";
+import type { Forwarded, Upstream } from "./upstream.ts";
 
 /** The times are wall times, so that they hold across a restart. See docs/formats/agent-cache.md. */
 interface Entry {
@@ -33,12 +35,14 @@ interface Entry {
 export type Criterion = "all" | "request_path" | "lease" | "token" | "token_accessor";
 
 interface CacheParts extends Parts {
-  readonly upstream: Upstream;
+  readonly upstream: Pick<Upstream, "open">;
   readonly saved: SavedText | undefined;
   readonly ownToken: () => string | undefined;
 }
 
 const ENTRIES_MAX = 10_000;
+/** The number of tokens that are renewed for equal logins. It limits a client that logs in for each request. */
+const EQUAL_LOGINS_MAX = 32;
 const BODY_BYTES_MAX = 64 * 1024;
 /** The cache stops handing out a credential when this share of its lifetime is left. */
 const LAST_SHARE = 0.1;
@@ -51,6 +55,7 @@ export class LeaseCache {
   readonly #parts: CacheParts;
   readonly #entries = new Map<string, Entry>();
   readonly #timers = new Map<Entry, Cancel>();
+  readonly #checks = new Map<string, Promise<void>>();
   readonly #stop = new AbortController();
   #cancelSave: Cancel | undefined;
 
@@ -72,7 +77,7 @@ export class LeaseCache {
   find(key: string): Reply | undefined {
     const entry = this.#entries.get(key);
     const nowMs = this.#parts.clock.wallMs();
-    if (entry === undefined || entry.endMs - nowMs <= entry.ttlMs * LAST_SHARE) return undefined;
+    if (entry === undefined || !isShared(entry) || entry.endMs - nowMs <= entry.ttlMs * LAST_SHARE) return undefined;
     const body = editJson(entry.body, (response) => {
       const leased = entry.leaseId === "" ? (response["auth"] as Record<string, unknown>) : response;
       leased["lease_duration"] = Math.max(1, Math.floor((entry.endMs - nowMs) / 1000));
@@ -92,6 +97,14 @@ export class LeaseCache {
       this.#evict((entry) => (entry.leaseId || entry.path.slice("/v1/".length)).startsWith(rest ?? ""));
     else if (action === "renew") this.#renewed(parseObject(fromUtf8(body)), sentMs);
     else if (action === undefined && body.length <= BODY_BYTES_MAX) this.#store(call, fromUtf8(body), sentMs);
+  }
+
+  /** Asks the cluster about a token that has got a 403. If it has ended, its leases and children are dropped with it. */
+  async check(token: string): Promise<void> {
+    if (token === "" || !this.#all.some((entry) => entry.token === token || entry.owner === token)) return;
+    const check = this.#checks.get(token) ?? this.#check(token).finally(() => this.#checks.delete(token));
+    this.#checks.set(token, check);
+    await check;
   }
 
   /** Forgets entries without revoking them. */
@@ -124,21 +137,25 @@ export class LeaseCache {
     const isKept = owner === this.#parts.ownToken() || this.#all.some((entry) => entry.token === owner);
     if (owner === "" ? token === "" : !isKept) return;
     const { path, namespace } = call;
+    const [key, accessor] = [keyOf(call), textIn(auth, "accessor")];
+    const isOwnEntry = !isShared({ token, owner, path });
     const entry: Entry = {
-      key: keyOf(call),
+      key: isOwnEntry ? `${key} ${accessor}` : key,
       path,
       namespace,
       owner,
       leaseId,
       token,
-      accessor: textIn(auth, "accessor"),
+      accessor,
       body,
       storedMs: sentMs,
       ttlMs,
       endMs: sentMs + ttlMs,
       isCapped: false,
     };
-    this.#evict((old) => old.key === entry.key);
+    const equal = this.#all.filter((old) => old.key.startsWith(key));
+    const replaced = isOwnEntry ? equal.slice(0, 1 - EQUAL_LOGINS_MAX) : equal;
+    this.#evict((old) => old.key === entry.key || replaced.includes(old));
     this.#entries.set(entry.key, entry);
     this.#plan(entry);
     this.#save();
@@ -171,8 +188,26 @@ export class LeaseCache {
     else this.#schedule(entry, (leftMs * 2) / 3, () => void this.#renew(entry));
   }
 
+  async #check(token: string): Promise<void> {
+    const lookup = { method: "GET", target: "/v1/auth/token/lookup-self", headers: { "x-vault-token": token } };
+    const response = await this.#send({ ...lookup, body: undefined }).catch(() => undefined);
+    if (response?.status !== 403) return;
+    // A policy may deny the lookup to a valid token, so the renewal decides.
+    const cached = this.#all.filter((entry) => entry.token === token);
+    const doubted = cached.length > 0 ? cached : this.#all.filter((entry) => entry.owner === token);
+    await Promise.all(doubted.map((entry) => this.#renew(entry)));
+  }
+
+  async #send(request: Forwarded): Promise<{ status: number; text: string }> {
+    const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RENEWAL_TIMEOUT_MS)]);
+    const response = await this.#parts.upstream.open(request, signal);
+    const body = await readBody(response, BODY_BYTES_MAX);
+    if (body === undefined) response.destroy();
+    return { status: response.statusCode ?? 0, text: body?.toString() ?? "" };
+  }
+
   async #renew(entry: Entry): Promise<void> {
-    const { upstream, clock, logger, metrics } = this.#parts;
+    const { clock, logger, metrics } = this.#parts;
     const { leaseId, token, owner, namespace, ttlMs, path } = entry;
     // A path may begin with a namespace, in which the renewal must be sent too. A token names its own.
     const leased = leaseId.slice(0, leaseId.lastIndexOf("/"));
@@ -182,14 +217,11 @@ export class LeaseCache {
     const body = utf8(JSON.stringify({ ...(token === "" && { lease_id: leaseId }), increment: ttlMs / 1000 }));
     const sentMs = clock.wallMs();
     try {
-      const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RENEWAL_TIMEOUT_MS)]);
-      const response = await upstream.open({ method: "PUT", target, headers, body }, signal);
-      const text = (await readBody(response, BODY_BYTES_MAX))?.toString() ?? "";
-      const { statusCode = 0 } = response;
+      const { status, text } = await this.#send({ method: "PUT", target, headers, body });
       metrics.count("renew");
-      if (statusCode === 200) return this.#renewed(parseObject(text), sentMs, entry);
-      if (statusCode >= 500 || statusCode === 429) throw new Error(`the cluster answered ${statusCode}`);
-      logger.info("a cached credential has ended", { path, status: statusCode });
+      if (status === 200) return this.#renewed(parseObject(text), sentMs, entry);
+      if (status >= 500 || status === 429) throw new Error(`the cluster answered ${status}`);
+      logger.info("a cached credential has ended", { path, status });
       this.#evict((one) => one === entry);
     } catch (error) {
       if (this.#stop.signal.aborted || this.#entries.get(entry.key) !== entry) return;
@@ -235,6 +267,11 @@ export class LeaseCache {
       this.#parts.logger.warn("the cache was not saved", { error: asError(error) });
     }
   }
+}
+
+/** True if an equal request gets this credential again. */
+function isShared({ token, owner, path }: Pick<Entry, "token" | "owner" | "path">): boolean {
+  return token === "" || (owner !== "" && path.includes("/auth/token/create"));
 }
 
 function lifetimeMs(response: unknown): number {

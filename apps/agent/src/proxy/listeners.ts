@@ -1,10 +1,9 @@
 /** All listeners of a configuration, with their proxy and cache. An agent without listeners never loads this module. */
-import type { Delivery } from "@strongroom/delivery";
 import { followTls } from "../auth/tls-material.ts";
 import type { AgentConfig } from "../config/agent-config.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
-import { ApiProxy } from "./api-proxy.ts";
+import { ApiProxy, type Login } from "./api-proxy.ts";
 import { LeaseCache } from "./lease-cache.ts";
 import { Listener } from "./listener.ts";
 import { type Controls, Router } from "./router.ts";
@@ -52,7 +51,7 @@ export class Listeners {
     for (const listener of this.#listeners) this.#parts.logger.info("listening", { address: await listener.open() });
   }
 
-  start(delivery: Delivery): void {
+  start(delivery: Login): void {
     const parts = { ...this.#parts, upstream: this.#upstream, delivery };
     const cache = this.#config.cache && new LeaseCache({ ...parts, ownToken: () => delivery.token });
     this.#cache = cache;

@@ -6,7 +6,12 @@ import { StrongroomError } from "@strongroom/runtime";
 export interface Reply {
   readonly status: number;
   readonly headers: Readonly<IncomingHttpHeaders>;
-  readonly body: string | Uint8Array;
+  readonly body: string | Buffer;
+}
+
+/** A response whose body passes through as it arrives. */
+export interface Stream extends Omit<Reply, "body"> {
+  readonly message: IncomingMessage;
 }
 
 /** The agent itself refuses a request. */

@@ -1,6 +1,6 @@
 /** A node in memory behind a real listener on loopback, with KV at `secret/`. */
 
-import type { BackendFactory } from "@strongroom/logical";
+import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { TestNode } from "@strongroom/system/testing";
@@ -35,6 +35,7 @@ export async function startTestServer(
     timers?: Timers;
     bodyMemoryBytes?: number;
     backends?: readonly BackendFactory[];
+    kdf?: PasswordHasher;
   } = {},
 ): Promise<TestServer> {
   const {
@@ -43,9 +44,10 @@ export async function startTestServer(
     timers = nodeTimers,
     bodyMemoryBytes,
     backends = [],
+    kdf,
     ...rest
   } = options;
-  const node = new TestNode([kv, ...backends]);
+  const node = new TestNode([kv, ...backends], kdf && { kdf });
   if (initialize) {
     await node.initialize();
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
