@@ -18,7 +18,7 @@ export function pathSubject({ mount, prefix }: LeasePrefix): string {
 }
 
 /** Stands for the batch tokens of one record of `BatchLogins`. */
-export function recordSubject(id: string): string {
+function recordSubject(id: string): string {
   return `record:${id}`;
 }
 
