@@ -124,6 +124,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "lease",
     "token",
     "audit",
+    "standing",
     "wrapping",
     "streams",
     "expiring",

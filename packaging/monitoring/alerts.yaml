@@ -168,7 +168,7 @@ groups:
         annotations:
           summary: "{{ $value }} rotations or other scheduled jobs are overdue: the log of {{ $labels.instance }} names them"
       - alert: StrongroomNeedsAttention
-        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|failed_rotation",within="0h"}) > 0
+        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|failed_rotation|stopped_access",within="0h"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -48,7 +48,7 @@ beforeEach(async () => {
   node = new TestNode(BACKENDS, { store: new MemoryStore({ clock: time, timers: time }) });
   receiver = new Receiver();
   await node.initialize();
-  await setClusterVersion(node, 8);
+  await setClusterVersion(node, 9);
   await write("sys/mounts/secret", { type: "kv-v2" });
 });
 

@@ -1,12 +1,12 @@
 /** Connects the scheduler to the mounts and identity stores whose jobs it does. */
 
 import type { JobContext, JobKind } from "@strongroom/logical";
-import { auditStep } from "./audit/job-audit.ts";
 import type { BackgroundTask } from "./background/background-work.ts";
+import type { LeaderStore } from "./background/leader-store.ts";
 import { backupJobs } from "./backup/backup-job.ts";
 import { accountIn } from "./budgets/budgets.ts";
 import { Hold } from "./budgets/pool.ts";
-import { enterNamespace, isBehindSeal, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
+import { enterNamespace, isBehindSeal, lockedBy, type Namespace, ownedBy, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, SYSTEM_SCOPE, scopesOf } from "./common/system-scope.ts";
 import type { CoreServices } from "./endpoint/services.ts";
 import { JobKeeper } from "./jobs/job-keeper.ts";
@@ -17,10 +17,11 @@ import type { JobRows } from "./jobs/job-rows.ts";
 import { JobRunner } from "./jobs/job-runner.ts";
 import { JobUpgrade } from "./jobs/job-upgrade.ts";
 import { Scheduler } from "./jobs/scheduler.ts";
-import { EngineWork } from "./mounts/engine-work.ts";
+import { EngineWork, type EngineWorkParts } from "./mounts/engine-work.ts";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT } from "./mounts/mount-entry.ts";
 import type { Mount } from "./mounts/mount-table.ts";
-import { delegatedPermissions } from "./policies/delegation.ts";
+import type { NamespaceStore } from "./namespaces/namespace-store.ts";
+import { delegatedWork, requireUnlockedNow } from "./standing/delegated-work.ts";
 
 export interface SchedulerServices
   extends Pick<
@@ -33,6 +34,9 @@ export interface SchedulerServices
     | "identities"
     | "policies"
     | "passwordPolicies"
+    | "tokens"
+    | "roles"
+    | "clusterVersion"
     | "leases"
     | "schedules"
   > {
@@ -66,6 +70,7 @@ export function ownersOf(services: SchedulerServices): JobOwners {
       const all = mounts.all(tx, "read");
       if (ref.uuid !== IDENTITY_MOUNT_UUID && all.entries.enabled(ref.uuid) === undefined) return "gone";
       if (isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) return "waits";
+      if (lockedBy(namespace) !== undefined) return "waits";
       if (ref.uuid === IDENTITY_MOUNT_UUID) return identityOwner(services, namespace);
       const mount = all.enabled(ref.uuid);
       return mount === undefined ? "waits" : mountOwner(services, namespace, mount);
@@ -112,37 +117,50 @@ function mountOwner(services: SchedulerServices, namespace: Namespace, mount: Mo
 }
 
 /** Gives an engine's job the context that engines know. */
-function inCore(
-  { dependencies, budgets, mounts, policies, passwordPolicies, leases }: SchedulerServices,
-  namespace: Namespace,
-  { info, entry }: Mount,
-  kind: JobKind,
-): CoreJobKind {
+function inCore(services: SchedulerServices, namespace: Namespace, { info }: Mount, kind: JobKind): CoreJobKind {
   if ("apply" in kind) return kind;
+  const { dependencies, budgets, mounts, passwordPolicies, leases } = services;
   return {
     ...kind,
     run: async ({ store, signal }, name) => {
-      const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, commands: store });
-      const someLease: JobContext["someLease"] = (test) => leases.revoker.someLease(store, info.uuid, test);
-      const delegated =
-        (mode: "read" | "write"): JobContext["readAs"] =>
-        (delegation, body) =>
-          store[mode]((tx) => body(work.storage(tx), delegatedPermissions(policies, tx, delegation, mode)));
+      const commands = untilLocked(services.namespaces, store, namespace);
+      const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, commands });
       const memory = new Hold(budgets.jobs, accountIn(namespace, info.uuid));
       const context: JobContext = {
         ...work.withLease(undefined),
+        ...delegatedWork(services, namespace, work, store),
         metrics: dependencies.metrics,
         memory,
-        audited: (step, perform) => auditStep(dependencies, { namespace, mount: entry }, step, perform),
-        readAs: delegated("read"),
-        writeAs: delegated("write"),
-        someLease,
+        someLease: (test) => leases.revoker.someLease(store, info.uuid, test),
       };
       try {
         return (await kind.run(context, name)) ?? undefined;
       } finally {
         memory.release();
       }
+    },
+  };
+}
+
+/**
+ * A run that meets a lock begins nothing. Once it has committed an intention, such as a pending password, it may still
+ * record the outcome. Work by delegation checks the lock before each of its steps.
+ */
+function untilLocked(
+  namespaces: NamespaceStore,
+  store: LeaderStore,
+  namespace: Namespace,
+): EngineWorkParts["commands"] {
+  let hasBegun = false;
+  return {
+    read: (body) => store.read(body),
+    async write(body) {
+      const { result, isDirty } = await store.write(async (tx) => {
+        if (!hasBegun) requireUnlockedNow(namespaces, tx, namespace);
+        return { result: await body(tx), isDirty: tx.dirty };
+      });
+      hasBegun ||= isDirty;
+      return result;
     },
   };
 }

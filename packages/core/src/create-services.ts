@@ -14,6 +14,7 @@ import type { CoreServices } from "./endpoint/services.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
 import { jobSource } from "./expiring/job-source.ts";
+import { standingSource } from "./expiring/standing-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import { FeedSweeper } from "./feed/feed-sweeper.ts";
@@ -48,6 +49,7 @@ import { PolicyStore } from "./policies/policy-store.ts";
 import { LeaseQuotas } from "./quotas/lease-quotas.ts";
 import { QuotaStore } from "./quotas/quota-store.ts";
 import { RateLimiter } from "./quotas/rate-limiter.ts";
+import { StandingService } from "./standing/standing-service.ts";
 import { OpenStreams } from "./streams/open-streams.ts";
 import { Tickets } from "./streams/tickets.ts";
 import { BATCH_LOGIN_JOBS } from "./token/batch-logins.ts";
@@ -111,6 +113,8 @@ export function createServices(
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
+  const roles = new TokenRoles(keys);
+  const clusterVersion = new CachedClusterVersion();
   const scheduled = {
     dependencies,
     budgets,
@@ -120,14 +124,19 @@ export function createServices(
     identities,
     policies,
     passwordPolicies,
+    tokens,
+    roles,
+    clusterVersion,
     leases,
     schedules,
     rows: jobs,
     planner,
     identityJobs,
   };
+  const standing = new StandingService(scheduled);
   const expiring = [
     jobSource(jobs, ownersOf(scheduled)),
+    standingSource(standing, namespaces, keys),
     authoritySource({ ...scheduled, backends }),
     listenerSource(dependencies.process),
     tokenSource(tokens.store, namespaces),
@@ -182,14 +191,15 @@ export function createServices(
     identities,
     quotas: new QuotaStore({ store, barrier }),
     leaseQuotas,
-    clusterVersion: new CachedClusterVersion(),
+    clusterVersion,
     limiter: new RateLimiter(),
     tokens,
-    roles: new TokenRoles(keys),
+    roles,
     policies,
     passwordPolicies,
     leases,
     jobs,
+    standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
     idempotency: new Idempotency(dependencies),
     auditTable,

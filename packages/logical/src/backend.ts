@@ -15,6 +15,7 @@ import type { PrepareContext } from "./prepare.ts";
 import type { JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse } from "./response.ts";
 import { captureNames } from "./router.ts";
+import type { StandingHooks } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
@@ -109,6 +110,16 @@ export interface LoginRole {
   readonly alias?: { readonly name: string; readonly metadata: ReadonlyMap<string, string> };
   /** A login computes further policies from its claims. */
   readonly computesPolicies?: true;
+  /** Differs from that of a deleted role with the same name, in a method that tells them apart. */
+  readonly generation?: string;
+}
+
+/** A login, as far as its token remembers it. */
+export interface PastLogin extends Pick<HeldLogin, "metadata" | "policies"> {
+  /** The path of the login below the mount. */
+  readonly path: string;
+  /** The `role` of the grant. A batch token does not keep it. */
+  readonly role: string | undefined;
 }
 
 export interface Backend {
@@ -146,6 +157,12 @@ export interface Backend {
   roleOfLogin?(storage: LogicalStorage, body: JsonObject): string | undefined;
   /** Returns everything in an auth method that gives policies to tokens, for reviews of access. */
   loginRoles?(storage: LogicalStorage): Promise<readonly LoginRole[]>;
+  /** Returns the one of `loginRoles` that has this path, if it exists. */
+  loginRole?(storage: RowReader, path: string): LoginRole | undefined;
+  /** Returns the path of the role that admitted a login, and then those of others that may have given it policies. */
+  rolesOfLogin?(storage: LogicalStorage, login: PastLogin): Promise<readonly string[]>;
+  /** The links and webhooks of a mount. */
+  readonly standing?: StandingHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

@@ -6,6 +6,7 @@ import { type Entropy, StrongroomError, type Timers } from "@strongroom/runtime"
 import type { HeldLease } from "./grant.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { MountInfo } from "./request.ts";
+import type { DelegatedWork } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 /** Transactions of an engine outside of a request's own. Each commits before its promise resolves. */
@@ -30,6 +31,8 @@ export interface EngineTransactions {
 export interface EffectContext extends EngineTransactions {
   /** The lease that was committed, with the expiry that the client will see. Undefined without a lease. */
   readonly lease: HeldLease | undefined;
+  /** For an effect that uses a link or a webhook. Absent where no core runs. */
+  readonly delegated?: DelegatedWork;
 }
 
 /** `storage` is the state when the revocation began. Transactions work while the mount is being disabled, too. */

@@ -12,6 +12,7 @@ export type {
   BackendFactory,
   LoginRole,
   OperationDefinition,
+  PastLogin,
   PathDefinition,
 } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
@@ -19,6 +20,8 @@ export type { JobMemory, Pacer } from "./budgets.ts";
 export type { ChangeKind, SecretChange, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
+export type { DelegatingToken, Delegation, DelegationOrigin, Mandate, StandingOwner } from "./delegation.ts";
+export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
 export { callOf, dispatch, resolveOperation, runCall } from "./dispatch.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
@@ -35,7 +38,7 @@ export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
-export type { AuditedStep, JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
+export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export type { JsonKind, JsonMember } from "./json/document.ts";
 export { JsonDocument, JsonNode, parseInteger } from "./json/document.ts";
@@ -47,7 +50,6 @@ export { mergePatch } from "./json/merge-patch.ts";
 export { JsonScanner, parseJson, scanJson } from "./json/scanner.ts";
 export type { JsonValue } from "./json/value.ts";
 export { RawJson } from "./json/value.ts";
-
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
 export { BySpelling, lowerCase, respelled, spellingBelow } from "./names.ts";
 export { nextTurn } from "./next-turn.ts";
@@ -60,7 +62,6 @@ export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { PreparedStaleError } from "./prepare.ts";
 export type {
   Caller,
-  Delegation,
   JsonObject,
   LogicalRequest,
   MountConfig,
@@ -92,6 +93,13 @@ export { listPath, PAGE_FIELDS, pageOf } from "./rows/list-path.ts";
 export { NamedRows } from "./rows/named-rows.ts";
 export { SingleRow } from "./rows/single-row.ts";
 export { isScan, scanNames } from "./scan.ts";
+export type {
+  AuditedStep,
+  DelegatedWork,
+  StandingAccess,
+  StandingContext,
+  StandingHooks,
+} from "./standing.ts";
 export type { ListOptions, LogicalStorage } from "./storage.ts";
 export { formatTimestamp } from "./timestamp.ts";
 export { fromBase32, toBase32 } from "./totp/base32.ts";

@@ -8,8 +8,7 @@ import type { JobMemory } from "./budgets.ts";
 import type { EngineTransactions } from "./effect.ts";
 import type { JobSubject } from "./expiring.ts";
 import type { HeldLease } from "./grant.ts";
-import type { Operation } from "./operation.ts";
-import type { Delegation, OtherPaths } from "./request.ts";
+import type { DelegatedWork } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 /** The part of storage that reads single rows. */
@@ -43,35 +42,9 @@ export interface JobRule {
   subject?(storage: RowReader, name: string, nowMs: number): JobSubject | undefined;
 }
 
-/** A step of a job, described as the request that would do the same. */
-export interface AuditedStep {
-  /** The display name in the records. */
-  readonly actor: string;
-  readonly operation: Operation;
-  /** The path below the mount. */
-  readonly path: string;
-  readonly policies?: readonly string[];
-  /** Recorded in clear. */
-  readonly metadata?: ReadonlyMap<string, string>;
-  /** Set if the policies refuse the step. */
-  readonly isDenied?: boolean;
-}
-
-/** The body of a transaction, with the permissions of a delegation in the same state. */
-type DelegatedBody<T> = (storage: LogicalStorage, allowed: Pick<OtherPaths, "permission">) => Promise<T> | T;
-
-export interface JobContext extends EngineTransactions {
+export interface JobContext extends EngineTransactions, DelegatedWork {
   readonly metrics: Pick<Metrics, "counter">;
   readonly memory: JobMemory;
-  /**
-   * Calls `perform` once the step's audit record is written, and then records its outcome. Throws the error of `perform`,
-   * or that of the audit log.
-   */
-  audited<T>(step: AuditedStep, perform: () => Promise<T>): Promise<T>;
-  /** Works like `read`, with the permissions that the delegation has now. */
-  readAs<T>(delegation: Delegation, body: DelegatedBody<T>): Promise<T>;
-  /** Works like `write`. The transaction does not commit if one of the delegation's policies has changed meanwhile. */
-  writeAs<T>(delegation: Delegation, body: DelegatedBody<T>): Promise<T>;
   /** True if `test` holds for a lease of the mount, in any state. It may read all of them. */
   someLease(test: (lease: HeldLease) => boolean): Promise<boolean>;
 }

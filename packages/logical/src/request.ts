@@ -1,6 +1,7 @@
 /** The input of a handler: the request, and what it may access. */
 import type { Entropy, Timers } from "@strongroom/runtime";
 import type { ClientCertificates } from "./client-certificates.ts";
+import type { Delegation, Mandate, Permission } from "./delegation.ts";
 import type { TokenType } from "./grant.ts";
 import type { JsonNode } from "./json/document.ts";
 import type { Operation } from "./operation.ts";
@@ -38,12 +39,6 @@ export interface UserLockout {
   readonly disabled?: boolean;
 }
 
-/**
- * `always`: policies grant it. `sometimes`: only for certain parameters or wrapped responses, which the handler cannot
- * check. `never`: policies deny it.
- */
-type Permission = "always" | "sometimes" | "never";
-
 /** The server's other paths, for an operation that involves more than one: as far as the request's token may use them. */
 export interface OtherPaths {
   /** Whether the request's token has a capability on a path, which includes the mount's. */
@@ -52,14 +47,6 @@ export interface OtherPaths {
   mountAt(path: string): { readonly mount: MountInfo; readonly storage: LogicalStorage } | undefined;
   /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */
   recordRead(path: string): void;
-}
-
-/** Permissions that a token has handed to work without a request. The engine stores this value as JSON. */
-export interface Delegation {
-  /** Names of policies in the mount's namespace. */
-  readonly policies: readonly string[];
-  /** The token's own policies and identity. They apply too, so that leaving out a policy with a deny gains nothing. */
-  readonly grantor: { readonly namespaceId?: string; readonly policies: readonly string[]; readonly entityId: string };
 }
 
 export interface RequestContext {
@@ -88,8 +75,13 @@ export interface RequestContext {
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */
   readonly others?: OtherPaths;
-  /** Delegates policies of the request's token to a job. Throws `LogicalError` for one that the token does not hold. */
-  readonly delegate?: (policies: readonly string[]) => Delegation;
+  /**
+   * Delegates these policies of the request's token, or all of its permissions. Call it before the handler writes. Throws
+   * `LogicalError` for a policy that the token does not hold.
+   */
+  readonly delegate?: (policies?: readonly string[]) => Promise<Delegation>;
+  /** Evaluates a stored delegation in the request's transaction. */
+  readonly mandateOf?: (delegation: Delegation | undefined) => Mandate;
 }
 
 /** The owner of the request's token. Never contains the token itself. */

@@ -38,6 +38,8 @@ export interface HttpRequest {
   readonly isRepeatable?: boolean | undefined;
   /** Default: 1 MiB. */
   readonly maxResponseBytes?: number | undefined;
+  /** Is called with the size of each part of the body, before the part is kept. An error of it ends the call. */
+  readonly onBytes?: ((bytes: number) => void) | undefined;
   /** Ends the call, including the wait for a connection, redirects and the response's body. `boundedWait` makes one. */
   readonly signal: AbortSignal;
 }
@@ -183,6 +185,7 @@ async function read(url: URL, response: IncomingMessage, request: HttpRequest): 
       length += chunk.length;
       // Leaving the loop closes the connection.
       if (length > maxResponseBytes) throw unusable(url, `the response is larger than ${maxResponseBytes} bytes`);
+      request.onBytes?.(chunk.length);
       chunks.push(chunk);
     }
     // A body without a length ends with its connection, and so looks complete after an abort.

@@ -92,6 +92,7 @@ import { keyStatusPath, rotateConfigPaths, rotatePaths } from "./seal/rotate.ts"
 import { sealPath } from "./seal/seal.ts";
 import { sealStatusPath } from "./seal/seal-status.ts";
 import { unsealPath } from "./seal/unseal.ts";
+import { standingPaths } from "./standing.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
 import { leasesWatchPath } from "./streams/leases-watch.ts";
@@ -240,6 +241,7 @@ const NAMESPACE_PATHS = [
   remountPath,
   remountStatusPath,
   rewrapPath,
+  standingPaths,
   unlockUserPath,
   unwrapPath,
   versionHistoryPath,

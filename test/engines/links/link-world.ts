@@ -4,14 +4,14 @@ import type { Operation } from "@strongroom/logical";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, type CallOptions, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, PLAIN_KDF, setClusterVersion, TestNode } from "@strongroom/system/testing";
 
 export type Body = Record<string, unknown>;
 
 export interface AuditRecord {
   readonly type: string;
   readonly error?: string;
-  readonly auth?: { readonly display_name?: string; readonly metadata?: Body };
+  readonly auth?: { readonly display_name?: string; readonly entity_id?: string; readonly metadata?: Body };
   readonly request: { readonly operation: string; readonly path: string; readonly namespace?: Body };
 }
 
@@ -20,12 +20,17 @@ export const rule = (path: string, ...capabilities: readonly string[]): string =
 
 export const ALL_DATA: string = rule("secret/data/*", "create", "read", "update", "delete");
 
+export const LINK_ADMIN: string = rule("secret/links/*", "update", "sudo") + rule("secret/metadata/*", "list");
+
 export class LinkWorld {
   readonly time: VirtualTime = new VirtualTime();
-  readonly node: TestNode = new TestNode(BACKENDS, { store: new MemoryStore({ clock: this.time, timers: this.time }) });
+  readonly node: TestNode = new TestNode(BACKENDS, {
+    kdf: PLAIN_KDF,
+    store: new MemoryStore({ clock: this.time, timers: this.time }),
+  });
 
   /** The mount is `secret/`, and the policy `link` allows all of its data. */
-  static async start(clusterVersion = 8): Promise<LinkWorld> {
+  static async start(clusterVersion = 9): Promise<LinkWorld> {
     const world = new LinkWorld();
     await world.node.initialize();
     await setClusterVersion(world.node, clusterVersion);

@@ -5,7 +5,7 @@ import { fromUtf8, metricsText } from "@strongroom/runtime";
 import { HOLD_KEY, runTransaction } from "@strongroom/storage";
 import { authOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ALL_DATA, type Body, LinkWorld, rule } from "./link-world.ts";
+import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
 
 let world: LinkWorld;
 let vault: VaultServer;
@@ -185,7 +185,7 @@ describe("a link", () => {
   });
 
   it("obeys the denies of its own policies and of its creator's, as they are at each sync", async () => {
-    await world.policy("admin", rule("secret/links/*", "update", "sudo") + rule("secret/data/app/hidden", "deny"));
+    await world.policy("admin", LINK_ADMIN + rule("secret/data/app/hidden", "deny"));
     for (const name of ["hidden", "open"]) await world.put(`app/${name}`, { value: "first" });
     expect(await push({}, await world.token(["admin", "link"]))).toMatchObject({
       state: "synced",
@@ -199,7 +199,7 @@ describe("a link", () => {
   });
 
   it("stops when the entity of its creator is disabled", async () => {
-    await world.policy("admin", rule("secret/links/*", "update", "sudo"));
+    await world.policy("admin", LINK_ADMIN);
     await world.write("auth/token/roles/people", { allowed_entity_aliases: "ada" });
     const body = { policies: ["admin", "link"], entity_alias: "ada" };
     const { token, entityId } = authOf(await world.node.call("update", "auth/token/create/people", { body }));

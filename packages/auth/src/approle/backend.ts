@@ -9,7 +9,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { lockedNames, unlock } from "../common/lockout.ts";
-import { loginRolesOf } from "../common/login-roles.ts";
+import { roleHooks } from "../common/login-roles.ts";
 import { grantOf } from "../common/token-settings.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
@@ -36,9 +36,15 @@ const approle: Backend = defineBackend({
     pathTidy,
   ],
   initialize: createHmacKey,
-  loginRoles: loginRolesOf(ROLES, "role/", ({ roleId }, name) => ({
-    alias: { name: roleId, metadata: new Map([["role_name", name]]) },
-  })),
+  ...roleHooks(
+    ROLES,
+    "role/",
+    ({ metadata }) => metadata.get("role_name"),
+    ({ roleId, number }, name) => ({
+      generation: number,
+      alias: { name: roleId, metadata: new Map([["role_name", name]]) },
+    }),
+  ),
   renewLogin,
   roleOfLogin: (storage, body) => findRole(storage, body.get("role_id")?.asString()?.trim() ?? "")?.name,
   lockedNames: lockedRoleIds,

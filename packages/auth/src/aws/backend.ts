@@ -1,7 +1,13 @@
 /** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
 import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/aws";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
-import { loginRolesOf } from "../common/login-roles.ts";
+import {
+  type Backend,
+  type BackendFactory,
+  defineBackend,
+  type LogicalStorage,
+  type PastLogin,
+} from "@strongroom/logical";
+import { roleHooks } from "../common/login-roles.ts";
 import { CONNECTION_ROWS } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
@@ -23,10 +29,19 @@ const aws: Backend = defineBackend({
     pathRole,
     pathLogin,
   ],
-  loginRoles: loginRolesOf(ROLES, "role/"),
+  ...roleHooks(ROLES, "role/", roleNameOf),
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
   jobs: [rotationRecovery(CONNECTION_ROWS, "config/client")],
 });
 
 export const awsAuthFactory: BackendFactory = { type: "aws", category: "auth", create: () => aws };
+
+/** A batch token knows only the id of its role. The id of a deleted role names none. */
+async function roleNameOf({ role, metadata }: PastLogin, storage: LogicalStorage): Promise<string | undefined> {
+  return (
+    role ??
+    (await ROLES.all(storage)).find(([, { roleId }]) => roleId === metadata.get("role_id"))?.[0] ??
+    metadata.get("role_id")
+  );
+}

@@ -9,7 +9,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { loginRolesOf } from "../common/login-roles.ts";
+import { roleHooks } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
 import { admit, presentedChain } from "./admission.ts";
 import { CRL_REFRESH } from "./crl-fetch.ts";
@@ -37,7 +37,7 @@ function create(): Backend {
       pathLogin(ocsp),
     ],
     prepareRenewal: (context, login) => checkBinding(context, ocsp, login),
-    loginRoles: loginRolesOf(ROLES, "certs/"),
+    ...roleHooks(ROLES, "certs/", ({ metadata }) => metadata.get("cert_name")),
     renewLogin,
     roleOfLogin: (_storage, body) => body.get("name")?.asString()?.toLowerCase() || undefined,
     jobs: [CRL_REFRESH],

@@ -1,15 +1,35 @@
-/** Lists the roles of an auth method with their policies, for `Backend.loginRoles`. */
-import type { LogicalStorage, LoginRole, NamedRows } from "@strongroom/logical";
+/** The hooks with which an auth method shows its roles and their policies to reviews of access. */
+import type { Backend, LogicalStorage, LoginRole, NamedRows, PastLogin } from "@strongroom/logical";
 import type { TokenSettings } from "./token-settings.ts";
 
-/** `folder` is the roles' path in the API, such as `role/`. `more` adds what only some methods know. */
-export function loginRolesOf<Row extends { readonly token: TokenSettings }>(
+export type RoleHooks = Required<Pick<Backend, "loginRoles" | "loginRole" | "rolesOfLogin">>;
+
+/**
+ * `folder` is the roles' path in the API, such as `role/`. `nameOf` returns the role of a login, if it is known. `more` adds
+ * what only some methods know.
+ */
+export function roleHooks<Row extends { readonly token: TokenSettings }>(
   rows: NamedRows<Row>,
   folder: string,
+  nameOf: (login: PastLogin, storage: LogicalStorage) => Promise<string | undefined> | string | undefined,
   more: (row: Row, name: string) => Partial<LoginRole> = () => ({}),
-): (storage: LogicalStorage) => Promise<readonly LoginRole[]> {
-  return async (storage) =>
-    (await rows.all(storage)).map(([name, row]) => ({ ...loginRole(folder + name, row.token), ...more(row, name) }));
+): RoleHooks {
+  const roleOf = (name: string, row: Row): LoginRole => ({
+    ...loginRole(folder + name, row.token),
+    ...more(row, name),
+  });
+  return {
+    loginRoles: async (storage) => (await rows.all(storage)).map(([name, row]) => roleOf(name, row)),
+    loginRole(storage, path) {
+      const name = path.slice(folder.length);
+      const row = rows.read(storage, name);
+      return row && roleOf(name, row);
+    },
+    async rolesOfLogin(storage, login) {
+      const name = await nameOf(login, storage);
+      return name === undefined ? [] : [folder + name];
+    },
+  };
 }
 
 /** A role whose tokens have the policies of `settings`, and `added`. */

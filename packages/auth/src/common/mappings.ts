@@ -12,7 +12,7 @@ import {
   type RowReader,
 } from "@strongroom/logical";
 import { checkExternalName, segmentOf } from "./external-names.ts";
-import { loginRole } from "./login-roles.ts";
+import { loginRole, type RoleHooks } from "./login-roles.ts";
 import type { TokenSettings } from "./token-settings.ts";
 
 export interface MappingKind {
@@ -46,19 +46,54 @@ export function readMappings(storage: RowReader, kind: MappingKind, names: reado
   return names.flatMap((name) => ROW.read(storage, pathOf(name)) ?? []);
 }
 
-/** The mappings of a kind as login roles. A user also has the policies of the groups that its mapping names. */
-export async function mappedRoles(
-  storage: LogicalStorage,
-  kind: MappingKind,
-  settings: TokenSettings,
-): Promise<readonly LoginRole[]> {
-  return (await storage.list(`${kind.noun}/`)).flatMap((segment) => {
-    const mapping = ROW.read(storage, `${kind.noun}/${segment}`);
-    if (mapping === undefined) return [];
-    const groups = readMappings(storage, { ...kind, noun: "group" }, mapping.groups);
-    const policies = [mapping, ...groups].flatMap((each) => each.policies);
-    return [loginRole(`${kind.noun}s/${decodeURIComponent(segment)}`, settings, policies)];
-  });
+/** The roles of a method with mappings: its configuration, and each mapping. */
+interface MappedRoles {
+  readonly users?: MappingKind;
+  readonly groups?: MappingKind;
+  /** The API path of the configuration. */
+  readonly configPath: string;
+  /** Returns the settings of all tokens, and the policies of users without a mapping; undefined without a configuration. */
+  readonly settingsOf: (
+    storage: RowReader,
+  ) => { readonly token: TokenSettings; readonly unregisteredPolicies?: readonly string[] } | undefined;
+}
+
+/** A user also has the policies of the groups that its mapping names. */
+export function mappedRoleHooks({ users, groups, configPath, settingsOf }: MappedRoles): RoleHooks {
+  const kinds = [groups ?? [], users ?? []].flat();
+  const roleAt: RoleHooks["loginRole"] = (storage, path) => {
+    const settings = settingsOf(storage);
+    if (settings === undefined) return undefined;
+    if (path === configPath) return loginRole(path, settings.token, settings.unregisteredPolicies);
+    const kind = kinds.find(({ noun }) => path.startsWith(`${noun}s/`));
+    const [mapping] = kind === undefined ? [] : readMappings(storage, kind, [path.slice(path.indexOf("/") + 1)]);
+    if (mapping === undefined) return undefined;
+    const named = groups === undefined ? [] : readMappings(storage, groups, mapping.groups);
+    return loginRole(
+      path,
+      settings.token,
+      [mapping, ...named].flatMap((each) => each.policies),
+    );
+  };
+  const rolesOf = async (storage: LogicalStorage, kind: MappingKind | undefined): Promise<readonly LoginRole[]> =>
+    kind === undefined
+      ? []
+      : (await storage.list(`${kind.noun}/`)).flatMap(
+          (segment) => roleAt(storage, `${kind.noun}s/${decodeURIComponent(segment)}`) ?? [],
+        );
+  return {
+    loginRole: roleAt,
+    async loginRoles(storage) {
+      return [roleAt(storage, configPath) ?? [], await rolesOf(storage, groups), await rolesOf(storage, users)].flat();
+    },
+    // A token does not keep its groups, so each group counts that gives one of its other policies.
+    async rolesOfLogin(storage, { metadata, policies }) {
+      const own = roleAt(storage, `users/${metadata.get("username")}`) ?? roleAt(storage, configPath);
+      const isFromGroup = (name: string): boolean => policies.includes(name) && own?.policies.includes(name) !== true;
+      const giving = (await rolesOf(storage, groups)).filter((role) => role.policies.some(isFromGroup));
+      return [own?.path ?? configPath, ...giving.map(({ path }) => path)];
+    },
+  };
 }
 
 export function mappingPaths(kind: MappingKind): readonly PathDefinition[] {

@@ -5,11 +5,12 @@ import {
   type BackendFactory,
   defineBackend,
   type HeldLogin,
+  type LoginRole,
   type RequestContext,
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { loginRolesOf } from "../common/login-roles.ts";
+import { type RoleHooks, roleHooks } from "../common/login-roles.ts";
 import { grantOf, type TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
@@ -29,6 +30,30 @@ import { ROLES } from "./role-row.ts";
 export const jwtFactory: BackendFactory = { type: "jwt", category: "auth", create };
 export const oidcFactory: BackendFactory = { type: "oidc", category: "auth", create };
 
+const CEL_FOLDER = "cel/role/";
+const PLAIN_HOOKS = roleHooks(
+  ROLES,
+  "role/",
+  ({ metadata }) => metadata.get("role"),
+  (role) => (role.token_policies_template_claims ? { computesPolicies: true } : {}),
+);
+
+const ROLE_HOOKS: RoleHooks = {
+  async loginRoles(storage) {
+    const programs = (await CEL_ROLES.all(storage)).map(([name]) => celRole(CEL_FOLDER + name));
+    return [...(await PLAIN_HOOKS.loginRoles(storage)), ...programs];
+  },
+  loginRole: (storage, path) =>
+    path.startsWith(CEL_FOLDER)
+      ? CEL_ROLES.read(storage, path.slice(CEL_FOLDER.length)) && celRole(path)
+      : PLAIN_HOOKS.loginRole(storage, path),
+  // A program chooses the metadata of its tokens, so the role of a batch token is unknown.
+  async rolesOfLogin(storage, login) {
+    if (!login.path.startsWith("cel/")) return PLAIN_HOOKS.rolesOfLogin(storage, login);
+    return login.role === undefined ? [] : [CEL_FOLDER + login.role];
+  },
+};
+
 function create({ type }: { readonly type: string }): Backend {
   const providers = new ProviderCache();
   return defineBackend({
@@ -47,18 +72,7 @@ function create({ type }: { readonly type: string }): Backend {
       pathCelLogin(providers),
     ],
     initialize: createStateKey,
-    async loginRoles(storage) {
-      const roles = loginRolesOf(ROLES, "role/", (role) =>
-        role.token_policies_template_claims ? { computesPolicies: true } : {},
-      );
-      const programs = (await CEL_ROLES.all(storage)).map(([name]) => ({
-        path: `cel/role/${name}`,
-        policies: [],
-        noDefaultPolicy: false,
-        computesPolicies: true as const,
-      }));
-      return [...(await roles(storage)), ...programs];
-    },
+    ...ROLE_HOOKS,
     renewLogin,
     aliasCase: aliasCaseOf,
     roleOfLogin: (storage, body) => {
@@ -77,4 +91,8 @@ function renewLogin({ storage }: RequestContext, { displayName, metadata, intern
   const token = chosen === undefined ? ROLES.read(storage, name)?.token : CEL_ROLES.read(storage, name) && chosen;
   if (token === undefined) throw refused(`role ${name} does not exist during renewal`);
   return grantOf(token, { displayName, aliasName: "", metadata, internal });
+}
+
+function celRole(path: string): LoginRole {
+  return { path, policies: [], noDefaultPolicy: false, computesPolicies: true };
 }

@@ -1,6 +1,6 @@
 /** The kubernetes auth method: pods log in with the tokens of their service accounts. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
-import { loginRolesOf } from "../common/login-roles.ts";
+import { roleHooks } from "../common/login-roles.ts";
 import { pathConfig } from "./path-config.ts";
 import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleList } from "./path-role.ts";
@@ -11,7 +11,7 @@ const kubernetes: Backend = defineBackend({
   help: 'The "kubernetes" method lets pods log in with the tokens of their service accounts.',
   paths: [pathConfig, pathRoleList, pathRole, pathLogin],
   prepareRenewal,
-  loginRoles: loginRolesOf(ROLES, "role/"),
+  ...roleHooks(ROLES, "role/", ({ metadata }) => metadata.get("role")),
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
 });

@@ -1,8 +1,7 @@
 /** The ldap auth method: users log in with their password in a directory, whose groups give them policies. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { LOCKOUT_HOOKS } from "../common/external-password.ts";
-import { loginRole } from "../common/login-roles.ts";
-import { mappedRoles, mappingPaths } from "../common/mappings.ts";
+import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathLdapConfig } from "./path-config.ts";
 import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { CONFIG, GROUPS, USERS } from "./rows.ts";
@@ -13,15 +12,12 @@ const ldap: Backend = defineBackend({
   paths: [pathLdapConfig(CONFIG), ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
   aliasCase: (storage) => (USERS.isCaseSensitive(storage) ? "significant" : "ignored"),
   prepareRenewal,
-  async loginRoles(storage) {
-    const token = CONFIG.read(storage)?.token;
-    if (token === undefined) return [];
-    return [
-      loginRole("config", token),
-      ...(await mappedRoles(storage, GROUPS, token)),
-      ...(await mappedRoles(storage, USERS, token)),
-    ];
-  },
+  ...mappedRoleHooks({
+    users: USERS,
+    groups: GROUPS,
+    configPath: "config",
+    settingsOf: (storage) => CONFIG.read(storage),
+  }),
   renewLogin,
   ...LOCKOUT_HOOKS,
 });

@@ -1,8 +1,7 @@
 /** The radius auth method: users log in with a password that a RADIUS server verifies. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { LOCKOUT_HOOKS } from "../common/external-password.ts";
-import { loginRole } from "../common/login-roles.ts";
-import { mappedRoles, mappingPaths } from "../common/mappings.ts";
+import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathConfig } from "./path-config.ts";
 import { loginPaths, prepareRenewal, renewLogin } from "./path-login.ts";
 import { CONFIG, USERS } from "./rows.ts";
@@ -12,14 +11,7 @@ const radius: Backend = defineBackend({
   help: 'The "radius" method lets users log in with a password that a RADIUS server verifies.',
   paths: [pathConfig, ...mappingPaths(USERS), ...loginPaths],
   prepareRenewal,
-  async loginRoles(storage) {
-    const config = CONFIG.read(storage);
-    if (config === undefined) return [];
-    return [
-      loginRole("config", config.token, config.unregisteredPolicies),
-      ...(await mappedRoles(storage, USERS, config.token)),
-    ];
-  },
+  ...mappedRoleHooks({ users: USERS, configPath: "config", settingsOf: (storage) => CONFIG.read(storage) }),
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),
   ...LOCKOUT_HOOKS,

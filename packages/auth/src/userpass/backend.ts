@@ -9,7 +9,7 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { lockedNames, unlock } from "../common/lockout.ts";
-import { loginRolesOf } from "../common/login-roles.ts";
+import { roleHooks } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathUserPassword, pathUserPolicies } from "./path-user-password.ts";
@@ -20,7 +20,12 @@ const userpass: Backend = defineBackend({
   type: "userpass",
   help: 'The "userpass" method lets users log in with a name and a password.',
   paths: [pathUsersList, pathUsers, pathUserPassword, pathUserPolicies, pathLogin],
-  loginRoles: loginRolesOf(USERS, "users/", (_user, name) => ({ alias: { name, metadata: new Map() } })),
+  ...roleHooks(
+    USERS,
+    "users/",
+    ({ metadata }) => metadata.get("username"),
+    (_user, name) => ({ alias: { name, metadata: new Map() } }),
+  ),
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),
   lockedNames,

@@ -20,23 +20,24 @@ export interface TestResponse {
 
 /** A server for one cloud's API. `answer` throws for a request that the cloud's documentation does not allow. */
 export async function startApi(
-  answer: (request: TestRequest) => TestResponse,
+  answer: (request: TestRequest) => Promise<TestResponse> | TestResponse,
 ): Promise<{ readonly url: string; readonly close: () => Promise<void> }> {
   const server = createServer((request: IncomingMessage, response: ServerResponse) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
-    request.on("end", () => {
+    const respond = async (): Promise<void> => {
       const url = new URL(request.url ?? "/", "http://127.0.0.1");
       const { method = "", headers } = request;
       let reply: TestResponse;
       try {
-        reply = answer({ method, url, headers, body: Buffer.concat(chunks).toString("utf8") });
+        reply = await answer({ method, url, headers, body: Buffer.concat(chunks).toString("utf8") });
       } catch (error) {
         reply = { status: 400, json: { error: { message: String(error) } } };
       }
       response.writeHead(reply.status, { "Content-Type": "application/json", ...reply.headers });
       response.end(reply.text ?? JSON.stringify(reply.json));
-    });
+    };
+    request.on("end", () => void respond());
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

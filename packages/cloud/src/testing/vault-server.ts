@@ -18,6 +18,8 @@ export abstract class VaultServer {
   readonly requests: TestRequest[] = [];
   /** Answers in place of the server, unless it returns undefined. */
   fault: (request: TestRequest) => TestResponse | undefined = () => undefined;
+  /** Each answer waits for it. */
+  beforeAnswer: (request: TestRequest) => Promise<void> = () => Promise.resolve();
   close: () => Promise<void> = () => Promise.resolve();
 
   /** The fields of a link to this server. */
@@ -25,8 +27,9 @@ export abstract class VaultServer {
   protected abstract answer(request: TestRequest): TestResponse;
 
   async listen(): Promise<void> {
-    const api = await startApi((request) => {
+    const api = await startApi(async (request) => {
       this.requests.push(request);
+      await this.beforeAnswer(request);
       return this.fault(request) ?? this.answer(request);
     });
     [this.url, this.close] = [api.url, api.close];

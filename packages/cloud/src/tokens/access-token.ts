@@ -11,6 +11,8 @@ export interface AccessToken {
 
 /** Of a token's lifetime, before another one is requested. */
 const USED_PART = 0.8;
+/** A token stays in memory, and the server that issues it may be a tenant's. */
+const MAX_TOKEN_LENGTH = 32 * 1024;
 
 export class AccessTokens {
   readonly #clock: Clock;
@@ -27,6 +29,9 @@ export class AccessTokens {
     const nowMs = this.#clock.monotonicMs();
     if (this.#current === undefined || nowMs >= this.#current.untilMs) {
       const { token, lifetimeSeconds } = await this.#request(signal);
+      if (token.length > MAX_TOKEN_LENGTH) {
+        throw new KeyServiceError("denied", `the access token has more than ${MAX_TOKEN_LENGTH} characters`);
+      }
       this.#current = { token, untilMs: nowMs + 1000 * lifetimeSeconds * USED_PART };
     }
     return { Authorization: `Bearer ${this.#current.token}` };

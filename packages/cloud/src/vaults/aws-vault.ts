@@ -11,6 +11,7 @@ import {
   OWNER_TAG,
   type SecretChange,
   type SecretValue,
+  type Session,
 } from "./cloud-vault.ts";
 import type { VaultAccess } from "./vault-access.ts";
 import { type Answer, allPages, type Call, objectOf, objectsOf, textOf, VaultApi } from "./vault-http.ts";
@@ -42,63 +43,63 @@ export class AwsVault implements CloudVault {
     });
   }
 
-  list(prefix: string, signal: AbortSignal): Promise<readonly Listed[]> {
+  list(prefix: string, session: Session): Promise<readonly Listed[]> {
     const Filters = prefix === "" ? undefined : [{ Key: "name", Values: [prefix] }];
-    return allPages(async (position) => {
+    return allPages(session, async (position) => {
       const request = { MaxResults: 100, Filters, NextToken: position || undefined };
-      const page = await this.#api.require(this.#call("ListSecrets", request), signal);
+      const page = await this.#api.require({ ...this.#call("ListSecrets", request), isListing: true }, session);
       const listed = objectsOf(page["SecretList"]).filter((secret) => !secret["DeletedDate"]);
       const items = listed.map((secret) => {
         const stages = Object.entries(objectOf(secret["SecretVersionsToStages"]));
         const current = stages.find(([, labels]) => Array.isArray(labels) && labels.includes("AWSCURRENT"));
-        return { name: this.#api.text(secret["Name"]), stamp: current?.[0] };
+        return { name: this.#api.name(secret["Name"]), stamp: current && this.#api.name(current[0]) };
       });
       return { items: items.filter(({ name }) => name.startsWith(prefix)), next: page["NextToken"] };
     });
   }
 
-  async read(SecretId: string, signal: AbortSignal): Promise<SecretValue | undefined> {
-    const answer = await this.#send("GetSecretValue", { SecretId, VersionStage: "AWSCURRENT" }, signal);
+  async read(SecretId: string, session: Session): Promise<SecretValue | undefined> {
+    const answer = await this.#send("GetSecretValue", { SecretId, VersionStage: "AWSCURRENT" }, session);
     if (answer.code === ABSENT) return undefined;
-    if (answer.code === "InvalidRequestException" && (await this.describe(SecretId, signal))?.isDeleted)
+    if (answer.code === "InvalidRequestException" && (await this.describe(SecretId, session))?.isDeleted)
       return undefined;
     const { VersionId, SecretString, SecretBinary } = this.#api.bodyOf(answer);
     const bytes =
       typeof SecretString === "string"
         ? Buffer.from(SecretString)
         : Buffer.from(this.#api.text(SecretBinary), "base64");
-    const version = this.#api.text(VersionId);
+    const version = this.#api.name(VersionId);
     return { version, stamp: version, bytes };
   }
 
-  async describe(SecretId: string, signal: AbortSignal): Promise<Described | undefined> {
-    const answer = await this.#send("DescribeSecret", { SecretId }, signal);
+  async describe(SecretId: string, session: Session): Promise<Described | undefined> {
+    const answer = await this.#send("DescribeSecret", { SecretId }, session);
     if (answer.code === ABSENT) return undefined;
     const { Tags, DeletedDate } = this.#api.bodyOf(answer);
     const tag = objectsOf(Tags).find(({ Key }) => Key === OWNER_TAG);
-    return { owner: tag && textOf(tag["Value"]), isDeleted: Boolean(DeletedDate) };
+    return { owner: tag && this.#api.name(tag["Value"] ?? ""), isDeleted: Boolean(DeletedDate) };
   }
 
-  async write(name: string, { bytes, owner, existing }: SecretChange, signal: AbortSignal): Promise<string> {
+  async write(name: string, { bytes, owner, existing }: SecretChange, session: Session): Promise<string> {
     const value = Buffer.from(bytes);
     const version = {
       ClientRequestToken: randomUUID(),
       ...(isUtf8(value) ? { SecretString: value.toString() } : { SecretBinary: value.toString("base64") }),
     };
-    if (existing?.isDeleted) await this.#api.require(this.#call("RestoreSecret", { SecretId: name }), signal);
+    if (existing?.isDeleted) await this.#api.require(this.#call("RestoreSecret", { SecretId: name }), session);
     const call =
       existing === undefined
         ? this.#call("CreateSecret", { ...version, Name: name, Tags: [{ Key: OWNER_TAG, Value: owner }] })
         : this.#call("PutSecretValue", { ...version, SecretId: name });
-    return this.#api.text((await this.#api.require(call, signal))["VersionId"]);
+    return this.#api.name((await this.#api.require(call, session))["VersionId"]);
   }
 
-  async retire(SecretId: string, _version: string, signal: AbortSignal): Promise<void> {
-    await this.#api.require(this.#call("DeleteSecret", { SecretId, RecoveryWindowInDays: RECOVERY_DAYS }), signal);
+  async retire(SecretId: string, _version: string, session: Session): Promise<void> {
+    await this.#api.require(this.#call("DeleteSecret", { SecretId, RecoveryWindowInDays: RECOVERY_DAYS }), session);
   }
 
-  #send(action: string, request: object, signal: AbortSignal): Promise<Answer> {
-    return this.#api.send(this.#call(action, request), signal);
+  #send(action: string, request: object, session: Session): Promise<Answer> {
+    return this.#api.send(this.#call(action, request), session);
   }
 
   #call(action: string, request: object): Call {

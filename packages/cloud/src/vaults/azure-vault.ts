@@ -15,6 +15,7 @@ import {
   OWNER_TAG,
   type SecretChange,
   type SecretValue,
+  type Session,
   VaultError,
 } from "./cloud-vault.ts";
 import type { VaultAccess } from "./vault-access.ts";
@@ -22,6 +23,7 @@ import {
   allPages,
   bearer,
   type Call,
+  eachPage,
   type Json,
   objectOf,
   objectsOf,
@@ -35,6 +37,8 @@ const ABSENT = "SecretNotFound";
 const DISABLED = "SecretDisabled";
 /** Azure's times are whole seconds, so a recent one may stand for several versions. The margin covers clock skew. */
 const SETTLED_SECONDS = 120;
+/** A secret has up to 15 tags, with names of 512 and values of 256 characters. */
+const MAX_KEPT_LENGTH = 32 * 1024;
 
 const NODE_VARIABLES = {
   tenant_id: { shared: ["AZURE_TENANT_ID"] },
@@ -71,65 +75,70 @@ export class AzureVault implements CloudVault {
     });
   }
 
-  list(prefix: string, signal: AbortSignal): Promise<readonly Listed[]> {
+  list(prefix: string, session: Session): Promise<readonly Listed[]> {
     const settledSeconds = nodeClock.wallMs() / 1000 - SETTLED_SECONDS;
-    return this.#pages("", signal, (secret) => {
-      const name = this.#idOf(secret);
-      const { updated, enabled } = objectOf(secret["attributes"]);
-      const stamp = Number(updated) < settledSeconds ? JSON.stringify([updated, enabled]) : undefined;
-      return name.toLowerCase().startsWith(prefix.toLowerCase()) ? [{ name, stamp }] : [];
+    return allPages(session, async (nextLink) => {
+      const page = await this.#page("", nextLink, session);
+      const items = objectsOf(page["value"]).flatMap((secret) => {
+        const name = this.#idOf(secret);
+        const { updated, enabled } = objectOf(secret["attributes"]);
+        const stamp = Number(updated) < settledSeconds ? this.#api.name(JSON.stringify([updated, enabled])) : undefined;
+        return name.toLowerCase().startsWith(prefix.toLowerCase()) ? [{ name, stamp }] : [];
+      });
+      return { items, next: page["nextLink"] };
     });
   }
 
-  async read(name: string, signal: AbortSignal): Promise<SecretValue | undefined> {
-    const answer = await this.#api.send(this.#call("GET", pathOf(name)), signal);
+  async read(name: string, session: Session): Promise<SecretValue | undefined> {
+    const answer = await this.#api.send(this.#call("GET", pathOf(name)), session);
     if (answer.code === ABSENT || answer.code === DISABLED) return undefined;
     const secret = this.#api.bodyOf(answer);
     return { version: this.#idOf(secret), bytes: Buffer.from(this.#api.text(secret["value"])) };
   }
 
   /** Tags belong to versions. A disabled version cannot be read, but it is listed. */
-  async describe(name: string, signal: AbortSignal): Promise<Described | undefined> {
-    const answer = await this.#api.send(this.#call("GET", pathOf(name)), signal);
+  async describe(name: string, session: Session): Promise<Described | undefined> {
+    const answer = await this.#api.send(this.#call("GET", pathOf(name)), session);
     if (answer.code === ABSENT) return undefined;
-    const { tags, contentType } =
-      answer.code === DISABLED ? await this.#newestDisabled(name, signal) : this.#api.bodyOf(answer);
-    return { owner: textOf(objectOf(tags)[OWNER_TAG]) || undefined, kept: { tags, contentType } };
+    return answer.code === DISABLED ? this.#newestDisabled(name, session) : describedBy(this.#api.bodyOf(answer));
   }
 
-  async write(name: string, { bytes, owner, existing }: SecretChange, signal: AbortSignal): Promise<string> {
+  async write(name: string, { bytes, owner, existing }: SecretChange, session: Session): Promise<string> {
     if (!isUtf8(bytes)) throw new VaultError("secret", "Azure Key Vault holds no binary values");
     const secret = { ...(existing?.kept ?? { tags: { [OWNER_TAG]: owner } }), value: Buffer.from(bytes).toString() };
-    return this.#idOf(await this.#api.require(this.#call("PUT", pathOf(name), secret), signal));
+    return this.#idOf(await this.#api.require(this.#call("PUT", pathOf(name), secret), session));
   }
 
   /** A deleted secret would block its name until it is purged, so its version is disabled. */
-  async retire(name: string, version: string, signal: AbortSignal): Promise<void> {
+  async retire(name: string, version: string, session: Session): Promise<void> {
     await this.#api.require(
       this.#call("PATCH", pathOf(name) + pathOf(version), { attributes: { enabled: false } }),
-      signal,
+      session,
     );
   }
 
-  async #newestDisabled(name: string, signal: AbortSignal): Promise<Json> {
-    const attribute = (version: Json, key: string): unknown => objectOf(version["attributes"])[key];
-    const versions = await this.#pages(`${pathOf(name)}/versions`, signal, (each) =>
-      attribute(each, "enabled") ? [] : [each],
-    );
-    return versions.toSorted((a, b) => Number(attribute(a, "created")) - Number(attribute(b, "created"))).at(-1) ?? {};
+  async #newestDisabled(name: string, session: Session): Promise<Described> {
+    let newest = { created: Number.NEGATIVE_INFINITY, described: describedBy({}) };
+    await eachPage(async (nextLink) => {
+      const page = await this.#page(`${pathOf(name)}/versions`, nextLink, session);
+      for (const version of objectsOf(page["value"])) {
+        const attributes = objectOf(version["attributes"]);
+        const created = Number(attributes["created"]) || 0;
+        if (!attributes["enabled"] && created >= newest.created) newest = { created, described: describedBy(version) };
+      }
+      return page["nextLink"];
+    });
+    return newest.described;
   }
 
-  #pages<T>(path: string, signal: AbortSignal, take: (item: Json) => readonly T[]): Promise<readonly T[]> {
+  async #page(path: string, nextLink: string, session: Session): Promise<Json> {
     const first = this.#call("GET", path).url;
     first.searchParams.set("maxresults", "25");
-    return allPages(async (nextLink) => {
-      const url = nextLink === "" ? first : URL.parse(nextLink);
-      // The token must not follow a link to another server.
-      if (url?.origin !== first.origin)
-        throw new VaultError("vault", "the listing continues at another address than the endpoint");
-      const page = await this.#api.require({ method: "GET", url }, signal);
-      return { items: objectsOf(page["value"]).flatMap(take), next: page["nextLink"] };
-    });
+    const url = nextLink === "" ? first : URL.parse(nextLink);
+    // The token must not follow a link to another server.
+    if (url?.origin !== first.origin)
+      throw new VaultError("vault", "the listing continues at another address than the endpoint");
+    return await this.#api.require({ method: "GET", url, isListing: true }, session);
   }
 
   #call(method: Call["method"], path: string, body?: object): Call {
@@ -141,8 +150,16 @@ export class AzureVault implements CloudVault {
   }
 
   #idOf({ id }: Json): string {
-    return this.#api.text(id).split("/").at(-1) ?? "";
+    return this.#api.name(id).split("/").at(-1) ?? "";
   }
+}
+
+function describedBy({ tags, contentType }: Json): Described {
+  const kept = { tags, contentType };
+  if (JSON.stringify(kept).length > MAX_KEPT_LENGTH) {
+    throw new VaultError("secret", `the secret's tags have more than ${MAX_KEPT_LENGTH} characters`);
+  }
+  return { owner: textOf(objectOf(tags)[OWNER_TAG]) || undefined, kept };
 }
 
 function pathOf(segment: string): string {

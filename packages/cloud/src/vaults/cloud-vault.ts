@@ -1,10 +1,20 @@
-/** The calls that the secret stores of all clouds have in common. Each throws `VaultError`. */
-import { LogicalError } from "@strongroom/logical";
+/** The calls that the secret stores of all clouds have in common. Each throws `VaultError`, and as its session. */
+import { type JobMemory, LogicalError } from "@strongroom/logical";
 
 /** The most secrets that a listing may have below its prefix. */
 export const MAX_SECRETS = 20_000;
+const ENTRY_BYTES = 256;
 /** The tag, or label, that names the writer of a secret. */
 export const OWNER_TAG = "strongroom-link";
+
+/** The run of a link, on whose behalf the calls are made. */
+export interface Session {
+  readonly signal: AbortSignal;
+  /** Counts each response while it is read, and a listing until the run ends. */
+  readonly memory: JobMemory;
+  /** Is awaited right before each call is sent, and throws if the link may no longer make it. */
+  admit(): Promise<unknown>;
+}
 
 export interface Listed {
   readonly name: string;
@@ -30,15 +40,15 @@ export interface Described {
 
 export interface CloudVault {
   /** Returns all secrets whose names begin with `prefix`, or throws: never a part of them. */
-  list(prefix: string, signal: AbortSignal): Promise<readonly Listed[]>;
+  list(prefix: string, session: Session): Promise<readonly Listed[]>;
   /** Returns the current value. Undefined only if the service says that the secret is absent, deleted or disabled. */
-  read(name: string, signal: AbortSignal): Promise<SecretValue | undefined>;
+  read(name: string, session: Session): Promise<SecretValue | undefined>;
   /** Returns undefined if there is no such secret. */
-  describe(name: string, signal: AbortSignal): Promise<Described | undefined>;
+  describe(name: string, session: Session): Promise<Described | undefined>;
   /** Adds a version and returns its id. Without `existing`, the secret is created with `owner` as its tag. */
-  write(name: string, change: SecretChange, signal: AbortSignal): Promise<string>;
+  write(name: string, change: SecretChange, session: Session): Promise<string>;
   /** Makes the current value unreadable, in a way that the service can undo. */
-  retire(name: string, version: string, signal: AbortSignal): Promise<void>;
+  retire(name: string, version: string, session: Session): Promise<void>;
 }
 
 export interface SecretChange {
@@ -56,4 +66,9 @@ export class VaultError extends LogicalError {
     super("external_error", message);
     this.scope = scope;
   }
+}
+
+/** Estimates the memory of an entry with these texts, including its place in arrays and maps. */
+export function heapBytesOf(...texts: readonly (string | undefined)[]): number {
+  return texts.reduce((bytes, text = "") => bytes + 2 * text.length, ENTRY_BYTES);
 }

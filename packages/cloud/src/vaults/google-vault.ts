@@ -12,6 +12,7 @@ import {
   OWNER_TAG,
   type SecretChange,
   type SecretValue,
+  type Session,
 } from "./cloud-vault.ts";
 import { serviceAccountOf, type VaultAccess } from "./vault-access.ts";
 import { allPages, bearer, type Call, objectOf, objectsOf, textOf, VaultApi, vaultHttp } from "./vault-http.ts";
@@ -38,49 +39,49 @@ export class GoogleVault implements CloudVault {
   }
 
   /** Nothing in a listing changes with a new version, so no secret has a stamp. */
-  list(prefix: string, signal: AbortSignal): Promise<readonly Listed[]> {
-    return allPages(async (position) => {
+  list(prefix: string, session: Session): Promise<readonly Listed[]> {
+    return allPages(session, async (position) => {
       const query = new URLSearchParams({ pageSize: "250", ...(position !== "" && { pageToken: position }) });
-      const page = await this.#api.require(this.#call("GET", `?${query.toString()}`), signal);
+      const page = await this.#api.require({ ...this.#call("GET", `?${query.toString()}`), isListing: true }, session);
       const names = objectsOf(page["secrets"]).map((secret) => this.#idOf(secret["name"]));
       const items = names.filter((name) => name.startsWith(prefix)).map((name) => ({ name, stamp: undefined }));
       return { items, next: page["nextPageToken"] };
     });
   }
 
-  async read(name: string, signal: AbortSignal): Promise<SecretValue | undefined> {
+  async read(name: string, session: Session): Promise<SecretValue | undefined> {
     const latest = `/${encodeURIComponent(name)}/versions/latest`;
-    const answer = await this.#api.send(this.#call("GET", `${latest}:access`), signal);
+    const answer = await this.#api.send(this.#call("GET", `${latest}:access`), session);
     if (answer.code === "NOT_FOUND") return undefined;
     // A disabled encryption key gives the same error as a disabled version.
     if (answer.code === "FAILED_PRECONDITION") {
-      const { state } = await this.#api.require(this.#call("GET", latest), signal);
+      const { state } = await this.#api.require(this.#call("GET", latest), session);
       if (state === "DISABLED" || state === "DESTROYED") return undefined;
     }
     const { name: version, payload } = this.#api.bodyOf(answer);
     return { version: this.#idOf(version), bytes: Buffer.from(this.#api.text(objectOf(payload)["data"]), "base64") };
   }
 
-  async describe(name: string, signal: AbortSignal): Promise<Described | undefined> {
-    const answer = await this.#api.send(this.#call("GET", `/${encodeURIComponent(name)}`), signal);
+  async describe(name: string, session: Session): Promise<Described | undefined> {
+    const answer = await this.#api.send(this.#call("GET", `/${encodeURIComponent(name)}`), session);
     if (answer.code === "NOT_FOUND") return undefined;
-    return { owner: textOf(objectOf(this.#api.bodyOf(answer)["labels"])[OWNER_TAG]) || undefined };
+    return { owner: this.#api.name(textOf(objectOf(this.#api.bodyOf(answer)["labels"])[OWNER_TAG])) || undefined };
   }
 
-  async write(name: string, { bytes, owner, existing }: SecretChange, signal: AbortSignal): Promise<string> {
+  async write(name: string, { bytes, owner, existing }: SecretChange, session: Session): Promise<string> {
     const id = encodeURIComponent(name);
     if (existing === undefined) {
       const secret = { replication: { automatic: {} }, labels: { [OWNER_TAG]: owner } };
-      await this.#api.require(this.#call("POST", `?secretId=${id}`, secret), signal);
+      await this.#api.require(this.#call("POST", `?secretId=${id}`, secret), session);
     }
     const payload = { data: Buffer.from(bytes).toString("base64") };
-    return this.#idOf((await this.#api.require(this.#call("POST", `/${id}:addVersion`, { payload }), signal))["name"]);
+    return this.#idOf((await this.#api.require(this.#call("POST", `/${id}:addVersion`, { payload }), session))["name"]);
   }
 
   /** Google cannot undo the deletion of a secret, so its version is disabled. */
-  async retire(name: string, version: string, signal: AbortSignal): Promise<void> {
+  async retire(name: string, version: string, session: Session): Promise<void> {
     const path = `/${encodeURIComponent(name)}/versions/${encodeURIComponent(version)}:disable`;
-    await this.#api.require(this.#call("POST", path, {}), signal);
+    await this.#api.require(this.#call("POST", path, {}), session);
   }
 
   #call(method: Call["method"], rest: string, body?: object): Call {
@@ -88,7 +89,7 @@ export class GoogleVault implements CloudVault {
   }
 
   #idOf(resource: unknown): string {
-    return this.#api.text(resource).split("/").at(-1) ?? "";
+    return this.#api.name(resource).split("/").at(-1) ?? "";
   }
 }
 

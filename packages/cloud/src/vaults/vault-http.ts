@@ -1,11 +1,12 @@
 /** The HTTP calls to a vault: their limits, the pauses that throttling asks for, and paging. */
+import { createHash } from "node:crypto";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
 import { asError, sleep } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import type { AccessTokens } from "../tokens/access-token.ts";
 import { parseObject } from "../tokens/json-client.ts";
-import { type Listed, MAX_SECRETS, VaultError } from "./cloud-vault.ts";
+import { heapBytesOf, type Listed, MAX_SECRETS, type Session, VaultError } from "./cloud-vault.ts";
 
 export interface Call {
   readonly method: "GET" | "PATCH" | "POST" | "PUT";
@@ -13,12 +14,15 @@ export interface Call {
   readonly body?: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
   readonly isRepeatable?: boolean;
+  /** The response is a page of a listing, and may be larger than that about one secret. */
+  readonly isListing?: true;
 }
 
 export interface Answer {
   readonly status: number;
   /** The service's name for the error, or "". */
   readonly code: string;
+  /** Empty unless the call has succeeded. */
   readonly json: Json;
 }
 
@@ -38,7 +42,14 @@ const CALL_LIMIT_MS = 30_000;
 const ATTEMPTS = 4;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 15_000;
-const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
+const MAX_PAGE_BYTES = 4 * 1024 * 1024;
+/** A value of 64 KiB takes six times as much if JSON escapes each of its bytes. */
+const MAX_SECRET_BYTES = 512 * 1024;
+/** A response exists as chunks, as one buffer, and as a text with up to two bytes for each character. */
+const BYTES_PER_RESPONSE_BYTE = 4;
+/** Names have up to 512 characters in AWS. The ids of Google and Azure also contain a path or a URL. */
+const MAX_NAME_LENGTH = 1024;
+const MAX_POSITION_LENGTH = 8192;
 const MAX_PAGES = 5_000;
 const THROTTLED = /^(?:Throttl|TooManyRequests|RequestLimitExceeded)/;
 const UNAUTHENTICATED =
@@ -54,18 +65,15 @@ export class VaultApi {
   }
 
   /** Returns the body of a success. */
-  async require(call: Call, signal: AbortSignal): Promise<Json> {
-    return this.bodyOf(await this.send(call, signal));
+  async require(call: Call, session: Session): Promise<Json> {
+    return this.bodyOf(await this.send(call, session));
   }
 
   /** Returns any answer that is about the call. Only a throttled call is repeated, since it has had no effect. */
-  async send(call: Call, signal: AbortSignal): Promise<Answer> {
+  async send(call: Call, session: Session): Promise<Answer> {
     for (let attempt = 1; ; attempt++) {
-      const { status, headers, body } = await this.#exchange(call, signal);
-      const json = parseObject(body);
-      const code = status === 200 ? "" : textOf(this.#dialect.codeOf(json));
-      // Other text of a response could repeat a value.
-      const answer = { status, code: /^\w{1,64}$/.test(code) ? code : "", json };
+      const { headers, ...answer } = await this.#exchange(call, session);
+      const { status, code } = answer;
       if (status === 401 || UNAUTHENTICATED.test(code)) {
         this.#dialect.rejected?.();
         throw this.#failure("vault", answer);
@@ -73,7 +81,7 @@ export class VaultApi {
       if (status !== 429 && !THROTTLED.test(code)) return answer;
       const pauseMs = Number(headers["retry-after"]) * 1000 || FIRST_PAUSE_MS * 2 ** (attempt - 1);
       if (attempt === ATTEMPTS || pauseMs > LONGEST_PAUSE_MS) throw this.#failure("vault", answer);
-      await sleep(nodeTimers, pauseMs, signal);
+      await sleep(nodeTimers, pauseMs, session.signal);
     }
   }
 
@@ -89,15 +97,51 @@ export class VaultApi {
     throw new VaultError("secret", `the server does not answer like ${this.#dialect.name}: check the endpoint`);
   }
 
-  async #exchange(call: Call, outer: AbortSignal): Promise<HttpResponse> {
-    const signal = AbortSignal.any([outer, AbortSignal.timeout(CALL_LIMIT_MS)]);
+  /** Returns a name, an id or a tag that a success must have. Links keep these, so their length is limited. */
+  name(value: unknown): string {
+    const text = this.text(value);
+    if (text.length <= MAX_NAME_LENGTH) return text;
+    throw new VaultError("secret", `${this.#dialect.name} answered with a name of over ${MAX_NAME_LENGTH} characters`);
+  }
+
+  async #exchange(call: Call, session: Session): Promise<Answer & Pick<HttpResponse, "headers">> {
+    const { memory } = session;
+    const signal = AbortSignal.any([session.signal, AbortSignal.timeout(CALL_LIMIT_MS)]);
+    let drawn = 0;
+    let refusal: Error | undefined;
+    const onBytes = (bytes: number): void => {
+      try {
+        memory.draw(bytes * BYTES_PER_RESPONSE_BYTE);
+      } catch (error) {
+        refusal = asError(error);
+        throw error;
+      }
+      drawn += bytes * BYTES_PER_RESPONSE_BYTE;
+    };
+    const fail = (error: unknown): never => {
+      throw refusal ?? new VaultError("vault", `${this.#dialect.name}: ${asError(error).message}`);
+    };
+    const headers = {
+      "content-type": "application/json",
+      ...(await this.#dialect.authorize(call, signal).catch(fail)),
+    };
+    await session.admit();
+    const maxResponseBytes = call.isListing ? MAX_PAGE_BYTES : MAX_SECRET_BYTES;
     try {
-      const headers = { "content-type": "application/json", ...(await this.#dialect.authorize(call, signal)) };
-      const limits = { followsRedirects: false, maxResponseBytes: MAX_RESPONSE_BYTES, signal };
-      return await vaultHttp.send({ ...call, ...limits, headers });
-    } catch (error) {
-      throw new VaultError("vault", `${this.#dialect.name}: ${asError(error).message}`);
+      const request = { ...call, headers, followsRedirects: false, maxResponseBytes, onBytes, signal };
+      const response = await vaultHttp.send(request).catch(fail);
+      return { ...this.#answerOf(response), headers: response.headers };
+    } finally {
+      memory.give(drawn);
     }
+  }
+
+  #answerOf({ status, body }: HttpResponse): Answer {
+    const json = parseObject(body);
+    if (status === 200) return { status, code: "", json };
+    const code = textOf(this.#dialect.codeOf(json));
+    // Other text of a response could repeat a value.
+    return { status, code: /^\w{1,64}$/.test(code) ? code : "", json: {} };
   }
 
   #failure(scope: VaultError["scope"], { status, code }: Answer): VaultError {
@@ -111,21 +155,41 @@ export function bearer(tokens: AccessTokens): Pick<Dialect, "authorize" | "rejec
 }
 
 /** Follows the pages of a listing. `page` gets the position that the last one returned, and "" at first. */
-export async function allPages<T = Listed>(
-  page: (position: string) => Promise<{ readonly items: readonly T[]; readonly next: unknown }>,
-): Promise<readonly T[]> {
-  const all: T[] = [];
+export async function eachPage(page: (position: string) => Promise<unknown>): Promise<void> {
   const seen = new Set<string>();
-  for (let position = ""; !seen.has(position) && seen.size < MAX_PAGES; ) {
-    seen.add(position);
-    const { items, next } = await page(position);
-    for (const item of items) all.push(item);
-    if (all.length > MAX_SECRETS)
-      throw new VaultError("vault", `the listing has more than ${MAX_SECRETS} entries: choose a longer prefix`);
-    position = textOf(next);
-    if (position === "") return all;
+  for (let position = ""; !seen.has(digestOf(position)) && seen.size < MAX_PAGES; ) {
+    seen.add(digestOf(position));
+    position = textOf(await page(position));
+    if (position === "") return;
+    if (position.length > MAX_POSITION_LENGTH) {
+      throw new VaultError("vault", `the listing continues at a position of over ${MAX_POSITION_LENGTH} characters`);
+    }
   }
   throw new VaultError("vault", "the listing does not end");
+}
+
+/** Collects the secrets of all pages, and counts them in the session's memory. */
+export async function allPages(
+  { memory }: Session,
+  page: (position: string) => Promise<{ readonly items: readonly Listed[]; readonly next: unknown }>,
+): Promise<readonly Listed[]> {
+  const all: Listed[] = [];
+  await eachPage(async (position) => {
+    const { items, next } = await page(position);
+    if (all.length + items.length > MAX_SECRETS)
+      throw new VaultError("vault", `the listing has more than ${MAX_SECRETS} entries: choose a longer prefix`);
+    for (const { name, stamp } of items) {
+      memory.draw(heapBytesOf(name, stamp));
+      // A part of a longer text would keep all of it in memory.
+      all.push({ name: Buffer.from(name).toString(), stamp });
+    }
+    return next;
+  });
+  return all;
+}
+
+function digestOf(position: string): string {
+  return createHash("sha256").update(position).digest("base64");
 }
 
 /** The object in a member of a response; an empty one for anything else. */

@@ -10,15 +10,16 @@ import type { MountEntry } from "../mounts/mount-entry.ts";
 import { auditMount } from "./audit-records.ts";
 import type { AuditTrailServices } from "./audit-trail.ts";
 
-type JobAuditParts = AuditTrailServices["dependencies"] & { readonly entropy: Entropy };
+export type JobAuditParts = AuditTrailServices["dependencies"] & { readonly entropy: Entropy };
 
 /** Calls `perform` once the first record is written. Throws the error of `perform`, or `AuditUnavailableError`. */
 export async function auditStep<T>(
   { audit, version, entropy }: JobAuditParts,
   { namespace, mount }: { readonly namespace: Namespace; readonly mount: MountEntry },
-  { actor, operation, path, policies = [], metadata = new Map(), isDenied = false }: AuditedStep,
+  step: AuditedStep,
   perform: () => Promise<T>,
 ): Promise<T> {
+  const { operation, path, isDenied = false } = step;
   const namespaceId = namespace.id;
   const request: AuditRequest = {
     id: randomUuid(entropy),
@@ -30,7 +31,7 @@ export async function auditStep<T>(
     remotePort: 0,
     mount: auditMount(mount, version),
   };
-  const auth: AuditAuth = { displayName: actor, policies, metadata, namespaceId };
+  const auth = authOf(step, namespaceId);
   const decision = { allowed: !isDenied, grantingPolicies: [], namespaceId };
   const recorded = audit.request(request, { caller: auth, auth: () => auth, decision });
   await audit.recorded();
@@ -44,4 +45,17 @@ export async function auditStep<T>(
     audit.response(recorded, undefined, failure);
     await audit.recorded();
   }
+}
+
+/** The step counts as one of the delegation's owner, so that a search by entity finds it. */
+function authOf({ actor, delegation, metadata = new Map(), entityId }: AuditedStep, namespaceId: string): AuditAuth {
+  const { origin, grantor, policies = [] } = delegation ?? {};
+  const tokens = origin?.tokens ?? [];
+  return {
+    displayName: actor,
+    policies: policies.length > 0 ? policies : (grantor?.policies ?? []),
+    metadata: origin === undefined ? metadata : new Map([...metadata, ["owner", origin.displayName]]),
+    entityId: entityId ?? tokens.find((token) => token.entityId !== "")?.entityId ?? grantor?.entityId ?? "",
+    namespaceId,
+  };
 }

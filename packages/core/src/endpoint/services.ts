@@ -24,6 +24,7 @@ import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { QuotaStore } from "../quotas/quota-store.ts";
 import type { RateLimiter } from "../quotas/rate-limiter.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { StandingService } from "../standing/standing-service.ts";
 import type { OpenStreams } from "../streams/open-streams.ts";
 import type { Tickets } from "../streams/tickets.ts";
 import type { TokenRoles } from "../token/token-role.ts";
@@ -52,6 +53,7 @@ export interface CoreServices {
   readonly passwordPolicies: PasswordPolicyStore;
   readonly leases: Leases;
   readonly jobs: JobRows;
+  readonly standing: StandingService;
   readonly wrapper: ResponseWrapper;
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;

@@ -6,6 +6,8 @@ export type EntryKind =
   | "due_secret"
   | "failed_rotation"
   | "failed_link"
+  | "stopped_access"
+  | "unowned_access"
   | "ca"
   | "listener_certificate"
   | "token"

@@ -30,7 +30,7 @@ export interface JobOwner {
 export type MountRef = Owned & { readonly uuid: string };
 
 export interface JobOwners {
-  /** `waits`: this node cannot do the mount's jobs, because its namespace is sealed or this release lacks its engine. */
+  /** `waits`: this node cannot do the mount's jobs, because its namespace is sealed or locked, or this release lacks its engine. */
   find(tx: Transaction, mount: MountRef): JobOwner | "gone" | "waits";
   all(tx: Transaction): readonly MountRef[];
 }

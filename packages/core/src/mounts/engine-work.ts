@@ -10,6 +10,7 @@ import {
 import type { Entropy, Logger, Timers } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
+import type { Mount } from "./mount-table.ts";
 import type { Mounts } from "./mounts.ts";
 
 export interface EngineWorkParts {
@@ -89,12 +90,17 @@ export class EngineWork implements EngineTransactions {
 
   /** Throws `LogicalError` if the mount is gone. */
   storage(tx: Transaction): LogicalStorage {
+    return this.#parts.mounts.storage(tx, this.current(tx));
+  }
+
+  /** The mount as it is in the transaction. Throws `LogicalError` if it is gone. */
+  current(tx: Transaction): Mount {
     const { mounts, mount } = this.#parts;
     const table = mounts.table(tx, "read");
     const current = table.uuids.has(mount.uuid) ? table.byUuid.get(mount.uuid) : undefined;
     if (current === undefined) {
       throw refused(`the mount ${mount.path} was disabled`);
     }
-    return mounts.storage(tx, current);
+    return current;
   }
 }

@@ -4,6 +4,7 @@ import type { AclQuery, CompiledAcl, Decision } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
 import { aclPathOf, type Target } from "../endpoint/target.ts";
+import { keyFilter } from "../policies/permission.ts";
 import { deniedByPolicy } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
@@ -54,23 +55,12 @@ export class Authorization {
     return this.#decision.sudo;
   }
 
-  /**
-   * Returns whether the list of `folder` shows a key, or undefined if it shows all. `resolve` gives the path that
-   * policies are checked for.
-   */
+  /** Applies the list filters of the request; see `keyFilter`. */
   keyFilter(
     folder: string,
     resolve: (path: string) => ReturnType<typeof aclPathOf>,
   ): ((key: string) => boolean) | undefined {
-    const filters = this.#acl.listFilters(this.#query);
-    if (filters.length === 0) return undefined;
-    return (key) => {
-      const operation = key.endsWith("/") ? "list" : "read";
-      return filters.every((filter) => {
-        const query = { ...resolve(filter.pathOf(folder, key)), operation } as const;
-        return this.#acl.checkParameters(query, undefined).outcome === "allowed";
-      });
-    };
+    return keyFilter(this.#acl, this.#query, folder, resolve);
   }
 
   /** Checks the body of a write or the query of a read. Throws `PermissionDeniedError`. */

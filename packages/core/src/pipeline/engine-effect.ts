@@ -11,6 +11,7 @@ import { EngineTimeoutError, withDeadline } from "../mounts/engine-deadline.ts";
 import { EngineWork } from "../mounts/engine-work.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
+import { delegatedWork } from "../standing/delegated-work.ts";
 import type { GrantedLease } from "./grants.ts";
 import type { EngineEffect } from "./outcome.ts";
 import { requestCommands } from "./request-commands.ts";
@@ -64,15 +65,19 @@ export async function runEngineEffect(
 }
 
 function perform(
-  { dependencies, mounts, passwordPolicies }: CoreServices,
+  services: CoreServices,
   { request, namespace }: RequestState,
   { mount, response, granted, deadlineMs }: EngineEffect,
 ): Promise<EffectResult> {
+  const { dependencies, mounts, passwordPolicies } = services;
   const { store, clock, entropy, timers, logger } = dependencies;
   return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
     const commands = requestCommands(store, namespace, { deadlineMs, signal });
     const work = new EngineWork({ mounts, passwordPolicies, entropy, timers, logger, mount, signal, commands, store });
-    return response.run(work.withLease(granted?.held));
+    return response.run({
+      ...work.withLease(granted?.held),
+      delegated: delegatedWork(services, namespace, work, commands),
+    });
   });
 }
 

@@ -4,7 +4,7 @@ import type { Acl } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount, type Mounts } from "../mounts/mounts.ts";
-import { permissionIn } from "../policies/delegation.ts";
+import { permissionIn } from "../policies/permission.ts";
 import type { Mode } from "../token/token-store.ts";
 
 /** `loadAcl` returns the token's policies. */

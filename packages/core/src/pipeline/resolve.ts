@@ -11,7 +11,8 @@ import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
-import { delegate } from "../policies/delegation.ts";
+import { delegate } from "../standing/delegate.ts";
+import { mandateOf } from "../standing/mandate.ts";
 import { callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
 import { declaredHeaders, givenHeaders } from "./mount-headers.ts";
@@ -73,7 +74,7 @@ function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, ta
   const { entropy, timers } = dependencies;
   const entry = bearer?.entry;
   const isCubbyhole = target.engine.entry.type === CUBBYHOLE_MOUNT.type;
-  const context = {
+  const context: RequestContext = {
     storage: isCubbyhole ? cubbyholeOf(tx, services.namespaceKeys, bearer) : mounts.storage(tx, target.engine),
     nowMs,
     mount: target.mount,
@@ -89,7 +90,8 @@ function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, ta
       (path) => state.trail.read(path),
     ),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
-    delegate: (names: readonly string[]) => delegate(policies, tx, present(entry, "a login delegates nothing"), names),
+    delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), names),
+    mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => services.clusterVersion.of(tx),
   };
   return state.prepared === undefined ? context : { ...context, prepared: state.prepared.value };

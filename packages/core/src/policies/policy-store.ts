@@ -105,11 +105,6 @@ export class PolicyStore {
     return this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
   }
 
-  /** The permissions that policies of the transaction's namespace give, with the token's identity in their templates. */
-  aclFor(tx: Transaction, names: readonly string[], token: PolicyHolder, mode: "read" | "write"): CompiledAcl {
-    return this.acl(tx, names, this.#identities.ofToken(tx, token)?.templates ?? NO_IDENTITY, mode);
-  }
-
   /** The names of the policies that `aclOf` combines. */
   namesOf(tx: Transaction, token: PolicyHolder): readonly string[] {
     const identity = this.#identities.ofToken(tx, token);
@@ -146,6 +141,11 @@ export class PolicyStore {
   get(tx: Transaction, name: string): Policy | undefined {
     const bytes = policyNameOf(name) === name ? this.#view(tx).get(pathOf(name)) : undefined;
     return bytes === undefined ? BUILT_IN_POLICIES.get(name) : parsePolicy(name, ROW.decode(bytes).text);
+  }
+
+  /** `name` is in canonical form. */
+  exists(tx: Transaction, name: string): boolean {
+    return BUILT_IN_POLICIES.has(name) || this.#view(tx).exists(pathOf(name));
   }
 
   /** All names except those that cannot be assigned to tokens, in order; `root` is last, as in Vault. */

@@ -1,5 +1,6 @@
 import { MetricsRegistry } from "@strongroom/runtime";
 import type { Backend } from "../backend.ts";
+import { UNBOUND_MANDATE } from "../delegation.ts";
 import type { EngineTransactions } from "../effect.ts";
 import { type JobContext, jobAt } from "../job.ts";
 import type { MemoryLogicalStorage } from "./memory-logical-storage.ts";
@@ -10,7 +11,10 @@ export async function runDueJobs(
   storage: MemoryLogicalStorage,
   work: EngineTransactions & Pick<JobContext, "someLease">,
 ): Promise<void> {
-  const withoutPolicies = () => Promise.reject(new Error("a job with a delegation needs a whole core"));
+  const withoutPolicies: JobContext["readAs"] = async (delegation, body) => {
+    if (delegation !== undefined) throw new Error("a job with a delegation needs a whole core");
+    return body(storage, UNBOUND_MANDATE);
+  };
   const context: JobContext = {
     ...work,
     memory: { draw: () => {}, give: () => {} },

@@ -22,6 +22,7 @@ import { pathSubkeys } from "./path-subkeys.ts";
 import { pathUndelete } from "./path-undelete.ts";
 import { pathUnversioned } from "./path-unversioned.ts";
 import { ROTATION_JOB } from "./rotate-secret.ts";
+import { KV_STANDING } from "./standing.ts";
 
 /** Mount type `kv` with `options.version` "1", Vault's default, or "2". `kv-v1`, `generic` and `kv-v2` are aliases. */
 export const kvFactory: BackendFactory = {
@@ -65,6 +66,7 @@ const versioned: Backend = defineBackend({
   ],
   watchable: WATCH_VERSIONED,
   jobs: [ROTATION_JOB, ...LINK_JOBS],
+  standing: KV_STANDING,
   release: forgetClients,
 });
 

@@ -1,5 +1,6 @@
 /** `rotate/<path>`: rotates a secret now. */
 import { definePath, formatTimestamp, type PathDefinition, type RowReader, refused } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { rotateSecret } from "./rotate-secret.ts";
 import { requireWrite } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow } from "./rotation-row.ts";
@@ -18,8 +19,9 @@ export const pathRotate: PathDefinition = definePath({
         return {
           kind: "effect",
           async run(work) {
+            const steps = { ...work, ...present(work.delegated, "a core runs the rotation") };
             // A rotation that another request completes meanwhile counts.
-            await rotateSecret(work, name, ({ version }) => version === before.version, context.client);
+            await rotateSecret(steps, name, ({ version }) => version === before.version, context.client);
             const after = await work.read((storage) => requireRotation(storage, name));
             const due = formatTimestamp(dueMsOf(after, undefined));
             return { kind: "data", data: { due_time: due, version: after.version } };

@@ -14,10 +14,12 @@ import {
   readPemField,
   refused,
 } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { hasVersion8 } from "../common/version.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
-import { requireWebhookAccess, requireWrite } from "./rotation-access.ts";
+import { mandateIn, shownOwner } from "./ownership.ts";
+import { requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
 import { checkWebhookSecret, checkWebhookUrl, newWebhookSecret } from "./rotation-webhook.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
@@ -46,6 +48,7 @@ const fields = {
     size: "large",
     description: "The authorities of the webhook's certificate, in PEM (default: those of the system).",
   },
+  adopt: { type: "bool", description: "Starts a stopped webhook again, with this token as its owner." },
   force: { type: "bool", description: "Deletes the rotation even if it holds a value that the webhook may have set." },
 } as const satisfies FieldSchemas;
 
@@ -53,6 +56,7 @@ type Given = Fields<typeof fields>;
 
 const MIN_PERIOD_S = 5;
 const PENDING = "the webhook may have set a value that is not a version yet";
+const UNOWNED = "The webhook has no owner. Write it again once the cluster has version 9.";
 const UNENCRYPTED = "The webhook does not use https, so new values cross the network unencrypted.";
 
 export const pathRotation: PathDefinition = definePath({
@@ -67,7 +71,7 @@ export const pathRotation: PathDefinition = definePath({
   synopsis: "Rotates one key of a secret on a schedule, or gives the secret a due date.",
   description:
     "A change needs update or patch on data/ of the secret. If the rotation has or gets a webhook, it also needs read " +
-    "there, and sudo there or on this path.",
+    "there, and sudo there or on this path. The token then owns the webhook, which stops when that owner loses its access.",
 });
 
 function read(context: RequestContext, given: Given): LogicalResponse {
@@ -82,7 +86,7 @@ async function list({ storage }: RequestContext, given: Given): Promise<LogicalR
   return listResponse(await storage.list(ROTATIONS.path(path === "" || path.endsWith("/") ? path : `${path}/`)));
 }
 
-function write(context: RequestContext, given: Given): LogicalResponse {
+async function write(context: RequestContext, given: Given): Promise<LogicalResponse> {
   const { storage } = context;
   const name = secretKey(given);
   requireWrite(context, name);
@@ -93,7 +97,11 @@ function write(context: RequestContext, given: Given): LogicalResponse {
   const metadata = rows.metadata(name);
   if (metadata === undefined || metadata.currentVersion === 0)
     throw refused("the secret has no version: write it first");
-  const row = merge(context, before, given);
+  const merged = merge(context, before, given);
+  const isKept = merged.webhook !== undefined && given.get("webhook_url") === undefined;
+  if (isKept && before?.webhook !== undefined && given.get("adopt") !== true)
+    requireRunning(context, name, before.webhook);
+  const row = { ...merged, webhook: merged.webhook && (await owned(context, merged.webhook)) };
   if (before?.pending !== undefined && (row.key !== before.key || row.webhook === undefined)) {
     throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
   }
@@ -103,11 +111,38 @@ function write(context: RequestContext, given: Given): LogicalResponse {
   const { webhook } = row;
   const isGenerated =
     webhook !== undefined && ![before?.webhook?.secret, given.get("webhook_secret")].includes(webhook.secret);
+  const warnings = webhook === undefined ? [] : warningsOf(webhook, isKept);
   return {
     kind: "data",
     data: { ...shown(context, name, row), ...(isGenerated && { webhook_secret: webhook.secret }) },
-    ...(webhook !== undefined && new URL(webhook.url).protocol === "http:" && { warnings: [UNENCRYPTED] }),
+    ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/** An edit of other settings must not start the webhook of an owner that was locked out. Throws `LogicalError`. */
+function requireRunning(context: RequestContext, name: string, { url, delegation }: Webhook): void {
+  const stopped = whyStopped(mandateIn(context, delegation), context.mount, name);
+  if (stopped === undefined) return;
+  throw refused(
+    `the rotation has a webhook to ${new URL(url).origin}, which is stopped: ${stopped}. ` +
+      "Set webhook_url to replace or remove it, or set adopt to send new values there again",
+  );
+}
+
+/** Before cluster version 9 a delegation has no origin, and a rotation cannot store one. */
+async function owned({ delegate }: RequestContext, webhook: Webhook): Promise<Webhook> {
+  const delegation = await present(delegate, "a request changes a rotation")();
+  return delegation.origin === undefined ? webhook : { ...webhook, delegation };
+}
+
+function warningsOf({ url, delegation }: Webhook, isKept: boolean): readonly string[] {
+  const { origin, protocol } = new URL(url);
+  const kept = `The rotation keeps its webhook: each new value goes to ${origin}. An empty webhook_url removes it.`;
+  return [
+    ...(isKept ? [delegation === undefined ? kept : `${kept} This token now owns it.`] : []),
+    ...(delegation === undefined ? [UNOWNED] : []),
+    ...(protocol === "http:" ? [UNENCRYPTED] : []),
+  ];
 }
 
 function remove(context: RequestContext, given: Given): LogicalResponse {
@@ -161,14 +196,17 @@ function shown(context: RequestContext, name: string, row: RotationRow): { reado
   const dueMs = dueMsOf(row, metadata);
   const idle = dueMs <= context.nowMs ? "due" : "scheduled";
   const isDeleted = readableVersion(metadata, context.nowMs) === undefined;
+  const mandate = row.webhook && mandateIn(context, row.webhook.delegation);
+  const stopped = mandate && whyStopped(mandate, context.mount, name);
   return {
     due_time: formatTimestamp(dueMs),
     key: row.key,
-    last_error: row.error ?? "",
+    last_error: stopped ?? row.error ?? "",
     last_rotation_time: row.version === 0 ? "" : formatTimestamp(row.sinceMs),
+    ...(mandate && shownOwner(mandate)),
     password_policy: row.passwordPolicy,
     period: formatDuration(row.periodSeconds),
-    state: (row.pending && "pending") ?? (isDeleted ? "deleted" : idle),
+    state: (stopped && "stopped") ?? (row.pending && "pending") ?? (isDeleted ? "deleted" : idle),
     webhook_url: row.webhook?.url ?? "",
   };
 }

@@ -2,7 +2,9 @@
  * Gives one key of a secret a new value. With a webhook, the value is committed as pending, offered to the receiver, and
  * becomes a version only after the receiver has accepted it.
  */
+import { isDeepStrictEqual } from "node:util";
 import {
+  type DelegatedWork,
   type EngineTransactions,
   encodeJson,
   type JobKind,
@@ -16,17 +18,23 @@ import {
   refused,
   rotatePassword,
   rotationFreeMs,
+  type StandingContext,
 } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { randomPassword } from "../common/random-text.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
+import { STOPPED_CHECK_MS } from "./ownership.ts";
+import { whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow } from "./rotation-row.ts";
 import { callWebhook, WebhookError } from "./rotation-webhook.ts";
 import { checkSize } from "./size.ts";
 import { type NewVersion, writeVersion } from "./write-version.ts";
 
 type Writer = Pick<RequestContext, "storage" | "mount" | "nowMs" | "client">;
+type Client = NonNullable<Writer["client"]>;
+type Work = EngineTransactions & DelegatedWork;
+type IsWanted = (row: RotationRow, storage: LogicalStorage) => boolean;
 
 const SCHEDULER = { displayName: "rotation", entityId: "" };
 
@@ -65,27 +73,71 @@ export const ROTATION_JOB: JobKind = {
     const dueMs = await work.read((storage) => nextAttemptMs(storage, name, row));
     if (dueMs > work.nowMs()) return Math.min(dueMs, work.nowMs() + OVERDUE_CHECK_MS);
     if (isDeleted && !row.pending) return work.nowMs() + Math.min(DELETED_CHECK_MS, row.periodSeconds * 1000);
-    await work.audited({ actor: SCHEDULER.displayName, operation: "patch", path: `data/${name}` }, () =>
-      rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs()),
-    );
-    return undefined;
+    try {
+      await rotateSecret(work, name, (now, storage) => nextAttemptMs(storage, name, now) <= work.nowMs());
+      return undefined;
+    } catch (error) {
+      if (error instanceof WebhookStoppedError) return work.nowMs() + STOPPED_CHECK_MS;
+      throw error;
+    }
   },
 };
 
+class WebhookStoppedError extends LogicalError {
+  constructor(reason: string) {
+    super("invalid_request", `the rotation's webhook is stopped: ${reason}. Adopt, replace or remove the webhook`);
+  }
+}
+
 /** Rotates the secret, if the transaction that begins the rotation finds it wanted. Throws `LogicalError`. */
 export async function rotateSecret(
-  work: EngineTransactions,
+  work: Work,
   name: string,
-  isWanted: (row: RotationRow, storage: LogicalStorage) => boolean,
-  client: Writer["client"] = SCHEDULER,
+  isWanted: IsWanted,
+  client: Client = SCHEDULER,
 ): Promise<void> {
   const seen = await work.read((storage) => ROTATIONS.read(storage, name));
   if (seen === undefined) return;
+  const step = {
+    actor: client.displayName,
+    entityId: client.entityId,
+    operation: "patch",
+    path: `data/${name}`,
+  } as const;
+  const { webhook } = seen;
+  const stopped =
+    webhook && (await work.readAs(webhook.delegation, (_storage, mandate) => whyStopped(mandate, work.mount, name)));
+  if (stopped === undefined) return work.audited(step, () => rotate(work, name, { seen, isWanted, client }));
+  if (seen.pending !== undefined && rotationFreeMs(stateOf(seen), TAKEOVER_MS) <= work.nowMs()) {
+    await work.audited({ ...step, actor: SCHEDULER.displayName, entityId: "" }, () =>
+      work.write((storage) => {
+        const row = ROTATIONS.read(storage, name);
+        if (isDeepStrictEqual(row, seen))
+          commitPending({ storage, mount: work.mount, nowMs: work.nowMs() }, name, seen);
+      }),
+    );
+  }
+  throw new WebhookStoppedError(stopped);
+}
+
+/**
+ * Makes a version of the value that a webhook may have applied, since the webhook cannot be asked again. Otherwise the
+ * only valid password could be lost. Throws `LogicalError` if the secret is deleted.
+ */
+export function commitPending(context: StandingContext, name: string, row: RotationRow): void {
+  if (row.pending !== undefined) storeValue({ ...context, client: SCHEDULER }, name, row, row.pending.value);
+}
+
+async function rotate(
+  work: Work,
+  name: string,
+  { seen, isWanted, client }: { readonly seen: RotationRow; readonly isWanted: IsWanted; readonly client: Client },
+): Promise<void> {
   const writer = (storage: LogicalStorage): Writer => ({ storage, mount: work.mount, nowMs: work.nowMs(), client });
   const begins = (row: RotationRow | undefined, storage: LogicalStorage): row is RotationRow => {
     if (row === undefined || !isWanted(row, storage)) return false;
     if (row.key !== "" && row.passwordPolicy === seen.passwordPolicy && !row.webhook === !seen.webhook) return true;
-    throw new LogicalError("overloaded", "the rotation was just changed: try again", { fromState: true });
+    throw justChanged();
   };
   try {
     const value = seen.pending?.value ?? (await newValue(work, seen));
@@ -105,9 +157,14 @@ export async function rotateSecret(
       },
     });
   } catch (error) {
-    if (error instanceof LogicalError && error.code !== "overloaded") await recordError(work, name, error.message);
+    const isFailure = error instanceof LogicalError && !(error instanceof WebhookStoppedError);
+    if (isFailure && error.code !== "overloaded") await recordError(work, name, error.message);
     throw error;
   }
+}
+
+function justChanged(): LogicalError {
+  return new LogicalError("overloaded", "the rotation was just changed: try again", { fromState: true });
 }
 
 function nextAttemptMs(storage: RowReader, name: string, row: RotationRow): number {
@@ -123,9 +180,10 @@ async function newValue(work: EngineTransactions, { passwordPolicy }: RotationRo
   return passwordPolicy === "" ? randomPassword(work.entropy) : work.generatePassword(passwordPolicy);
 }
 
-function throughWebhook(work: EngineTransactions, name: string, client: Writer["client"]): Rotatable<RotationRow> {
+function throughWebhook(work: Work, name: string, client: Client): Rotatable<RotationRow> {
   const { mount } = work;
   const newId = `msg_${toHex(work.entropy.bytes(16))}`;
+  let isSent = false;
   let mayBeApplied = false;
   return {
     read: (storage) => ROTATIONS.read(storage, name),
@@ -139,14 +197,28 @@ function throughWebhook(work: EngineTransactions, name: string, client: Writer["
     },
     confirm: (storage, row, { password, busyUntilMs, nowMs }) =>
       storeValue({ storage, mount, nowMs, client }, name, { ...row, busyUntilMs }, password),
-    async set({ webhook, key, pending }, value, wait) {
-      const call = { id: pending?.id ?? newId, nowMs: work.nowMs(), body: { path: mount.path + name, key, value } };
-      await callWebhook(present(webhook, "the claim has checked the webhook"), call, wait).catch((error: unknown) => {
-        mayBeApplied = error instanceof WebhookError && error.outcome === "failed";
-        throw error;
-      });
+    async set({ webhook: claimed, key, pending }, value, wait) {
+      const webhook = present(claimed, "the claim has checked the webhook");
+      const { delegation, url } = webhook;
+      const metadata = new Map([["destination", new URL(url).origin]]);
+      await work.audited(
+        { actor: "webhook", operation: "read", path: `data/${name}`, delegation, metadata },
+        async () => {
+          await work.readAs(delegation, (storage, mandate) => {
+            const stopped = whyStopped(mandate, mount, name);
+            if (stopped !== undefined) throw new WebhookStoppedError(stopped);
+            if (!isDeepStrictEqual(ROTATIONS.read(storage, name)?.webhook, webhook)) throw justChanged();
+          });
+          const call = { id: pending?.id ?? newId, nowMs: work.nowMs(), body: { path: mount.path + name, key, value } };
+          isSent = true;
+          await callWebhook(webhook, call, wait).catch((error: unknown) => {
+            mayBeApplied = error instanceof WebhookError && error.outcome === "failed";
+            throw error;
+          });
+        },
+      );
     },
-    isUncertain: (error) => !(error instanceof WebhookError) || error.outcome === "silent",
+    isUncertain: (error) => isSent && (!(error instanceof WebhookError) || error.outcome === "silent"),
   };
 }
 

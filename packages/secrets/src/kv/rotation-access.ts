@@ -1,7 +1,8 @@
 /** The capabilities that a rotation needs on its secret, besides those on its own endpoint. */
-import type { RequestContext } from "@strongroom/logical";
+import type { Mandate, MountInfo, RequestContext, StandingAccess } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { denied, type EndpointPath, isGranted, requireCapability, shown } from "./capabilities.ts";
+import type { Webhook } from "./rotation-row.ts";
 
 /**
  * A rotation writes the secret without a request whose parameters a policy could check, so the token must be allowed to
@@ -19,6 +20,27 @@ export function requireWebhookAccess(context: RequestContext, name: string): voi
   const [data, rotation] = [at(context, "data", name), at(context, "rotation", name)];
   if (isGranted(others, "read", data) && [data, rotation].some((path) => isGranted(others, "sudo", path))) return;
   throw denied(`for a rotation with a webhook, this token needs the capabilities "read" and "sudo" on ${shown(data)}`);
+}
+
+export function webhookAccess(mount: MountInfo, name: string, { url, delegation }: Webhook): StandingAccess {
+  return {
+    kind: "webhook",
+    path: `${mount.path}rotation/${name}`,
+    name,
+    // The rest of a URL may be a credential.
+    destination: new URL(url).origin,
+    uses: [{ path: `${mount.path}data/${name}`, isFolder: false, capabilities: ["read", "patch", "update"] }],
+    delegation,
+    obstacle: (mandate) => whyStopped(mandate, mount, name),
+  };
+}
+
+/** Returns the reason why the webhook of a secret may not be called, or undefined if it may. */
+export function whyStopped(mandate: Mandate, mount: MountInfo, name: string): string | undefined {
+  const may = (capability: "read" | "patch" | "update"): boolean =>
+    mandate.permission(`${mount.path}data/${name}`, capability) === "always";
+  if (may("read") && (may("patch") || may("update"))) return undefined;
+  return mandate.stopped ?? "its owner may no longer read and write the secret";
 }
 
 function at({ mount }: RequestContext, section: string, name: string): EndpointPath {

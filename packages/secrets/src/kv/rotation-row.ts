@@ -1,6 +1,7 @@
 /** `rotations/<key>`: how one secret is rotated, or when it is due. The row is apart from the metadata, which copies take along. */
-import { NamedRows } from "@strongroom/logical";
+import { type Delegation, NamedRows } from "@strongroom/logical";
 import type { KeyMetadata } from "./key-metadata.ts";
+import { formatFor } from "./ownership.ts";
 
 export interface Webhook {
   readonly url: string;
@@ -8,6 +9,8 @@ export interface Webhook {
   readonly secret: string;
   /** PEM; "" for the system's authorities. */
   readonly caCert: string;
+  /** Absent if the webhook was last written before cluster version 9. */
+  readonly delegation?: Delegation | undefined;
 }
 
 export interface RotationRow {
@@ -29,7 +32,13 @@ export interface RotationRow {
   readonly error?: string | undefined;
 }
 
-export const ROTATIONS: NamedRows<RotationRow> = new NamedRows({ folder: "rotations/", noun: "rotation", format: 1 });
+export const ROTATIONS: NamedRows<RotationRow> = new NamedRows({
+  folder: "rotations/",
+  noun: "rotation",
+  format: 2,
+  older: { 1: (stored) => stored as RotationRow },
+  versionOf: ({ webhook }) => formatFor(webhook?.delegation),
+});
 
 /** The end of the period. A new version moves a due date, but not a rotation: the client may have changed another key. */
 export function dueMsOf({ key, sinceMs, periodSeconds }: RotationRow, metadata: KeyMetadata | undefined): number {

@@ -74,7 +74,7 @@ const SETTING_FLAGS = {
 
 export const kvLinkCreate: Command = defineCommand({
   usage: "[options] MOUNT/NAME",
-  description: `Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault, in one direction. If the link exists, the given settings change and the others stay. The token needs sudo on MOUNT/links/NAME.
+  description: `Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault, in one direction. If the link exists, the given settings change and the others stay. The token needs sudo on MOUNT/links/NAME, and becomes the link's owner.
 
   strongroom kv link create -direction=mirror -service=aws -region=eu-west-1 \\
     -prefix=prod/ -folder=aws -policies=aws-mirror -use-node-credentials \\
@@ -84,6 +84,7 @@ export const kvLinkCreate: Command = defineCommand({
   flags: {
     ...FLAGS,
     ...SETTING_FLAGS,
+    adopt: { kind: "switch", help: "Start a stopped link again, with this token as its owner." },
     "use-node-credentials": { kind: "switch", help: "Use the nodes' own cloud identity. Only in the root namespace." },
     "secret-key-file": {
       kind: "string",
@@ -107,6 +108,7 @@ export const kvLinkCreate: Command = defineCommand({
     const names = Object.keys(SETTING_FLAGS) as (keyof typeof SETTING_FLAGS)[];
     const body = JSON.stringify({
       ...Object.fromEntries(names.map((name) => [name.replaceAll("-", "_"), flags[name]])),
+      adopt: flags.adopt || undefined,
       use_node_credentials: flags["use-node-credentials"] || undefined,
       secret_key: await credentialIn(context, flags["secret-key-file"]),
       credentials: await credentialIn(context, flags["credentials-file"]),
@@ -120,7 +122,7 @@ export const kvLinkCreate: Command = defineCommand({
 
 export const kvLinkStatus: Command = defineCommand({
   usage: "[options] MOUNT/NAME",
-  description: `Shows a link's settings, the result of its last sync, and the secrets that have failed.
+  description: `Shows a link's settings, its owner, the result of its last sync, and the secrets that have failed.
 
   strongroom kv link status secret/from-aws`,
   flags: { ...FLAGS, ...FIELD_FLAG },

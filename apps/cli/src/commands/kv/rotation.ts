@@ -13,7 +13,7 @@ const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
 export const kvRotationSet: Command = defineCommand({
   usage: "-period=DURATION [options] PATH",
-  description: `Gives one key of a secret a new random value after each period. Without -key, the secret gets a due date, which each new version moves on and \`strongroom expiring\` reports. Settings that are not given stay as they are.
+  description: `Gives one key of a secret a new random value after each period. Without -key, the secret gets a due date, which each new version moves on and \`strongroom expiring\` reports. Settings that are not given stay as they are, including a webhook, which this token then owns.
 
   strongroom kv rotation set -period=720h -key=password secret/app
   strongroom kv rotation set -period=720h -key=password \\
@@ -40,6 +40,7 @@ export const kvRotationSet: Command = defineCommand({
       help: "File with the secret that signs the calls (default: a new secret, which is printed once).",
     },
     "webhook-ca-cert": { kind: "string", value: "FILE", help: "Authorities of the webhook's certificate, in PEM." },
+    adopt: { kind: "switch", help: "Start a stopped webhook again, with this token as its owner." },
   },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
@@ -50,6 +51,7 @@ export const kvRotationSet: Command = defineCommand({
       key: flags.key,
       password_policy: flags["password-policy"],
       webhook_url: flags["webhook-url"],
+      adopt: flags.adopt || undefined,
       webhook_secret: secretFile && readText(secretFile, "the webhook's secret").trim(),
       webhook_ca_cert: caFile && readPem(caFile, "the webhook's authorities"),
     });
@@ -61,7 +63,7 @@ export const kvRotationSet: Command = defineCommand({
 
 export const kvRotationGet: Command = defineCommand({
   usage: "[options] PATH",
-  description: `Shows a secret's rotation: its settings, when it is due, and why the last attempt failed.
+  description: `Shows a secret's rotation: its settings, the owner of its webhook, when it is due, and why the last attempt failed.
 
   strongroom kv rotation get secret/app`,
   flags: { ...FLAGS, ...FIELD_FLAG },

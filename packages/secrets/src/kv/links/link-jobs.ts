@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type CloudVault, connectVault } from "@strongroom/cloud/vaults";
 import { type JobContext, type JobKind, LogicalError, refused } from "@strongroom/logical";
+import { STOPPED_CHECK_MS } from "../ownership.ts";
 import { linkSyncs } from "./link-metrics.ts";
 import { failureOf, LEFTOVERS, LINKS, type Link, QUEUE, SECRETS, STATES } from "./link-rows.ts";
 import { LinkChangedError, LinkRun } from "./link-run.ts";
@@ -30,13 +31,18 @@ const SYNC_JOB: JobKind = {
       link: LINKS.read(storage, name),
       request: STATES.read(storage, name)?.requested ?? 0,
     }));
-    if (link === undefined) return;
+    if (link === undefined) return undefined;
+    const stopped = await work.readAs(link.delegation, (_storage, mandate) => mandate.stopped);
+    if (stopped !== undefined) return work.nowMs() + STOPPED_CHECK_MS;
     try {
       const run = new LinkRun(work, name, link, await clientOf(work, link));
       const state = await run.auditedSync(() => new LinkSync(run).run());
       linkSyncs(work.metrics, link, failureOf(state) === undefined ? "ok" : "failed").add();
+      return undefined;
     } catch (thrown) {
-      if (thrown instanceof LinkChangedError) return;
+      if (thrown instanceof LinkChangedError) return undefined;
+      // A lock is no failure of the link: this throws again, and the job waits.
+      await work.readAs(link.delegation, () => undefined);
       linkSyncs(work.metrics, link, "failed").add();
       const error =
         thrown instanceof LogicalError ? thrown.message : "the sync has stopped: the leader's log has the reason";

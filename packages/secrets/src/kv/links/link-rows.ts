@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import type { VaultAccess } from "@strongroom/cloud/vaults";
 import { type Delegation, type LogicalStorage, NamedRows, SingleRow } from "@strongroom/logical";
+import { formatFor } from "../ownership.ts";
 
 export interface Link {
   /** Random. It names the folders of the link's other rows. */
@@ -73,13 +74,25 @@ export interface LinkedSecret {
   readonly written?: string | undefined;
 }
 
+/** A secret that a push has to look at. */
+export interface Queued {
+  readonly key: string;
+  /** Tells a sync whether the secret was written again meanwhile. */
+  readonly changes: number;
+}
+
 type LinkedFolder = Pick<Link, "id" | "direction" | "folder"> & { readonly name: string };
 
-export const LINKS: NamedRows<Link> = new NamedRows({ folder: "links/", noun: "link", format: 1 });
+export const LINKS: NamedRows<Link> = new NamedRows({
+  folder: "links/",
+  noun: "link",
+  format: 2,
+  older: { 1: (stored) => stored as Link },
+  versionOf: ({ delegation }) => formatFor(delegation),
+});
 export const STATES: NamedRows<LinkState> = new NamedRows({ folder: "link-states/", noun: "link", format: 1 });
 export const SECRETS: NamedRows<LinkedSecret> = new NamedRows({ folder: "link-secrets/", noun: "secret", format: 1 });
-/** The secrets that a push has to look at. `changes` tells a sync whether one was written again meanwhile. */
-export const QUEUE: NamedRows<{ readonly key: string; readonly changes: number }> = new NamedRows({
+export const QUEUE: NamedRows<Queued> = new NamedRows({
   folder: "link-queue/",
   noun: "secret",
   format: 1,

@@ -1,9 +1,10 @@
 /** What both directions need during one run of a link: its transactions, its policies and its audit records. */
-import { type CloudVault, type Listed, NAME_RULES } from "@strongroom/cloud/vaults";
+import { type CloudVault, type Listed, NAME_RULES, type Session } from "@strongroom/cloud/vaults";
 import {
   type JobContext,
   LogicalError,
   type LogicalStorage,
+  type Mandate,
   type Operation,
   type RequestContext,
 } from "@strongroom/logical";
@@ -11,6 +12,7 @@ import { StrongroomError } from "@strongroom/runtime";
 import { readableVersion } from "../changes.ts";
 import type { KeyMetadata } from "../key-metadata.ts";
 import { KvRows } from "../kv-rows.ts";
+import { isListed, keepsKnownNames } from "./link-access.ts";
 import { digestOf, LINKS, type Link, type LinkedSecret, type Outcome, SECRETS } from "./link-rows.ts";
 
 /** One secret under its names at both ends. */
@@ -42,6 +44,8 @@ export interface Seen extends Pick<RequestContext, "storage" | "mount" | "nowMs"
   readonly linked: LinkedSecret | undefined;
   /** Throws `DeniedError` unless the link has the capability on the secret's data. */
   require(capability: Operation): void;
+  /** Throws `DeniedError` unless the link could find the secret by listing folders. */
+  requireListed(): void;
   remember(secret: Pick<LinkedSecret, "local" | "stamp" | "written">): void;
 }
 
@@ -59,7 +63,7 @@ export class DeniedError extends LogicalError {
   }
 }
 
-/** The link was changed or deleted, so this run must not go on. */
+/** The link was changed, stopped or deleted, so this run must not go on. */
 export class LinkChangedError extends StrongroomError {
   readonly code = "link_changed";
 }
@@ -91,12 +95,17 @@ export class LinkRun {
     return this.work.write((storage) => body(this.#current(storage)));
   }
 
+  /** The session for calls to the vault. Each call is checked anew, since the vault decides how long the one before takes. */
+  session(admit: () => Promise<unknown> = () => this.#mandated("readAs", () => undefined)): Session {
+    return { signal: this.work.signal, memory: this.work.memory, admit };
+  }
+
   /** Runs a transaction on one secret, with the link's policies as they are in it. */
   withSecret<T>(mode: "readAs" | "writeAs", pair: Pair, body: (seen: Seen) => T): Promise<T> {
     const { mount } = this.work;
     const row = `${this.link.id}/${this.digestOf(pair.remoteName)}`;
-    return this.work[mode](this.link.delegation, (storage, allowed) => {
-      const context = { storage: this.#current(storage), mount, nowMs: this.work.nowMs() };
+    return this.#mandated(mode, (storage, mandate) => {
+      const context = { storage, mount, nowMs: this.work.nowMs() };
       const metadata = KvRows.of(context).metadata(pair.key);
       const linked = SECRETS.read(storage, row);
       return body({
@@ -106,8 +115,12 @@ export class LinkRun {
         local: localVersion(metadata, context.nowMs),
         linked,
         require(capability) {
-          if (allowed.permission(`${mount.path}data/${pair.key}`, capability) !== "always")
+          if (mandate.permission(`${mount.path}data/${pair.key}`, capability) !== "always")
             throw new DeniedError(capability);
+        },
+        requireListed: () => {
+          const isKnown = keepsKnownNames(this.link) && linked?.key === pair.key;
+          if (!isKnown && !isListed(mandate, mount, this.link, pair.key)) throw new DeniedError("list");
         },
         remember: ({ local, stamp, written }) => {
           const secret = { ...pair, vault: this.vaultId, local, stamp, written };
@@ -136,7 +149,14 @@ export class LinkRun {
   #actor(more: Readonly<Record<string, string>>) {
     const { direction, access, delegation } = this.link;
     const metadata = new Map(Object.entries({ direction, service: access.service, ...more }));
-    return { actor: this.#displayName, policies: delegation.policies, metadata };
+    return { actor: this.#displayName, delegation, metadata };
+  }
+
+  #mandated<T>(mode: "readAs" | "writeAs", body: (storage: LogicalStorage, mandate: Mandate) => T): Promise<T> {
+    return this.work[mode](this.link.delegation, (storage, mandate) => {
+      if (mandate.stopped !== undefined) throw new LinkChangedError("the link was stopped");
+      return body(this.#current(storage), mandate);
+    });
   }
 
   #current(storage: LogicalStorage): LogicalStorage {

@@ -33,6 +33,7 @@ export const LINK_FIELDS = {
   },
   overwrite: { type: "bool", description: "Replaces the values of secrets that exist at the target already." },
   delete: { type: "bool", description: "Deletes softly what the link has written, once it is gone at the source." },
+  adopt: { type: "bool", description: "Starts a stopped link again, with this token as its owner." },
   endpoint: { type: "string", description: "The address of the vault. Required for Azure." },
   use_node_credentials: {
     type: "bool",
@@ -96,7 +97,7 @@ const MAX_INTERVAL_S = 86_400;
 const MAX_POLICIES = 64;
 
 /** `before` with the fields of the request, and with the permissions of its token. Throws `LogicalError`. */
-export function changedLink(context: RequestContext, before: Link | undefined, given: Given): Link {
+export async function changedLink(context: RequestContext, before: Link | undefined, given: Given): Promise<Link> {
   const fixed = <T extends string>(field: string, value: T | undefined, stored: T | undefined): T => {
     if (stored !== undefined && (value ?? stored) !== stored)
       throw refused(`${field} cannot be changed: create another link`);
@@ -127,7 +128,7 @@ export function changedLink(context: RequestContext, before: Link | undefined, g
     overwrites: given.get("overwrite") ?? before?.overwrites ?? false,
     deletes: given.get("delete") ?? before?.deletes ?? false,
     intervalSeconds,
-    delegation: present(context.delegate, "a request changes a link")(policies),
+    delegation: await present(context.delegate, "a request changes a link")(policies),
     access: changedAccess(context, before?.access ?? { ...NO_ACCESS, service }, given),
   };
 }

@@ -2,7 +2,7 @@
  * One run of a link: the queue of a push, and a full sync if one is due. The full sync stores its position after each batch,
  * so throttling or a new leader repeats little. Every step compares before it writes, so a repetition adds no version.
  */
-import { VaultError } from "@strongroom/cloud/vaults";
+import { heapBytesOf, VaultError } from "@strongroom/cloud/vaults";
 import type { LogicalStorage, NamedRows } from "@strongroom/logical";
 import { linkSecrets } from "./link-metrics.ts";
 import {
@@ -11,6 +11,7 @@ import {
   type Outcome,
   type Progress,
   QUEUE,
+  type Queued,
   type Report,
   SECRETS,
   STATES,
@@ -62,7 +63,7 @@ export class LinkSync {
   /** Returns true if secrets remain in the queue. */
   async #syncAll(start: Progress): Promise<boolean> {
     const { work, link, vault } = this.#run;
-    const listed = await vault.list(link.prefix, work.signal);
+    const listed = await vault.list(link.prefix, this.#run.session());
     const stamps = new Map(listed.map(({ name, stamp }) => [this.#run.digestOf(name), stamp]));
     const listing: Listing = {
       isEmpty: listed.length === 0,
@@ -70,11 +71,15 @@ export class LinkSync {
       stampOf: (name) => stamps.get(this.#run.digestOf(name)),
     };
     // A secret that the source no longer lists is only a candidate for deletion: its own sync asks for it by name.
-    const known = link.deletes ? await this.#rowsOf(SECRETS) : [];
-    const candidates = known.flatMap(([, { key, remoteName, written }]) =>
-      written === undefined ? [] : [{ key, remoteName }],
-    );
-    const byKey = new Map([...candidates, ...(await this.#direction.pairs(listed))].map((pair) => [pair.key, pair]));
+    const candidates: Pair[] = [];
+    for await (const [, { key, remoteName, written }] of link.deletes ? this.#rowsOf(SECRETS) : []) {
+      if (written === undefined) continue;
+      work.memory.draw(heapBytesOf(key, remoteName));
+      candidates.push({ key, remoteName });
+    }
+    const found = await this.#direction.pairs(listed);
+    for (const { key, remoteName } of found) work.memory.draw(heapBytesOf(key, remoteName));
+    const byKey = new Map([...candidates, ...found].map((pair) => [pair.key, pair]));
     const pairs = [...byKey.values()]
       .filter(({ key }) => start.after === undefined || key > start.after)
       .sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -112,7 +117,8 @@ export class LinkSync {
     const { work, link } = this.#run;
     const push = this.#direction;
     if (!(push instanceof Push)) return false;
-    const queued = await this.#rowsOf(QUEUE, ROWS_PER_READ);
+    const queued: (readonly [string, Queued])[] = [];
+    for await (const row of this.#rowsOf(QUEUE, ROWS_PER_READ)) queued.push(row);
     for (let at = 0; at < queued.length; at += BATCH) {
       const batch = queued.slice(at, at + BATCH);
       const { counts, problems } = await this.#syncBatch(
@@ -176,18 +182,16 @@ export class LinkSync {
   }
 
   /** Reads the link's rows in several transactions, so that other requests get their turn. */
-  async #rowsOf<T extends object>(rows: NamedRows<T>, limit?: number): Promise<readonly (readonly [string, T])[]> {
+  async *#rowsOf<T extends object>(rows: NamedRows<T>, limit?: number): AsyncGenerator<readonly [string, T]> {
     const { work, link } = this.#run;
     const names = await work.read((storage) =>
       storage.list(rows.path(`${link.id}/`), limit === undefined ? {} : { limit }),
     );
-    const found: (readonly [string, T])[] = [];
     for (let at = 0; at < names.length; at += ROWS_PER_READ) {
       const part = names.slice(at, at + ROWS_PER_READ).map((name) => `${link.id}/${name}`);
       const read = await work.read((storage) => part.map((name) => [name, rows.read(storage, name)] as const));
-      for (const [name, row] of read) if (row !== undefined) found.push([name, row]);
+      for (const [name, row] of read) if (row !== undefined) yield [name, row];
     }
-    return found;
   }
 
   #change(change: (state: LinkState, storage: LogicalStorage) => Partial<LinkState>): Promise<LinkState> {

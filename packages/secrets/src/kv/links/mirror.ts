@@ -41,7 +41,7 @@ export class Mirror implements Direction {
       return isInStep(run, seen, listing);
     });
     if (isDone) return "unchanged";
-    const remote = await run.audited(pair, "read", "fetch", () => run.vault.read(pair.remoteName, run.work.signal));
+    const remote = await run.audited(pair, "read", "fetch", () => run.vault.read(pair.remoteName, run.session()));
     if (remote === undefined) return run.link.deletes ? this.#remove(pair, listing) : "unchanged";
     const json = toLocal(remote.bytes, run.link.values);
     asProblem(() => checkSize(json));

@@ -5,6 +5,7 @@ import {
   invalidField,
   type JsonValue,
   type LogicalResponse,
+  type LogicalStorage,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -12,6 +13,8 @@ import {
 import { present } from "@strongroom/runtime";
 import { hasVersion8 } from "../../common/version.ts";
 import { requireCapability } from "../capabilities.ts";
+import { mandateIn, shownOwner } from "../ownership.ts";
+import { destinationOf } from "./link-access.ts";
 import { FOLDERS, failureOf, LEFTOVERS, LINKS, type Link, type LinkState, STATES } from "./link-rows.ts";
 import { changedLink, type Given, LINK_FIELDS, shownSettings } from "./link-settings.ts";
 
@@ -30,7 +33,8 @@ const pathLink: PathDefinition = definePath({
   synopsis: "Links a folder to AWS Secrets Manager, Google Secret Manager or Azure Key Vault.",
   description:
     "A change needs sudo on this path. The link may then do what both its policies and those of that token allow, " +
-    "and each secret is checked at each sync.",
+    "and each secret is checked at each sync. The token becomes the link's owner, and the link stops when that " +
+    "owner's entity, user, role or auth method is gone.",
 });
 
 const pathSync: PathDefinition = definePath({
@@ -52,35 +56,62 @@ const pathSync: PathDefinition = definePath({
 
 export const LINK_PATHS: readonly PathDefinition[] = [LINKS.listPath("links"), pathLink, pathSync];
 
-function read({ storage }: RequestContext, name: string): Extract<LogicalResponse, { kind: "data" | "not-found" }> {
-  const link = LINKS.read(storage, name);
+function read(context: RequestContext, name: string): Extract<LogicalResponse, { kind: "data" | "not-found" }> {
+  const link = LINKS.read(context.storage, name);
   if (link === undefined) return { kind: "not-found" };
-  return { kind: "data", data: { ...shownSettings(link), ...shownStatus(STATES.require(storage, name)) } };
+  const mandate = mandateIn(context, link.delegation);
+  const status = shownStatus(STATES.require(context.storage, name), mandate.stopped);
+  return { kind: "data", data: { ...shownSettings(link), ...shownOwner(mandate), ...status } };
 }
 
-function write(context: RequestContext, given: Given): LogicalResponse {
+async function write(context: RequestContext, given: Given): Promise<LogicalResponse> {
   const { storage } = context;
   const name = nameOf(given);
   requireSudo(context, name);
   if (!hasVersion8(context)) throw refused("links need cluster version 8: upgrade all members first");
   const before = LINKS.read(storage, name);
-  const link = changedLink(context, before, given);
+  const link = await changedLink(context, before, given);
+  const isKept = before !== undefined && !namesVault(given);
+  const stopped = before && mandateIn(context, before.delegation).stopped;
+  if (isKept && stopped !== undefined && given.get("adopt") !== true) {
+    throw refused(
+      `the link is stopped: ${stopped}. Set adopt to let it ${flowOf(link)} again, with this token as its owner`,
+    );
+  }
   if (before === undefined) addFolder(context, name, link);
   LINKS.write(storage, name, link);
   requestSync(context, name, STATES.read(storage, name) ?? NEW_STATE);
-  return { ...read(context, name), ...(/^http:/i.test(link.access.endpoint) && { warnings: [UNENCRYPTED] }) };
+  const warnings = [
+    ...(isKept ? [`This token now owns the link, which continues to ${flowOf(link)}.`] : []),
+    ...(/^http:/i.test(link.access.endpoint) ? [UNENCRYPTED] : []),
+  ];
+  return { ...read(context, name), ...(warnings.length > 0 && { warnings }) };
+}
+
+/** A request with credentials says itself where the values go. */
+function namesVault(given: Given): boolean {
+  return (["secret_key", "credentials", "client_secret", "use_node_credentials"] as const).some((field) =>
+    given.get(field),
+  );
+}
+
+function flowOf(link: Link): string {
+  const [folder, vault] = [link.folder || "/", destinationOf(link)];
+  return link.direction === "push" ? `send the secrets of ${folder} to ${vault}` : `fill ${folder} from ${vault}`;
 }
 
 function remove(context: RequestContext, name: string): LogicalResponse {
-  const { storage } = context;
   requireSudo(context, name);
-  const link = LINKS.read(storage, name);
-  if (link === undefined) return { kind: "empty" };
+  const link = LINKS.read(context.storage, name);
+  if (link !== undefined) deleteLink(context.storage, name, link);
+  return { kind: "empty" };
+}
+
+export function deleteLink(storage: LogicalStorage, name: string, link: Link): void {
   LINKS.delete(storage, name);
   STATES.delete(storage, name);
   LEFTOVERS.write(storage, link.id, {});
   FOLDERS.write(storage, { links: FOLDERS.require(storage).links.filter(({ id }) => id !== link.id) });
-  return { kind: "empty" };
 }
 
 /** No mirrored secret is ever pushed, so links cannot form a circle, not even through other mounts or clusters. */
@@ -112,9 +143,9 @@ function requireSudo({ others, mount }: RequestContext, name: string): void {
   });
 }
 
-function shownStatus(state: LinkState): { readonly [name: string]: JsonValue } {
+function shownStatus(state: LinkState, stopped: string | undefined): { readonly [name: string]: JsonValue } {
   const { report, syncedMs, succeededMs } = state;
-  const failure = failureOf(state);
+  const failure = stopped === undefined ? failureOf(state) : `the link is stopped: ${stopped}`;
   const time = (ms: number | undefined): string => (ms === undefined ? "" : formatTimestamp(ms));
   return {
     last_error: failure ?? "",
@@ -124,7 +155,8 @@ function shownStatus(state: LinkState): { readonly [name: string]: JsonValue } {
     problems: (report?.problems ?? []).map(({ name, reason }) => ({ name, reason })),
     secrets: { ...report?.counts },
     state: failure === undefined ? (syncedMs === undefined ? "pending" : "synced") : "failing",
-    syncing: state.requested > state.answered,
+    stopped: stopped !== undefined,
+    syncing: stopped === undefined && state.requested > state.answered,
   };
 }
 

@@ -50,6 +50,7 @@ export class Push implements Direction {
       if (local === undefined && written === undefined) return undefined;
       seen.require("read");
       if (local === undefined && written !== undefined) return { action: "remove", written } as const;
+      seen.requireListed();
       return isHolder && isInStep(run, seen, listing) ? undefined : ({ action: "send" } as const);
     });
     if (step === undefined) return "unchanged";
@@ -60,7 +61,7 @@ export class Push implements Direction {
 
   async #send(pair: Pair, stamp: string | undefined): Promise<Outcome> {
     const run = this.#run;
-    const { vault, link, work } = run;
+    const { vault, link } = run;
     const { key, remoteName } = pair;
     const { maxLength, maxValueBytes } = NAME_RULES[link.access.service];
     if (remoteName.length > maxLength)
@@ -68,20 +69,21 @@ export class Push implements Direction {
     const source = await run.withSecret("writeAs", pair, (seen) => {
       const { metadata, local } = seen;
       if (metadata === undefined || local === undefined) return undefined;
-      seen.require("read");
+      requireSendable(seen);
       this.#claim(pair, seen);
       return { local, bytes: toRemote(KvRows.of(seen).data(key, metadata.currentVersion), link.values) };
     });
     if (source === undefined) return "unchanged";
     const { local, bytes } = source;
     if (bytes.length > maxValueBytes) throw new SecretProblem(`the vault takes at most ${maxValueBytes} bytes`);
-    const existing = await vault.describe(remoteName, work.signal);
+    const session = run.session(() => run.withSecret("readAs", pair, requireSendable));
+    const existing = await vault.describe(remoteName, session);
     const isOwn = this.#admit(existing);
-    const current = existing && (await vault.read(remoteName, work.signal));
+    const current = existing && (await vault.read(remoteName, session));
     const isEqual = current !== undefined && equalBytes(current.bytes, bytes);
     const version = isEqual
       ? current.version
-      : await vault.write(remoteName, { bytes, owner: this.#owner, existing }, work.signal);
+      : await vault.write(remoteName, { bytes, owner: this.#owner, existing }, session);
     await run.withSecret("writeAs", pair, (seen) =>
       seen.remember({ local, stamp: isEqual ? stamp : undefined, written: isOwn ? version : undefined }),
     );
@@ -117,10 +119,10 @@ export class Push implements Direction {
 
   async #remove(pair: Pair, written: string): Promise<Outcome> {
     const run = this.#run;
-    const { vault, work } = run;
+    const [{ vault }, session] = [run, run.session()];
     const isOwn =
-      (await vault.describe(pair.remoteName, work.signal))?.owner === this.#owner &&
-      (await vault.read(pair.remoteName, work.signal))?.version === written;
+      (await vault.describe(pair.remoteName, session))?.owner === this.#owner &&
+      (await vault.read(pair.remoteName, session))?.version === written;
     // The secret is forgotten as current first. If it returns during or after an interrupted deletion, it is sent again.
     const isGone = await run.withSecret("writeAs", pair, (seen) => {
       seen.require("read");
@@ -128,8 +130,13 @@ export class Push implements Direction {
       return seen.local === undefined;
     });
     if (!isGone) return "unchanged";
-    if (isOwn) await vault.retire(pair.remoteName, written, work.signal);
+    if (isOwn) await vault.retire(pair.remoteName, written, session);
     await run.withSecret("writeAs", pair, (seen) => seen.remember({}));
     return isOwn ? "deleted" : "unchanged";
   }
+}
+
+function requireSendable(seen: Seen): void {
+  seen.require("read");
+  seen.requireListed();
 }

@@ -1,0 +1,148 @@
+/** Lists, stops and deletes the standing access of a namespace: the links and webhooks of its mounts. */
+import { NamespaceSealedError } from "@strongroom/barrier";
+import {
+  type Delegation,
+  nextTurn,
+  type Operation,
+  refused,
+  type StandingAccess,
+  type StandingContext,
+  type StandingHooks,
+  type StandingOwner,
+} from "@strongroom/logical";
+import type { Clock, Timers } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { isHeld } from "../background/hold.ts";
+import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "../common/namespace.ts";
+import type { Mount } from "../mounts/mount-table.ts";
+import { findMount } from "../mounts/mounts.ts";
+import { type Bound, type MandateParts, mandateOf } from "./mandate.ts";
+
+const TURN_MS = 5;
+/** Stands for the grantor of a webhook that is stopped before it had one. */
+const NOBODY: Delegation = { policies: [], grantor: { policies: [], entityId: "" } };
+
+export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" | "destination" | "uses"> {
+  readonly namespace: Namespace;
+  /** The policies that were chosen for it, or else those of the token that made it. */
+  readonly policies: readonly string[];
+  readonly owner: StandingOwner | undefined;
+  /** `waiting` ends with an unlock or a release of the hold, so it still counts as access. */
+  readonly state: "running" | "stopped" | "waiting";
+  /** Empty while it is running. */
+  readonly reason: string;
+  /** All of them must allow an operation. Empty if it is stopped, and for a webhook without an owner. */
+  readonly bounds: readonly Bound[];
+  /** Whether it can use a path of its namespace now. Valid as long as the transaction of the listing. */
+  permission(path: string, capability: Operation): "always" | "never";
+}
+
+interface StandingParts extends MandateParts {
+  readonly dependencies: MandateParts["dependencies"] & { readonly clock: Clock; readonly timers: Timers };
+}
+
+export class StandingService {
+  readonly #parts: StandingParts;
+
+  constructor(parts: StandingParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Yields the standing access of the mounts whose paths `selects` accepts. The namespace may be locked. Throws
+   * `NamespaceSealedError`.
+   */
+  async *list(
+    tx: Transaction,
+    namespace: Namespace,
+    selects: (mountPath: string) => boolean = () => true,
+  ): AsyncGenerator<Standing> {
+    if (isBehindSeal(namespace)) throw new NamespaceSealedError();
+    const { mounts, dependencies } = this.#parts;
+    let turnMs = dependencies.clock.monotonicMs();
+    const pause = async (): Promise<void> => {
+      if (dependencies.clock.monotonicMs() - turnMs < TURN_MS) return;
+      await nextTurn(dependencies);
+      turnMs = dependencies.clock.monotonicMs();
+    };
+    const table = mounts.all(tx, "read").of(namespace.id);
+    for (const uuid of table.uuids) {
+      const mount = table.byUuid.get(uuid);
+      if (mount?.backend.standing === undefined || !selects(mount.entry.path)) continue;
+      const context = inNamespace(tx, namespace, () => this.#contextOf(tx, mount));
+      for (const access of await mount.backend.standing.list(context, pause)) {
+        yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
+        await pause();
+      }
+      await pause();
+    }
+  }
+
+  /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */
+  stop(tx: Transaction, namespace: Namespace, path: string, reason: string): boolean {
+    if (this.#parts.clusterVersion.of(tx) < 9) {
+      throw refused("stopping a link or a webhook needs cluster version 9: upgrade all members, or delete it");
+    }
+    return this.#change(tx, namespace, path, (hooks, context, below) =>
+      hooks.rebind(context, below, (before = NOBODY) => ({ ...before, stopped: reason })),
+    );
+  }
+
+  /** Deletes a link, or a webhook with its rotation. Returns false if there is none at `path`. Throws `LogicalError`. */
+  remove(tx: Transaction, namespace: Namespace, path: string): boolean {
+    return this.#change(tx, namespace, path, (hooks, context, below) => hooks.remove(context, below));
+  }
+
+  #change(
+    tx: Transaction,
+    namespace: Namespace,
+    path: string,
+    change: (hooks: StandingHooks, context: StandingContext, below: string) => boolean,
+  ): boolean {
+    if (isBehindSeal(namespace)) throw new NamespaceSealedError();
+    return inNamespace(tx, namespace, () => {
+      const mount = findMount(this.#parts.mounts.table(tx, "read"), path);
+      if (mount?.backend.standing === undefined) return false;
+      return change(mount.backend.standing, this.#contextOf(tx, mount), path.slice(mount.entry.path.length));
+    });
+  }
+
+  #contextOf(tx: Transaction, mount: Mount): StandingContext {
+    const { mounts, dependencies } = this.#parts;
+    return { storage: mounts.storage(tx, mount), mount: mount.info, nowMs: dependencies.store.logTimeMs() };
+  }
+
+  #evaluate(tx: Transaction, namespace: Namespace, access: StandingAccess): Standing {
+    const { kind, path, name, destination, uses, delegation = NOBODY } = access;
+    const mandate = mandateOf(this.#parts, tx, access.delegation, "read");
+    const stopped = mandate.stopped ?? access.obstacle?.(mandate);
+    const waiting = whyWaiting(tx, namespace);
+    return {
+      kind,
+      namespace,
+      path,
+      name,
+      destination,
+      uses,
+      policies: delegation.policies.length > 0 ? delegation.policies : delegation.grantor.policies,
+      owner: mandate.owner(),
+      state: (stopped && "stopped") || (waiting && "waiting") || "running",
+      reason: stopped ?? waiting ?? "",
+      bounds: mandate.bounds,
+      permission(asked, capability) {
+        const isUsed = uses.some(
+          (use) =>
+            use.capabilities.includes(capability) && (use.isFolder ? asked.startsWith(use.path) : asked === use.path),
+        );
+        const isAllowed = isUsed && stopped === undefined && mandate.permission(asked, capability) === "always";
+        return isAllowed && access.reaches?.(mandate, asked) !== false ? "always" : "never";
+      },
+    };
+  }
+}
+
+function whyWaiting(tx: Transaction, namespace: Namespace): string | undefined {
+  const locked = lockedBy(namespace);
+  if (locked !== undefined) return `the namespace ${locked.path} is locked`;
+  return isHeld(tx) ? "the restored cluster is on hold" : undefined;
+}

@@ -1,0 +1,74 @@
+/**
+ * Standing access: work that sends or takes values while no token is present, such as a link or a webhook. The engine stores
+ * a delegation with it, and the core evaluates that delegation before each use (ADR 34).
+ */
+import type { Delegation, Mandate } from "./delegation.ts";
+import type { Operation } from "./operation.ts";
+import type { RequestContext } from "./request.ts";
+import type { LogicalStorage } from "./storage.ts";
+
+/** A step of a job, described as the request that would do the same. */
+export interface AuditedStep {
+  /** The display name in the records. */
+  readonly actor: string;
+  readonly operation: Operation;
+  /** The path below the mount. */
+  readonly path: string;
+  /** The records name its policies and its owner. */
+  readonly delegation?: Delegation | undefined;
+  /** The entity of the records, for a step without a delegation that a client has asked for. */
+  readonly entityId?: string;
+  /** Recorded in clear. */
+  readonly metadata?: ReadonlyMap<string, string>;
+  /** Set if the policies refuse the step. */
+  readonly isDenied?: boolean;
+}
+
+type DelegatedBody<T> = (storage: LogicalStorage, mandate: Mandate) => Promise<T> | T;
+
+/** The steps of work that has no token. Each throws while the namespace, or one above it, is locked. */
+export interface DelegatedWork {
+  /**
+   * Calls `perform` once the step's audit record is written, and then records its outcome. Throws the error of `perform`,
+   * or that of the audit log.
+   */
+  audited<T>(step: AuditedStep, perform: () => Promise<T>): Promise<T>;
+  /** Works like `read`, with the permissions that the delegation has now. No policy limits work without a delegation. */
+  readAs<T>(delegation: Delegation | undefined, body: DelegatedBody<T>): Promise<T>;
+  /** Works like `write`. The transaction does not commit if one of the delegation's policies has changed meanwhile. */
+  writeAs<T>(delegation: Delegation | undefined, body: DelegatedBody<T>): Promise<T>;
+}
+
+/** A secret or a folder that standing access reads or writes. */
+interface StandingUse {
+  readonly path: string;
+  readonly isFolder: boolean;
+  readonly capabilities: readonly Operation[];
+}
+
+/** One link or webhook, as its engine describes it. All paths include that of the mount. */
+export interface StandingAccess {
+  readonly kind: "link" | "webhook";
+  /** The path of its settings in the API. */
+  readonly path: string;
+  readonly name: string;
+  /** The other end, without credentials. */
+  readonly destination: string;
+  readonly uses: readonly StandingUse[];
+  /** Undefined for a webhook from before cluster version 9. */
+  readonly delegation: Delegation | undefined;
+  /** Returns the reason why it cannot run with these permissions at all, or undefined. */
+  obstacle?(mandate: Mandate): string | undefined;
+  /** Returns false if it leaves out a path although the mandate has the capability there. */
+  reaches?(mandate: Mandate, path: string): boolean;
+}
+
+export type StandingContext = Pick<RequestContext, "storage" | "mount" | "nowMs">;
+
+/** The standing access of a mount. `path` is below the mount, and the result is false if there is nothing at it. */
+export interface StandingHooks {
+  /** Awaits `pause` after each row, so that the worker can serve other requests. */
+  list(context: StandingContext, pause: () => Promise<void>): Promise<readonly StandingAccess[]>;
+  rebind(context: StandingContext, path: string, change: (before: Delegation | undefined) => Delegation): boolean;
+  remove(context: StandingContext, path: string): boolean;
+}

@@ -1,0 +1,61 @@
+/** Shows the core the links and webhooks of a mount, and lets it stop or delete them. */
+import type { StandingAccess, StandingContext, StandingHooks } from "@strongroom/logical";
+import { linkAccess } from "./links/link-access.ts";
+import { LINKS } from "./links/link-rows.ts";
+import { deleteLink } from "./links/path-links.ts";
+import { commitPending } from "./rotate-secret.ts";
+import { webhookAccess } from "./rotation-access.ts";
+import { ROTATIONS } from "./rotation-row.ts";
+
+export const KV_STANDING: StandingHooks = {
+  async list(context, pause) {
+    const links = (await LINKS.all(context.storage)).map(([name, link]) => linkAccess(context.mount, name, link));
+    return [...links, ...(await webhooksIn(context, "", pause))];
+  },
+  rebind({ storage }, path, change) {
+    const { name, link, rotation } = rowAt(storage, path);
+    if (link !== undefined) {
+      LINKS.write(storage, name, { ...link, revision: link.revision + 1, delegation: change(link.delegation) });
+    }
+    if (rotation?.webhook !== undefined) {
+      const webhook = { ...rotation.webhook, delegation: change(rotation.webhook.delegation) };
+      ROTATIONS.write(storage, name, { ...rotation, webhook });
+    }
+    return (link ?? rotation?.webhook) !== undefined;
+  },
+  remove(context, path) {
+    const { name, link, rotation } = rowAt(context.storage, path);
+    if (link !== undefined) deleteLink(context.storage, name, link);
+    if (rotation?.webhook !== undefined) {
+      commitPending(context, name, rotation);
+      ROTATIONS.delete(context.storage, name);
+    }
+    return (link ?? rotation?.webhook) !== undefined;
+  },
+};
+
+async function webhooksIn(
+  context: StandingContext,
+  folder: string,
+  pause: () => Promise<void>,
+): Promise<readonly StandingAccess[]> {
+  const found: (readonly StandingAccess[])[] = [];
+  for (const entry of await context.storage.list(ROTATIONS.path(folder))) {
+    const name = folder + entry;
+    if (entry.endsWith("/")) found.push(await webhooksIn(context, name, pause));
+    const webhook = entry.endsWith("/") ? undefined : ROTATIONS.read(context.storage, name)?.webhook;
+    if (webhook !== undefined) found.push([webhookAccess(context.mount, name, webhook)]);
+    await pause();
+  }
+  return found.flat();
+}
+
+function rowAt(storage: StandingContext["storage"], path: string) {
+  const name = path.slice(path.indexOf("/") + 1);
+  const isNamed = (section: string): boolean => path.startsWith(section) && !/(?:^|\/)(?:\/|$)/.test(name);
+  return {
+    name,
+    link: isNamed("links/") ? LINKS.read(storage, name) : undefined,
+    rotation: isNamed("rotation/") ? ROTATIONS.read(storage, name) : undefined,
+  };
+}

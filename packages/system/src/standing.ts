@@ -1,0 +1,103 @@
+/** `sys/standing`: lists, stops and deletes links and webhooks, also in a locked namespace below the request's. */
+import { isBehindSeal, type Namespace, namespaceOf } from "@strongroom/core/common";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { Standing } from "@strongroom/core/standing";
+import { formatTimestamp, type JsonValue, refused, type StandingOwner, withWarnings } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+
+type Services = Pick<CoreServices, "namespaces" | "standing">;
+type Change = (tx: Transaction, namespace: Namespace, path: string) => boolean;
+
+export function standingPaths(services: Services): readonly SystemPath[] {
+  const { standing } = services;
+  return [
+    listPath(services),
+    changePath(services, "stop", "Stop a link or a webhook until a token adopts it.", (...place) =>
+      standing.stop(...place, "an operator has stopped it"),
+    ),
+    changePath(services, "delete", "Delete a link, or a webhook with its rotation.", (...place) =>
+      standing.remove(...place),
+    ),
+  ];
+}
+
+function listPath({ namespaces, standing }: Services): SystemPath {
+  return defineSystemPath({
+    pattern: "standing",
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: {},
+    operations: {
+      read: {
+        summary: "List the links and webhooks, with their owners.",
+        async handler({ transaction: tx, namespace }) {
+          const items: JsonValue[] = [];
+          const warnings: string[] = [];
+          for (const inner of [namespace, ...namespaces.tree(tx, "read").descendants(namespace)]) {
+            const prefix = inner.path.slice(namespace.path.length);
+            if (inner.closing) continue;
+            if (isBehindSeal(inner)) warnings.push(`The namespace ${prefix} is sealed, so it was not examined.`);
+            else for await (const each of standing.list(tx, inner)) items.push(itemOf(prefix, each));
+          }
+          return withWarnings({ kind: "data", data: { items } }, warnings);
+        },
+      },
+    },
+    synopsis: "Everything that sends or takes values without a token.",
+    description: "The list covers the namespace and those below it, including locked ones.",
+  });
+}
+
+function changePath({ namespaces }: Services, verb: string, summary: string, change: Change): SystemPath {
+  return defineSystemPath({
+    pattern: `standing/${verb}`,
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: {
+      path: { type: "string", description: "The path as in the list, such as team/secret/links/aws.", default: "" },
+    },
+    operations: {
+      update: {
+        summary,
+        handler({ transaction: tx }, fields) {
+          const given = fields.get("path");
+          const { namespace, path } = namespaces.tree(tx, "write").resolve(namespaceOf(tx), given);
+          if (!namespace.closing && change(tx, namespace, path)) return { kind: "empty" };
+          throw refused(`there is no link or webhook at ${JSON.stringify(given)}: sys/standing lists them`);
+        },
+      },
+    },
+    synopsis: summary,
+    description: "The path may begin with a namespace below the request's, which may be locked.",
+  });
+}
+
+function itemOf(
+  prefix: string,
+  { destination, kind, owner, path, policies, reason, state, uses }: Standing,
+): JsonValue {
+  return {
+    destination,
+    kind,
+    owner: owner === undefined ? null : ownerBody(owner),
+    path: prefix + path,
+    policies,
+    reason,
+    state,
+    uses: uses.map((use) => ({ capabilities: use.capabilities, path: prefix + use.path + (use.isFolder ? "*" : "") })),
+  };
+}
+
+function ownerBody(owner: StandingOwner): JsonValue {
+  return {
+    accessor: owner.accessors[0] ?? "",
+    display_name: owner.displayName,
+    entity_id: owner.entityId,
+    entity_name: owner.entityName,
+    mount: owner.mount,
+    roles: owner.roles,
+    since: owner.sinceMs === undefined ? null : formatTimestamp(owner.sinceMs),
+  };
+}
