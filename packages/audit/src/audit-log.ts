@@ -8,9 +8,24 @@ import { type AuditLogMetrics, auditLogMetrics } from "./audit-metrics.ts";
 import { BatchRanges } from "./batch-ranges.ts";
 import { AuditUnavailableError } from "./errors.ts";
 import { type CeremonyStepRecord, ceremonyJson } from "./record/ceremony.ts";
-import { authJson, type EncodedAuth, encodeAuth, requestJson, responseJson } from "./record/encode.ts";
+import {
+  authJson,
+  countedAuthJson,
+  countedRequestJson,
+  type EncodedAuth,
+  encodeAuth,
+  requestJson,
+  responseJson,
+} from "./record/encode.ts";
 import { quote } from "./record/quote.ts";
-import type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse } from "./record/types.ts";
+import type {
+  AuditAuth,
+  AuditDecision,
+  AuditMount,
+  AuditOutcome,
+  AuditRequest,
+  AuditResponse,
+} from "./record/types.ts";
 import { RefusalMeter } from "./refusals.ts";
 import type { AuditSalt, SaltSource } from "./salt.ts";
 import { headSigner } from "./signing/signature.ts";
@@ -181,7 +196,7 @@ export class AuditLog {
   }
 
   /** Adds a response's record. Throws `AuditUnavailableError`, also if the record of its request was lost meanwhile. */
-  response(to: RecordedRequest, response: AuditResponse | undefined, error?: string): void {
+  response(to: RecordedRequest, response: AuditResponse | undefined, error?: string, outcome?: AuditOutcome): void {
     const startMs = this.#clock.monotonicMs();
     this.#assertWritable();
     if (this.#lostBatches.has(to.batch)) {
@@ -196,7 +211,7 @@ export class AuditLog {
     // After a login the identity is known.
     const auth = to.auth !== "" || given === "" ? to.auth : `,"auth":${given}`;
     this.#writer.add(
-      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}`,
+      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}`,
     );
     this.#metrics.responses.observe(this.#clock.monotonicMs() - startMs);
   }
@@ -207,9 +222,12 @@ export class AuditLog {
    */
   refusal(request: AuditRequest, refusal: Refusal, who?: Parameters<AuditLog["request"]>[1]): boolean {
     this.#assertWritable();
-    if (!this.#refusals.admit(request.remoteAddress, refusal.code)) return false;
+    if (!this.#refusals.admit(request.remoteAddress)) {
+      this.#refusals.count(this.#subjectOf(request, who), refusal.code);
+      return false;
+    }
     const recorded = this.request(request, who, refusal.message);
-    this.response(recorded, undefined, refusal.message);
+    this.response(recorded, undefined, refusal.message, { status: refusal.code });
     return true;
   }
 
@@ -338,14 +356,22 @@ export class AuditLog {
   #writeRefusals(): void {
     const counted = this.#refusals.drain();
     if (counted.length === 0) return;
-    for (const { source, counts } of counted) {
+    for (const { subject, counts } of counted) {
       const members = [...counts].map(([code, count]) => `${quote(code)}:${count}`).join(",");
       const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
       this.#writer.add(
-        `{"time":"${this.#writer.time()}","type":"refused","request":{"remote_address":${quote(source)}},"count":${total},"errors":{${members}}`,
+        `{"time":"${this.#writer.time()}","type":"refused",${subject},"count":${total},"errors":{${members}}`,
       );
     }
     this.recorded().catch(() => undefined);
+  }
+
+  #subjectOf(request: AuditRequest, who: Parameters<AuditLog["request"]>[1]): string {
+    const place = `"request":${countedRequestJson(request)}`;
+    if (who === undefined) return place;
+    const encoded = this.#authOf(who.caller, who.auth);
+    encoded.counted ??= countedAuthJson(who.auth(), this.#options());
+    return `"auth":${encoded.counted},${place}`;
   }
 
   #authOf(caller: object, make: () => AuditAuth): EncodedAuth {
@@ -370,6 +396,11 @@ export class AuditLog {
 /** The content of a response without a body. */
 const NOTHING: AuditResponse = {};
 const DONE: Promise<void> = Promise.resolve();
+
+function outcomeJson(outcome: AuditOutcome | undefined): string {
+  if (outcome === undefined) return "";
+  return `,"status":"${outcome.status}"${outcome.version === undefined ? "" : `,"kv_version":${outcome.version}`}`;
+}
 
 function errorJson(error: string | undefined): string {
   return error === undefined || error === "" ? "" : `,"error":${quote(error)}`;

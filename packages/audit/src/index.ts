@@ -12,11 +12,23 @@ export type { DeviceConfig } from "./devices/device.ts";
 export { checkFilePath, parseDevice } from "./devices/options.ts";
 export { probeDevice } from "./devices/probe.ts";
 export { AuditOutcomeError, AuditUnavailableError, DeviceOptionError } from "./errors.ts";
-export type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse, AuditWrap } from "./record/types.ts";
+export { tokenIdOf } from "./record/token-id.ts";
+export type {
+  AuditAuth,
+  AuditDecision,
+  AuditMount,
+  AuditOutcome,
+  AuditRequest,
+  AuditResponse,
+  AuditWrap,
+  TokenLineage,
+} from "./record/types.ts";
 export type { SaltSource } from "./salt.ts";
 export { AuditSalt } from "./salt.ts";
+export type { ClientNames, Principal } from "./search/client-names.ts";
+export { isNamed, literalNames, NO_NAMES, roleNameOf } from "./search/client-names.ts";
 export { mergePages, positionOf } from "./search/page.ts";
-export { AUDITED_OPERATIONS, parseSearchQuery } from "./search/parse-query.ts";
+export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";
 export { searchFiles } from "./search/search-files.ts";
 export type { FoundRequest, SearchGap, SearchPage, SearchQuery } from "./search/types.ts";
 export { HeadKeeper } from "./signing/head-keeper.ts";

@@ -13,6 +13,8 @@ export type InternalValue = null | boolean | number | string | readonly Internal
 export interface TokenGrant {
   /** The role that admitted the login, for quotas. */
   readonly role?: string;
+  /** The path of the role or user below the mount, as `LoginRole` has it. The audit trail names it. */
+  readonly rolePath?: string;
   readonly displayName: string;
   readonly policies: readonly string[];
   readonly metadata: ReadonlyMap<string, string>;

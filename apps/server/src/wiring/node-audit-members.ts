@@ -75,14 +75,14 @@ export class NodeAuditMembers {
     try {
       // A member that hangs must not hold up the result for as long as a search may take.
       await this.#ask(nodeId, { type: "ping" });
-      const { requests, more, gaps } = await this.#ask<SearchPage>(nodeId, { type: "search", query });
+      const { requests, gaps, ...page } = await this.#ask<SearchPage>(nodeId, { type: "search", query });
       return {
+        ...page,
         requests: requests.map((found) => ({ ...found, node })),
-        more,
         gaps: gaps.map((gap) => ({ ...gap, node })),
       };
     } catch (error) {
-      return { requests: [], more: false, gaps: [gapOf(node, error)] };
+      return { requests: [], more: false, gaps: [gapOf(node, error)], namesTokens: true };
     }
   }
 

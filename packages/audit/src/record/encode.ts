@@ -7,7 +7,16 @@ import { encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroo
 import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";
-import type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse, AuditWrap } from "./types.ts";
+import { tokenIdOf } from "./token-id.ts";
+import type {
+  AuditAuth,
+  AuditDecision,
+  AuditMount,
+  AuditRequest,
+  AuditResponse,
+  AuditWrap,
+  TokenLineage,
+} from "./types.ts";
 
 /** For longer lists only the length is recorded, whatever a device requests. */
 const MAX_LIST_KEYS = 1000;
@@ -28,6 +37,8 @@ export interface EncodedAuth {
   readonly clientId: string;
   /** The result of `authJson` for the caller's previous request. */
   last?: { readonly decision: AuditDecision; readonly json: string };
+  /** The result of `countedAuthJson`, once it was needed. */
+  counted?: string;
 }
 
 export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth {
@@ -49,12 +60,31 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
     .text("token_type", auth.tokenType)
     .number("token_ttl", auth.tokenTtlSeconds)
     .text("token_issue_time", auth.tokenIssueTimeMs === undefined ? "" : formatTimestamp(auth.tokenIssueTimeMs));
+  if (auth.lineage !== undefined) {
+    const hmac = accessor === "" ? token : options.clearAccessors ? options.salt.hash(accessor) : accessor;
+    after.json("lineage", lineageJson(auth.lineage, hmac, options.salt));
+  }
   return {
     before: before.inner,
     after: after.inner,
     token: tokenMembers(token, accessor),
     clientId: clientIdOf(auth),
   };
+}
+
+/** Names tokens by their ids even if accessors are recorded in clear, so no device needs it rewritten. */
+function lineageJson({ role, creator }: TokenLineage, hmac: string, salt: AuditSalt): string {
+  return new Members()
+    .text("token", tokenIdOf(hmac))
+    .text("role", role)
+    .texts(
+      "creators",
+      creator?.accessors.flatMap((accessor) => tokenIdOf(salt.hash(accessor)) ?? []),
+    )
+    .texts("creator_roles", creator?.roles)
+    .text("login", creator?.displayName)
+    .text("entity_id", creator?.entityId)
+    .object();
 }
 
 /**
@@ -208,6 +238,18 @@ function headersJson(headers: AuditRequest["headers"]): string {
 
 function hashedHeaders(headers: AuditResponse["headers"], salt: AuditSalt): AuditRequest["headers"] {
   return headers && new Map([...headers].map(([name, value]) => [name, [salt.hash(value)]]));
+}
+
+/** The `auth` of a record that counts refusals, without the members whose length the client chooses. */
+export function countedAuthJson(auth: AuditAuth, options: EncodeOptions): string {
+  const names = { ...auth, metadata: new Map(), policies: [], tokenPolicies: [], identityPolicies: [] };
+  return authJson(encodeAuth({ ...names, numUses: 0, remainingUses: 0 }, options), undefined);
+}
+
+/** The `request` of such a record. A namespace that was not found counts as the root. */
+export function countedRequestJson(request: AuditRequest): string {
+  const namespace = namespaceJson(request.namespaceId === undefined ? { ...request, namespace: "" } : request);
+  return `{"namespace":${namespace},"remote_address":${quote(request.remoteAddress)}}`;
 }
 
 function namespaceJson({ namespace, namespaceId }: AuditRequest): string {

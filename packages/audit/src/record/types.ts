@@ -20,6 +20,31 @@ export interface AuditAuth {
   readonly tokenType?: string;
   readonly tokenTtlSeconds?: number;
   readonly tokenIssueTimeMs?: number;
+  readonly lineage?: TokenLineage | undefined;
+}
+
+/** Where a token comes from. The token carries it, so it outlasts its creators. Roles are paths from the root namespace. */
+export interface TokenLineage {
+  /** The role or user of its login, or its token role; empty if it has none. */
+  readonly role: string;
+  /** Missing for the token of a login. */
+  readonly creator?: {
+    /** The token that created it, then the creator of that one, and so on. */
+    readonly accessors: readonly string[];
+    /** The roles of these tokens, in the same order. */
+    readonly roles: readonly string[];
+    /** The entity and the display name of the last of these tokens, which no token created. */
+    readonly entityId: string;
+    readonly displayName: string;
+  };
+}
+
+/** How a request ended, as the server knows it. */
+export interface AuditOutcome {
+  /** `ok`, `not_found`, or the code of the error. */
+  readonly status: string;
+  /** The version of the KV secret that the response describes. */
+  readonly version?: number;
 }
 
 export interface AuditMount {

@@ -6,7 +6,7 @@ import { summaryOf } from "../tail/record-filter.ts";
 import type { SearchedRecord } from "./found-request.ts";
 import { firstPage, positionOf, TIME_LENGTH } from "./page.ts";
 import { Selection } from "./selection.ts";
-import type { FoundRequest, SearchPage, SearchQuery } from "./types.ts";
+import type { FoundRequest, SearchGap, SearchPage, SearchQuery } from "./types.ts";
 
 export const RECORD_START = '{"time":"';
 const TIME_END = RECORD_START.length + TIME_LENGTH;
@@ -18,6 +18,11 @@ const LAST_TIME = "9999-01-01T00:00:00.000Z";
 const UNPAIRED_MAX = 50_000;
 /** The bytes of records after which the found requests are cut to a page, whatever their number. */
 const UNSORTED_BYTES_MAX = 32 * 1024 * 1024;
+/** The starts of the records that stand for requests without describing them, from the end of their time on. */
+const SUMMARIES = /","type":"(?:refused"|stream","event":"resumed"|re(?:quest|sponse)","shortened")/y;
+/** Each count of refused requests contains it, whether its requests were too many or could not be recorded. */
+const COUNTED = Buffer.from('refused"');
+const SHORTENED = Buffer.from('shortened"');
 
 export class Collector {
   /** The time of the earliest records that can be on the page. */
@@ -35,13 +40,20 @@ export class Collector {
   readonly #openLater = new Set<string>();
   /** The ids of responses that came without their requests, as at the start of a file that is read out of order. */
   readonly #answered = new Set<string>();
+  /** For `only: "reads"`: the last read of each version of each path. */
+  readonly #lastReads = new Map<string, FoundRequest>();
+  readonly #needles: readonly Buffer[];
+  /** The times of the first records that may hide a selected request, by the reason. */
+  readonly #hidden = new Map<string, string>();
 
-  constructor(query: SearchQuery) {
+  /** `hasShortened`: the lines come from a device, which may have received shortened records. */
+  constructor(query: SearchQuery, hasShortened = false) {
     const after = query.after.slice(0, TIME_LENGTH);
     this.since = after > query.since ? after : query.since;
     this.#until = query.until === "" ? LAST_TIME : query.until;
     this.#query = query;
     this.#selection = new Selection(query);
+    this.#needles = [...this.#selection.needles, COUNTED, ...(hasShortened ? [SHORTENED] : [])];
   }
 
   /** The time of the latest records that can be on the page. It moves back once the page is full. */
@@ -56,7 +68,7 @@ export class Collector {
 
   /** Reads whole lines, each with its line break. Keeps no reference to them. */
   read(lines: Buffer): void {
-    const searches = this.#selection.needles.map((needle) => ({ needle, at: -1 }));
+    const searches = this.#needles.map((needle) => ({ needle, at: -1 }));
     for (let from = 0; from < lines.length; ) {
       let hit = lines.length;
       for (const search of searches) {
@@ -77,18 +89,24 @@ export class Collector {
     for (const unpaired of [this.#open, this.#openLater, this.#answered]) unpaired.clear();
   }
 
-  page(): Pick<SearchPage, "requests" | "more"> {
+  page(): SearchPage {
     this.settle();
+    if (this.#query.only === "reads") this.#found = [...this.#lastReads.values()];
     this.#cut();
-    return { requests: this.#found, more: this.#end !== undefined };
+    const gaps = [...this.#hidden].flatMap(([reason, time]): SearchGap[] =>
+      time > this.#until ? [] : [{ node: "", kind: "counted", message: `${reason}, and some of them may match` }],
+    );
+    return { requests: this.#found, more: this.#end !== undefined, gaps, namesTokens: true };
   }
 
   #line(bytes: Buffer): void {
     const time = bytes.toString("latin1", RECORD_START.length, TIME_END);
     if (time < this.since) return;
     const line = bytes.toString("latin1");
-    if (!this.#selection.mayTake(line)) return;
     const isInPeriod = time <= this.#until;
+    SUMMARIES.lastIndex = TIME_END;
+    if (isInPeriod && SUMMARIES.test(line)) this.#summary(bytes);
+    if (!this.#selection.mayTake(line)) return;
     const start = line.indexOf(ID) + ID.length;
     // Taken from the bytes, because a slice of the text would keep the whole line in memory.
     const id = (): string => bytes.toString("latin1", start, line.indexOf('"', start));
@@ -99,6 +117,19 @@ export class Collector {
     if (line.startsWith('response"', TYPE_START)) this.#response(id());
     else if (!line.startsWith('refused"', TYPE_START)) return;
     if (isInPeriod) this.#add(bytes);
+  }
+
+  #summary(line: Buffer): void {
+    const record = summaryOf(line) as SearchedRecord | undefined;
+    if (record === undefined) return;
+    const isListed = record.type !== "stream" && this.#selection.take(record) !== undefined;
+    if (isListed || !this.#selection.mayHide(record)) return;
+    const reason = record.shortened
+      ? "some records were shortened for their device"
+      : record.type === "stream"
+        ? "requests were refused without a record while the audit stream could not be written"
+        : "a flood of refused requests was only counted";
+    if (record.time <= (this.#hidden.get(reason) ?? record.time)) this.#hidden.set(reason, record.time);
   }
 
   #request(id: string, line: Buffer | undefined): void {
@@ -119,11 +150,23 @@ export class Collector {
     const record = summaryOf(line) as SearchedRecord | undefined;
     const found = record && this.#selection.take(record);
     if (found === undefined) return;
+    if (this.#query.only === "reads") {
+      this.#addRead(found);
+      return;
+    }
     const position = positionOf(found);
     if (position <= this.#query.after || position > (this.#end ?? position)) return;
     this.#found.push(found);
     this.#unsortedBytes += line.length;
     if (this.#found.length > 1.5 * this.#query.limit || this.#unsortedBytes > UNSORTED_BYTES_MAX) this.#cut();
+  }
+
+  /** Keeps one read more than a page holds, so that the page says that there are more. */
+  #addRead(found: FoundRequest): void {
+    const key = `${found.version} ${found.path}`;
+    const known = this.#lastReads.get(key);
+    if (known === undefined ? this.#lastReads.size <= this.#query.limit : known.time < found.time)
+      this.#lastReads.set(key, found);
   }
 
   #cut(): void {

@@ -22,7 +22,13 @@ export function firstPage(found: readonly FoundRequest[], limit: number): Pick<S
   for (const [, request] of sorted) {
     if (requests.length === limit || room < 0) break;
     requests.push(request);
-    room -= request.path.length + request.via.length + request.client.length + request.error.length;
+    room -=
+      request.path.length +
+      request.via.length +
+      request.client.length +
+      request.role.length +
+      request.person.length +
+      request.error.length;
   }
   return { requests, more: requests.length < sorted.length };
 }

@@ -14,6 +14,20 @@ export const AUDITED_OPERATIONS: readonly string[] = [
   "help",
 ];
 
+/** A query without conditions, for a page of one request. */
+export const EVERY_REQUEST: SearchQuery = {
+  path: "",
+  client: "",
+  addresses: [],
+  operations: [],
+  requestId: "",
+  errors: false,
+  since: "",
+  until: "",
+  after: "",
+  limit: 1,
+};
+
 const DATE = /^\d{4}-\d\d-\d\d$/;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:\d\d)$/;
 const POSITION = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z_[0-9a-f-]{8,40}_\d{15}$/;

@@ -23,7 +23,7 @@ const OTHER_COMPRESSION = /\.(?:bz2|xz|zst|lz4|zip)$/;
 
 /** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
 export async function searchFiles(paths: readonly string[], query: SearchQuery): Promise<SearchPage> {
-  const [collector, coverage] = [new Collector(query), new Coverage()];
+  const [collector, coverage] = [new Collector(query, true), new Coverage()];
   for (const path of paths) {
     for (const file of await filesOf(path)) {
       await readFile(file, (lines) => {
@@ -35,7 +35,8 @@ export async function searchFiles(paths: readonly string[], query: SearchQuery):
     }
   }
   if (coverage.isEmpty) throw new AuditFileError(`there are no audit records in ${paths.join(", ")}`);
-  return { ...collector.page(), gaps: coverage.gaps(query) };
+  const page = collector.page();
+  return { ...page, gaps: [...page.gaps, ...coverage.gaps(query)] };
 }
 
 async function filesOf(path: string): Promise<string[]> {

@@ -35,7 +35,8 @@ export function searchStreams(disk: AuditDisk, query: SearchQuery): SearchPage {
     }
     collector.settle();
   }
-  return { ...collector.page(), gaps: expiredMs > sinceMs ? [expired(expiredMs)] : [] };
+  const page = collector.page();
+  return expiredMs > sinceMs ? { ...page, gaps: [...page.gaps, expired(expiredMs)] } : page;
 }
 
 function expired(untilMs: number): SearchGap {

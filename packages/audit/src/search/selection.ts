@@ -4,7 +4,8 @@
  */
 import { Networks, present } from "@strongroom/runtime";
 import { quote } from "../record/quote.ts";
-import { foundRequest, type SearchedRecord } from "./found-request.ts";
+import { type ClientNames, isNamed, literalNames } from "./client-names.ts";
+import { foundRequest, principalOf, type SearchedRecord } from "./found-request.ts";
 import type { FoundRequest, SearchQuery } from "./types.ts";
 
 /** Matches only if the namespace and the path are printable ASCII without escapes. */
@@ -12,6 +13,8 @@ const PLACE = /"namespace":\{"id":"(\w+)"(?:,"path":"([ !#-[\]-~]*)")?\},"path":
 const NAMESPACE = '"namespace":{';
 const ADDRESS = '"remote_address":"';
 const ADDRESSES_CACHED = 10_000;
+/** With more names of a client, parsing each line is cheaper than searching it for each name. */
+const NAMES_SEARCHED_MAX = 16;
 
 export class Selection {
   /** Each selected line contains one of these, which may be empty. */
@@ -21,8 +24,9 @@ export class Selection {
   readonly #tenantIds: ReadonlySet<string> | undefined;
   /** The texts between the stars of the path. */
   readonly #pieces: readonly string[];
-  /** Further bytes that each selected line contains, as Latin-1. */
-  readonly #texts: readonly string[];
+  /** Each selected line also contains one text of each list, as Latin-1. */
+  readonly #texts: readonly (readonly string[])[];
+  readonly #names: ClientNames | undefined;
   readonly #networks: Networks;
   readonly #admitted = new Map<string, boolean>();
 
@@ -33,15 +37,18 @@ export class Selection {
     this.#tenantIds = tenant && new Set(tenant.ids);
     this.#pieces = (path === "" || path.endsWith("/") ? `${path}*` : path).split("*");
     this.#networks = present(Networks.parse(query.addresses), "the query was checked");
-    const [first = "", ...others] = [
-      requestId === "" ? "" : quote(requestId).slice(0, -1),
-      client === "" ? "" : quote(client),
-      errors ? '"error' : "",
-      operations.length === 1 ? `"operation":"${operations[0]}"` : "",
-    ].filter((text) => text !== "");
+    this.#names = query.names ?? (client === "" ? undefined : literalNames(client, this.#tenantPath));
+    const [first = [""], ...others] = [
+      requestId === "" ? [] : [quote(requestId).slice(0, -1)],
+      this.#names === undefined ? [] : textsOf(this.#names),
+      errors ? ['"error'] : [],
+      operations.length === 1 ? [`"operation":"${operations[0]}"`] : [],
+    ].filter((texts) => texts.length > 0);
     const ofPath = requestId === "" ? needlesOf(path) : undefined;
-    this.needles = (ofPath ?? [first]).map((text) => Buffer.from(text));
-    this.#texts = (ofPath ? [first, ...others] : others).map((text) => Buffer.from(text).toString("latin1"));
+    this.needles = (ofPath ?? first).map((text) => Buffer.from(text));
+    this.#texts = (ofPath ? [first, ...others] : others).map((texts) =>
+      texts.map((text) => Buffer.from(text).toString("latin1")),
+    );
   }
 
   /** False only if `take` would refuse the record. `line` is its bytes as Latin-1. */
@@ -53,7 +60,7 @@ export class Selection {
       !(this.#isVisible(id) && this.#hasPath((namespace + path).slice(this.#tenantPath.length)))
     )
       return false;
-    if (!this.#texts.every((text) => line.includes(text))) return false;
+    if (!this.#texts.every((texts) => texts.some((text) => line.includes(text)))) return false;
     if (this.#query.addresses.length === 0) return true;
     // Metadata and data may have a member of the same name.
     for (let at = line.indexOf(ADDRESS); at >= 0; at = line.indexOf(ADDRESS, at + 1)) {
@@ -64,17 +71,40 @@ export class Selection {
   }
 
   take(record: SearchedRecord): FoundRequest | undefined {
-    const { client, operations, requestId, errors } = this.#query;
+    const { operations, requestId, errors, only } = this.#query;
     const found = foundRequest(record, this.#tenantPath);
     const isTaken =
       this.#isVisible(record.request?.namespace?.id) &&
       this.#hasPath(found.path) &&
-      (client === "" || client === found.client || client === found.entity_id) &&
+      this.#hasClient(record) &&
+      (only !== "untraced" || (found.created !== "" && record.response?.auth?.lineage === undefined)) &&
+      (only !== "reads" || (found.error === "" && found.result !== "not found")) &&
       (operations.length === 0 || operations.includes(found.operation)) &&
       (requestId === "" || found.request_id === requestId || found.request_id.startsWith(`${requestId}.`)) &&
       (!errors || found.error !== "") &&
       this.#admits(found.address);
     return isTaken ? found : undefined;
+  }
+
+  /**
+   * True if a record that `take` refused stands for requests that it might have selected. A count has no paths or
+   * operations, and may lack the namespace and the client too. A shortened record has only its path and operation.
+   */
+  mayHide(record: SearchedRecord): boolean {
+    const { request, shortened } = record;
+    const { path, only, operations, addresses } = this.#query;
+    if (shortened === true) {
+      const hasOperation = operations.length === 0 || operations.includes(request?.operation ?? "");
+      return hasOperation && (this.#hasPath(request?.path ?? "") || path.endsWith(`/${request?.path}`));
+    }
+    if (only !== undefined) return false;
+    const address = request?.remote_address ?? "other";
+    if (addresses.length > 0 && address !== "other" && !this.#admits(address)) return false;
+    return request?.namespace === undefined || (this.#isVisible(request.namespace.id) && this.#hasClient(record));
+  }
+
+  #hasClient(record: SearchedRecord): boolean {
+    return this.#names === undefined || isNamed(this.#names, principalOf(record));
   }
 
   #isVisible(namespaceId: string | undefined): boolean {
@@ -104,6 +134,13 @@ export class Selection {
     }
     return isAdmitted;
   }
+}
+
+/** Leaves out the quotes: a token's id is the start of an HMAC, and a role's name the end of a path. */
+function textsOf({ tokens, entityIds, roles, displayNames, roleNames }: ClientNames): readonly string[] {
+  const names = [...tokens, ...entityIds, ...roles, ...displayNames, ...roleNames.map(({ name }) => name)];
+  const texts = new Set(names.map((name) => quote(name).slice(1, -1)));
+  return texts.size > NAMES_SEARCHED_MAX ? [] : [...texts];
 }
 
 /** A namespace may end after any segment of the path, so only a single segment is sure to appear as it is. */

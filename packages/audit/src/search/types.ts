@@ -1,11 +1,19 @@
 /** The question and the result of a search. Both are plain JSON, because they travel between threads and nodes. */
+import type { ClientNames } from "./client-names.ts";
 
 /** A request must meet all conditions. Empty ones select everything. Times are ISO texts with milliseconds. */
 export interface SearchQuery {
   /** An exact path, a folder with a trailing slash, or a pattern with `*`. It is relative to `tenant`. */
   readonly path: string;
-  /** A display name or an entity id. */
+  /** A name of the client as records have it. A member of release 0.3.0 takes only a display name or an entity id. */
   readonly client: string;
+  /** Replaces `client` with all of its names. */
+  readonly names?: ClientNames | undefined;
+  /**
+   * `untraced`: only the creations of tokens without a lineage. `reads`: only the last read of each path and version that
+   * may have returned a value.
+   */
+  readonly only?: "untraced" | "reads" | undefined;
   /** Source addresses and networks. */
   readonly addresses: readonly string[];
   readonly operations: readonly string[];
@@ -28,6 +36,17 @@ export interface FoundRequest {
   readonly time: string;
   readonly client: string;
   readonly entity_id: string;
+  /** The token's id, or its accessor if the record has nothing else. */
+  readonly token: string;
+  /** The token that created it. */
+  readonly parent: string;
+  /** The role of the token, or of its nearest creator that has one. Only its name if the token has no lineage. */
+  readonly role: string;
+  /** The name and the entity of the login that the token descends from. */
+  readonly person: string;
+  readonly person_id: string;
+  /** The token that the request created at `auth/token/create` and its variants. */
+  readonly created: string;
   readonly address: string;
   readonly operation: string;
   readonly path: string;
@@ -48,7 +67,7 @@ export interface FoundRequest {
 export interface SearchGap {
   /** Empty in a search of files. */
   readonly node: string;
-  readonly kind: "unreachable" | "sealed" | "old_release" | "failed" | "expired" | "missing";
+  readonly kind: "unreachable" | "sealed" | "old_release" | "failed" | "expired" | "missing" | "counted" | "untraced";
   readonly message: string;
 }
 
@@ -58,4 +77,6 @@ export interface SearchPage {
   /** True if later requests match too. */
   readonly more: boolean;
   readonly gaps: readonly SearchGap[];
+  /** Missing in the page of a member of release 0.3.0, which ignores `names` and `only`, and names no tokens. */
+  readonly namesTokens?: true;
 }

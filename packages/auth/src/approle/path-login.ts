@@ -106,6 +106,7 @@ function grant(
     aliasMetadata: new Map([["role_name", name]]),
     metadata,
     role: name,
+    rolePath: `role/${name}`,
     internal: { name, number: role.number },
   });
   const own = secret?.tokenBoundCidrs ?? [];

@@ -118,6 +118,7 @@ function grantFor(storage: LogicalStorage, { roleId, token }: RoleRow, login: Lo
     aliasMetadata,
     metadata: new Map([...aliasMetadata, ["role_id", roleId]]),
     role: login.roleName,
+    rolePath: `role/${login.roleName}`,
     internal: login,
   });
 }

@@ -53,6 +53,7 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
     ...(readConfig(storage).enable_identity_alias_metadata && { aliasMetadata: metadata }),
     metadata,
     role: name,
+    rolePath: `certs/${name}`,
     internal: { name, fingerprint: certificate.x509.fingerprint256 },
   });
   return {

@@ -212,6 +212,7 @@ export function grantOf(
   settings: TokenSettings,
   who: {
     readonly role?: string;
+    readonly rolePath?: string;
     readonly displayName: string;
     readonly aliasName: string;
     readonly aliasMetadata?: ReadonlyMap<string, string>;

@@ -38,6 +38,7 @@ export function roleGrant(claims: Claims, { config, roleName, role, remoteAddres
     groupAliases: role.groups_claim === "" ? [] : groupsOf(claims, role, config),
     metadata,
     role: roleName,
+    rolePath: `role/${roleName}`,
     internal: { role: roleName },
   });
 }

@@ -166,6 +166,7 @@ function grantFor(role: RoleRow, login: Login): TokenGrant {
     aliasMetadata,
     metadata: new Map([["role", login.roleName], ...aliasMetadata]),
     role: login.roleName,
+    rolePath: `role/${login.roleName}`,
     internal: login,
   });
 }

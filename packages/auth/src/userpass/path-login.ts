@@ -76,6 +76,10 @@ function login(context: RequestContext, { remoteAddress }: LogicalRequest, name:
   const grant = grantOf(user.token, { displayName: name, aliasName: name, metadata, internal: { name } });
   return {
     kind: "auth",
-    grant: { ...grant, boundCidrs: boundCidrs(user.token, remoteAddress, user.token.boundCidrs) },
+    grant: {
+      ...grant,
+      rolePath: `users/${name}`,
+      boundCidrs: boundCidrs(user.token, remoteAddress, user.token.boundCidrs),
+    },
   };
 }

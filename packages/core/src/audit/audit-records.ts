@@ -1,5 +1,5 @@
 /** Converts the request path's data into the fields of audit records. */
-import type { AuditAuth, AuditMount, AuditResponse, AuditWrap } from "@strongroom/audit";
+import type { AuditAuth, AuditMount, AuditOutcome, AuditResponse, AuditWrap } from "@strongroom/audit";
 import { ownerId } from "../common/namespace.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
@@ -44,6 +44,7 @@ export function auditAuth(entry: TokenEntry, identity: Identity, token: Uint8Arr
     namespaceId: ownerId(entry),
     tokenType: entry.type,
     tokenTtlSeconds: entry.ttlSeconds,
+    lineage: entry.lineage,
     tokenIssueTimeMs: entry.issueTimeMs === 0 ? entry.creationTimeMs : entry.issueTimeMs,
   };
 }
@@ -76,6 +77,15 @@ export function auditResponse(result: CoreResult, wrap: WrapInfo | undefined): A
   }
 }
 
+/** Takes the version only from a versioned KV mount, where the server writes `metadata`. Elsewhere a client may have. */
+export function auditOutcome(result: CoreResult, mount: MountEntry | undefined): AuditOutcome {
+  if (result.kind !== "data") return { status: result.kind === "not-found" ? "not_found" : "ok" };
+  const status = result.status === 404 ? "not_found" : "ok";
+  if (mount?.type !== "kv" || mount.options["version"] !== "2") return { status };
+  const version = (result.data as { metadata?: { version?: unknown } } | null)?.metadata?.version;
+  return typeof version === "number" ? { status, version } : { status };
+}
+
 function newAuth(auth: AuthInfo): AuditAuth {
   return {
     clientToken: auth.clientToken,
@@ -89,6 +99,7 @@ function newAuth(auth: AuthInfo): AuditAuth {
     entityId: auth.entityId,
     tokenType: auth.tokenType,
     tokenTtlSeconds: auth.leaseDurationSeconds,
+    lineage: auth.lineage,
   };
 }
 

@@ -19,7 +19,7 @@ import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
 import type { CoreResult, WrapInfo } from "../request/request.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
-import { auditAuth, auditMount, auditResponse } from "./audit-records.ts";
+import { auditAuth, auditMount, auditOutcome, auditResponse } from "./audit-records.ts";
 import type { AuditSettings, AuditTable } from "./audit-table.ts";
 
 /** Part of `CoreServices`. */
@@ -129,7 +129,7 @@ export class AuditTrail {
     try {
       this.#recorded ??= this.#log.request(this.#request(this.#table.latest), this.#who(true));
       for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined);
-      this.#log.response(this.#recorded, auditResponse(result, wrap));
+      this.#log.response(this.#recorded, auditResponse(result, wrap), undefined, auditOutcome(result, this.mount));
       await this.#log.recorded();
     } catch (error) {
       this.#log.responseFailed();
@@ -144,8 +144,8 @@ export class AuditTrail {
     const code = thrown instanceof StrongroomError ? thrown.code : "internal";
     try {
       if (this.#recorded !== undefined) {
-        for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message);
-        this.#log.response(this.#recorded, undefined, message);
+        for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message, { status: code });
+        this.#log.response(this.#recorded, undefined, message, { status: code });
         await this.#log.recorded();
       } else if (this.#log.refusal(this.#request(this.#table.latest), { code, message }, this.#who(false))) {
         await this.#log.recorded();

@@ -75,6 +75,8 @@ export const BACKUPS = 8;
 export const LIST_FILTERS = 8;
 /** The cluster version from which on all members serve the record of imports. */
 export const IMPORT_RECORD = 8;
+/** The cluster version from which on a token records its role and its creators. */
+export const TOKEN_LINEAGE = 9;
 
 export interface ClusterSummary {
   readonly nodeId: number;

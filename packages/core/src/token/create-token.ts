@@ -8,6 +8,7 @@ import type { Bearer } from "./authenticator.ts";
 import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import type { NewToken } from "./token-issuer.ts";
+import { lineageBelow } from "./token-lineage.ts";
 import { grantPolicies } from "./token-policies.ts";
 import type { TokenRole } from "./token-role.ts";
 
@@ -55,7 +56,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   if (parent.type === "batch") throw invalid("batch tokens cannot create more tokens");
   if (bearer.useLimited) throw invalid("restricted use token cannot generate child tokens");
   if (wish.id !== "") checkId(wish.id, maker);
-  const lineage = lineageOf(wish, maker, parent);
+  const inherited = inheritanceOf(wish, maker, parent);
   if (wish.periodSeconds > 0 && !sudo) throw invalid("root or sudo privileges required to create periodic token");
   const type = typeOf(wish.type, role);
   const policies = grantPolicies(wish, { parent, role, sudo });
@@ -79,10 +80,10 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
         nowMs,
       });
   // A role may grant more than the parent has, networks included.
-  const boundCidrs = role === undefined ? lineage.boundCidrs : role.boundCidrs;
+  const boundCidrs = role === undefined ? inherited.boundCidrs : role.boundCidrs;
   if (Networks.parse(boundCidrs) === undefined) throw invalid("the role's token_bound_cidrs are invalid");
   const token: NewToken = {
-    ...lineage,
+    ...inherited,
     type,
     policies,
     path: role === undefined || role.pathSuffix === "" ? maker.path : `${maker.path}/${role.pathSuffix}`,
@@ -95,6 +96,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
     renewable: type === "service" && !endless && wish.renewable && role?.renewable !== false,
     boundCidrs: endless ? [] : boundCidrs,
     role: named?.name ?? "",
+    lineage: lineageBelow(bearer.entry, named ? `${maker.namespace.path}auth/token/roles/${named.name}` : ""),
     noDefaultPolicy: wish.noDefaultPolicy,
     mountUuid: mount.uuid,
     internal: {},
@@ -104,13 +106,17 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   return { token, warnings: uncounted ? [...ttl.warnings, UNCOUNTED] : ttl.warnings };
 }
 
-type Lineage = Pick<NewToken, "parentHash" | "entityId" | "origin" | "boundCidrs">;
+type Inheritance = Pick<NewToken, "parentHash" | "entityId" | "origin" | "boundCidrs">;
 
 /**
  * Decides whether the token is an orphan, and what it takes from its creator. An orphan takes nothing: with the creator's
  * entity it would have policies that its role or request has withheld. Throws `LogicalError`.
  */
-function lineageOf({ noParent }: TokenWish, { bearer, sudo, orphan, role }: Maker, parent: TokenEntry): Lineage {
+function inheritanceOf(
+  { noParent }: TokenWish,
+  { bearer, sudo, orphan, role }: Maker,
+  parent: TokenEntry,
+): Inheritance {
   if (noParent && !sudo && !orphan) throw invalid("root or sudo privileges required to create orphan token");
   if (orphan || noParent || role?.role.orphan === true)
     return { parentHash: undefined, entityId: "", origin: "", boundCidrs: [] };

@@ -11,6 +11,7 @@ export { createRootToken, generateRootToken } from "./root-token.ts";
 export { entitySubjects, pathSubject } from "./subjects.ts";
 export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
+export { ACCESSOR_RANGE } from "./token-keys.ts";
 export { matcher } from "./token-policies.ts";
 export type { Closing } from "./token-revoker.ts";
 export { NEW_ROLE, type TokenRole } from "./token-role.ts";

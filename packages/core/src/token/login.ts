@@ -3,6 +3,7 @@ import { LogicalError, type MountInfo, type TokenGrant, type TokenType } from "@
 import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { namespaceOf } from "../common/namespace.ts";
 import { calculateTtl } from "../common/ttl.ts";
 import type { AuthInfo } from "../request/request.ts";
 import { cleanPolicies } from "./policy-names.ts";
@@ -70,6 +71,7 @@ export function issueLogin(
       mountUuid: mount.uuid,
       internal: grant.internal,
       loginRole: grant.role,
+      lineage: { role: grant.rolePath === undefined ? "" : namespaceOf(tx).path + mount.path + grant.rolePath },
     },
     nowMs,
   );

@@ -3,6 +3,7 @@
  * a version, encrypted by the barrier.
  */
 
+import type { TokenLineage } from "@strongroom/audit";
 import { JsonRow } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
 import type { Owned } from "../common/namespace.ts";
@@ -47,6 +48,8 @@ export interface TokenEntry extends Owned {
   readonly leaseHandle: string;
   /** A batch token's record in `BatchLogins`, and the latest cutoff at its issue. Missing before cluster version 9. */
   readonly record?: { readonly id: string; readonly seenMs: number };
+  /** Missing if the token was created before cluster version 9, or by the server itself. */
+  readonly lineage?: TokenLineage | undefined;
 }
 
 /** Version 1 supported only root tokens. */

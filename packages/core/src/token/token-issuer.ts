@@ -4,9 +4,10 @@
  */
 import { type Internal, LogicalError } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
+import { TOKEN_LINEAGE } from "../node/cluster-view.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { BatchLogins } from "./batch-logins.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
@@ -56,7 +57,7 @@ export class TokenIssuer {
   /** `nowMs` is the log time. Throws `LogicalError` for a batch token that would be too large. */
   issue(
     tx: Transaction,
-    { mountUuid, leasePath, internal, loginRole, id, ...token }: NewToken,
+    { mountUuid, leasePath, internal, loginRole, id, lineage, ...token }: NewToken,
     nowMs: number,
   ): AuthInfo {
     const { tokens, batch, batchLogins, leases, entropy } = this.#parts;
@@ -64,6 +65,7 @@ export class TokenIssuer {
     const entry: TokenEntry = {
       ...token,
       ...ownedBy(namespaceOf(tx)),
+      ...(lineage !== undefined && clusterVersionOf(tx) >= TOKEN_LINEAGE && { lineage }),
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,
@@ -106,6 +108,7 @@ export function authInfo(entry: TokenEntry, clientToken: Uint8Array): AuthInfo {
     clientToken,
     accessor: entry.accessor,
     displayName: entry.displayName,
+    ...(entry.lineage && { lineage: entry.lineage }),
     policies: entry.policies,
     tokenPolicies: entry.policies,
     identityPolicies: [],

@@ -1,16 +1,29 @@
 /** `sys/audit-search`: the requests that all members have recorded, in order of time. */
-import { AUDITED_OPERATIONS, mergePages, parseSearchQuery, positionOf } from "@strongroom/audit";
-import type { CoreServices } from "@strongroom/core/endpoint";
+import {
+  AUDITED_OPERATIONS,
+  EVERY_REQUEST,
+  mergePages,
+  parseSearchQuery,
+  positionOf,
+  type SearchQuery,
+} from "@strongroom/audit";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { requireRequest } from "@strongroom/core/streams";
-import { invalid } from "@strongroom/logical";
-import { visibleNamespaces } from "./visible-namespaces.ts";
+import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import { readSnapshot } from "@strongroom/storage";
+import { resolveClient } from "../clients/resolve-client.ts";
+import { type Review, reviewOf } from "../policies/holders.ts";
+import { requireAuditAccess } from "./audit-access.ts";
+import { withPeople } from "./name-people.ts";
+import { forClient, searchMembers, tenantOf } from "./search-members.ts";
+
+type Context = Omit<SystemContext, "transaction">;
 
 const LIMIT_MAX = 10_000;
+const NAMING_MS = 10_000;
 const TIME = "a duration before now such as 24h, a date, or a time in RFC 3339";
 
-export function auditSearchPath({ streams, namespaces, dependencies }: CoreServices): SystemPath {
-  const { auditMembers, clock } = dependencies;
+export function auditSearchPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "audit-search",
     access: "authenticated",
@@ -22,7 +35,7 @@ export function auditSearchPath({ streams, namespaces, dependencies }: CoreServi
         description: "An exact path, a folder that ends in /, or a pattern with *.",
         default: "",
       },
-      client: { type: "string", description: "A display name or an entity id.", default: "" },
+      client: { type: "string", description: "Any name of an entity, a login, a role or a token.", default: "" },
       address: { type: "comma-string-slice", description: "Source addresses and networks." },
       operations: { type: "comma-string-slice", description: `Some of ${AUDITED_OPERATIONS.join(", ")}.` },
       request_id: { type: "string", description: "The id of a request.", default: "" },
@@ -36,15 +49,9 @@ export function auditSearchPath({ streams, namespaces, dependencies }: CoreServi
       read: {
         summary: "Search the audit records of the whole cluster.",
         handler: async (context, fields) => {
-          const { request, namespace } = context;
-          const withAccess = streams.admit(context);
-          const authorize = (): void =>
-            withAccess((acl) => requireRequest(acl, { ...request, path: "sys/audit-tail" }, { sudo: true }));
-          authorize();
+          const authorize = requireAuditAccess(services, context);
           const limit = fields.get("limit");
           if (limit < 1 || limit > LIMIT_MAX) throw invalid(`"limit" must be between 1 and ${LIMIT_MAX}`);
-          const ids = visibleNamespaces(namespaces, namespace)();
-          const nowMs = clock.wallMs();
           const given = {
             path: fields.get("path"),
             client: fields.get("client"),
@@ -56,22 +63,12 @@ export function auditSearchPath({ streams, namespaces, dependencies }: CoreServi
             until: fields.get("until"),
             after: fields.get("after"),
             limit,
-            tenant: ids && { path: namespace.path, ids },
+            tenant: tenantOf(services, context.namespace),
           };
-          const query = parseSearchQuery(given, nowMs);
-          const pages = await Promise.all((await auditMembers()).map((member) => member.search(query)));
+          const response = await search(services, context, given);
           // The token may have been revoked during a long search.
           authorize();
-          const { requests, more, gaps } = mergePages(pages, limit);
-          const last = more ? requests.at(-1) : undefined;
-          const data = {
-            requests: requests.map((found) => ({ ...found })),
-            next: last === undefined ? "" : positionOf(last),
-            until: query.until === "" ? new Date(nowMs).toISOString() : query.until,
-            complete: gaps.length === 0,
-            gaps: gaps.map((gap) => ({ ...gap })),
-          };
-          return { kind: "data", data };
+          return response;
         },
       },
     },
@@ -80,4 +77,57 @@ export function auditSearchPath({ streams, namespaces, dependencies }: CoreServi
       "It needs no rule of its own, but read and sudo on sys/audit-tail. In a namespace it finds only the requests to that " +
       'namespace and those below it. "gaps" names the members that did not answer and the periods that have expired.',
   });
+}
+
+async function search(services: CoreServices, context: Context, given: SearchQuery): Promise<LogicalResponse> {
+  const { namespace } = context;
+  const nowMs = services.dependencies.clock.wallMs();
+  const asked = parseSearchQuery(given, nowMs);
+  const client =
+    asked.client === ""
+      ? undefined
+      : await reviewed(services, context, (review) => resolveClient(review, namespace, asked.client));
+  const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
+  const { requests, more, ...page } = mergePages(await searchMembers(services, query), query.limit);
+  const gaps = [...page.gaps, ...untraced];
+  const kind =
+    client?.kind === "unknown" && (requests.length > 0 || (await isRecorded(services, query)))
+      ? "recorded"
+      : client?.kind;
+  const last = more ? requests.at(-1) : undefined;
+  const named = await reviewed(services, context, (review) => withPeople(review, namespace, requests));
+  const data = {
+    requests: named.map((found) => ({ ...found })),
+    ...(kind && { client_kind: kind }),
+    next: last === undefined ? "" : positionOf(last),
+    until: query.until === "" ? new Date(nowMs).toISOString() : query.until,
+    complete: gaps.length === 0,
+    gaps: gaps.map((gap) => ({ ...gap })),
+  };
+  const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(asked.client)}`;
+  return withWarnings({ kind: "data", data }, kind === "unknown" ? [unknown] : []);
+}
+
+/** True if any record has the client's name, whatever the other conditions of the query. */
+async function isRecorded(services: CoreServices, { client, names, tenant }: SearchQuery): Promise<boolean> {
+  const pages = await searchMembers(services, { ...EVERY_REQUEST, client, names, tenant });
+  return pages.some(({ requests }) => requests.length > 0);
+}
+
+/** Holds a state only while `read` runs. The search before it may have used up the request's time, so it gets its own. */
+async function reviewed<T>(services: CoreServices, context: Context, read: (review: Review) => Promise<T>): Promise<T> {
+  const { store, clock } = services.dependencies;
+  const { namespace, token, nowMs } = context;
+  const request = {
+    ...context.request,
+    deadlineMs: Math.max(context.request.deadlineMs, clock.monotonicMs() + NAMING_MS),
+  };
+  const snapshot = store.localSnapshot();
+  try {
+    return await readSnapshot(snapshot, (transaction) =>
+      read(reviewOf(services, { transaction, namespace, token, nowMs, request })),
+    );
+  } finally {
+    snapshot.release();
+  }
 }

@@ -6,7 +6,7 @@ import type { Group } from "@strongroom/core/identity";
 import { allPolicies, EMPTY_IDENTITY, type Identity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import { cleanPolicies, DEFAULT_POLICY, liveTokens, matcher, WRAPPING_POLICY } from "@strongroom/core/token";
-import { canonicalPolicyName, type LoginRole, nextTurn, refused } from "@strongroom/logical";
+import { canonicalPolicyName, type LoginRole, type Pacer } from "@strongroom/logical";
 import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 
@@ -30,27 +30,25 @@ export interface Review {
   readonly services: CoreServices;
   readonly tx: Transaction;
   readonly nowMs: number;
-  /** The request's deadline, in monotonic milliseconds. */
-  readonly deadlineMs: number;
+  readonly pacer: Pacer;
 }
 
-const TURN_MS = 5;
+/** The cost of decrypting and parsing a row, for the pacer. */
+export const STEPS_OF_A_ROW = 200;
 
-export function reviewOf(services: CoreServices, { transaction, nowMs, request }: SystemContext): Review {
-  return { services, tx: transaction, nowMs, deadlineMs: request.deadlineMs };
+export function reviewOf(
+  services: CoreServices,
+  context: Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs" | "request">,
+): Review {
+  return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
 }
 
-/** Yields the holders, and lets the worker serve other requests in between. Throws `LogicalError` at the deadline. */
+/** Yields the holders, and lets the worker serve other requests in between. Throws at the request's deadline. */
 export async function* holdersOf(review: Review, home: Namespace): AsyncGenerator<Holder> {
-  const { dependencies } = review.services;
-  let turnMs = dependencies.clock.monotonicMs();
   for (const kind of [entities, groups, tokens, loginRoles, tokenRoles]) {
     for await (const holder of kind(review, home)) {
       yield holder;
-      if (dependencies.clock.monotonicMs() - turnMs < TURN_MS) continue;
-      await nextTurn(dependencies);
-      turnMs = dependencies.clock.monotonicMs();
-      if (turnMs > review.deadlineMs) throw refused("the review took longer than max_request_duration");
+      await review.pacer.step(STEPS_OF_A_ROW);
     }
   }
 }

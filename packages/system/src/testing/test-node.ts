@@ -6,7 +6,7 @@ import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
 import { type BudgetLimits, Budgets, Core } from "@strongroom/core";
 import { randomUuid } from "@strongroom/core/common";
-import type { AuditDevicesView, CoreDependencies } from "@strongroom/core/endpoint";
+import type { AuditDevicesView, CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
 import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core/node";
 import type { AuthInfo, CoreRequest, CoreResult, JsonMembers, WrapInfo } from "@strongroom/core/request";
 import {
@@ -164,6 +164,7 @@ export class TestNode {
   readonly auditDisk: MemoryAuditDisk = new MemoryAuditDisk();
   readonly logs: TestLogs = new TestLogs();
   readonly core: Core;
+  readonly services: CoreServices;
   readonly dependencies: CoreDependencies;
   /** Set by `initialize`. */
   rootToken = "";
@@ -237,7 +238,15 @@ export class TestNode {
       version: "0.1.0",
       buildDate: "2030-01-01T00:00:00Z",
     };
-    this.core = this.openCore();
+    let services: CoreServices | undefined;
+    this.core = Core.open(this.dependencies, {
+      ...ENDPOINTS,
+      backends: (own) => {
+        services = own;
+        return ENDPOINTS.backends(own);
+      },
+    });
+    this.services = present(services, "core passes its services to the endpoints");
     if (options.background !== false) this.core.background.start();
   }
 

@@ -8,16 +8,9 @@ import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
-import {
-  type DataResponse,
-  encodeJson,
-  formatTimestamp,
-  type JsonValue,
-  LogicalError,
-  RawJson,
-  refused,
-} from "@strongroom/logical";
+import { type DataResponse, encodeJson, formatTimestamp, type JsonValue, RawJson, refused } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
 export function tokenLookupSelfPath(services: CoreServices): SystemPath {
@@ -90,15 +83,17 @@ export function tokenLookupAccessorPath(services: CoreServices): SystemPath {
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { accessor: { type: "string", description: "The accessor of the token to look up." } },
+    fields: {
+      accessor: { type: "string", description: "The accessor of the token to look up, or its id in the audit trail." },
+    },
     operations: {
       update: {
         summary: "Show the token of an accessor.",
+        preparesOnDemand: true,
+        prepare: (context, fields) => prepareName(services, context, fields.get("accessor") ?? ""),
         handler: (context, fields) => {
           const { transaction, nowMs } = context;
-          const accessor = fields.get("accessor") ?? "";
-          if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
-          const hash = tokens.store.byAccessor(transaction, accessor, "read");
+          const hash = tokenOfName(services, context, fields.get("accessor") ?? "", "read");
           const entry = hash === undefined ? undefined : tokens.store.live(transaction, hash, "read", nowMs);
           if (entry === undefined) throw refused("invalid accessor");
           return {

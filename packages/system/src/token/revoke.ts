@@ -11,6 +11,7 @@ import { isBatchId } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
+import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
 const TOKEN = { token: { type: "string", size: "medium", description: "The token to revoke." } } as const;
@@ -55,14 +56,16 @@ export function tokenRevokeAccessorPath(services: CoreServices): SystemPath {
     run: "transaction",
     reply: "envelope",
     idempotent: true,
-    fields: { accessor: { type: "string", description: "The accessor of the token to revoke." } },
+    fields: {
+      accessor: { type: "string", description: "The accessor of the token to revoke, or its id in the audit trail." },
+    },
     operations: {
       update: {
         summary: "Revoke the token of an accessor.",
+        preparesOnDemand: true,
+        prepare: (context, fields) => prepareName(services, context, fields.get("accessor") ?? ""),
         handler: (context, fields) => {
-          const accessor = fields.get("accessor") ?? "";
-          if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
-          const hash = services.tokens.store.byAccessor(context.transaction, accessor, "write");
+          const hash = tokenOfName(services, context, fields.get("accessor") ?? "", "write");
           if (hash === undefined) return { ...DONE, warnings: ["No token found with this accessor"] };
           return revoke(services, context, hash, "tree");
         },

@@ -6,6 +6,12 @@ const HOSTILE: FoundRequest = {
   time: "2030-01-01T00:00:00.000Z",
   client: ' =HYPERLINK("x")',
   entity_id: "",
+  token: "0123456789ab",
+  parent: "ba9876543210",
+  role: "auth/userpass/users/mia",
+  person: "mia",
+  person_id: "e",
+  created: "",
   address: "::1",
   operation: "read",
   path: "@a,b\nc\u001b[2J\u202e",
@@ -28,7 +34,7 @@ function printed(format: string, pages: readonly (readonly FoundRequest[])[]): s
 describe("the output of audit search", () => {
   it("keeps formulas, quotes and line breaks as text in CSV", () => {
     expect(printed("csv", [[HOSTILE]]).split("\r\n")[1]).toBe(
-      `"${HOSTILE.time}","' =HYPERLINK(""x"")","","::1","read","'@a,b\nc\\u001b[2J\\u202e","",3,"ok","","id","n"`,
+      `"${HOSTILE.time}","' =HYPERLINK(""x"")","","::1","read","'@a,b\nc\\u001b[2J\\u202e","",3,"ok","","id","n","0123456789ab","ba9876543210","auth/userpass/users/mia","mia","e",""`,
     );
   });
 
@@ -37,6 +43,7 @@ describe("the output of audit search", () => {
       .trimEnd()
       .split("\n");
     expect(lines).toHaveLength(4);
+    expect(lines[3]).toMatch(/0123456789ab +ba9876543210 +auth\/userpass\/users\/mia +mia /);
     expect(lines[3]).toContain("@a,b\\u000ac\\u001b[2J\\u202e   ok, version 3");
   });
 

@@ -23,8 +23,14 @@ const CSV_COLUMNS = [
   "error",
   "request_id",
   "node",
+  "token",
+  "parent",
+  "role",
+  "person",
+  "person_id",
+  "created",
 ] as const;
-const TABLE_HEADER = ["Time", "Client", "Address", "Operation", "Path", "Result"];
+const TABLE_HEADER = ["Time", "Client", "Token", "Parent", "Role", "Person", "Address", "Operation", "Path", "Result"];
 const JSON_START = '{"requests":[';
 
 export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<string, SearchPrinter>([
@@ -60,13 +66,26 @@ function jsonOf(value: object): string {
   return withoutControls(JSON.stringify(value));
 }
 
-function tableRow({ time, client, address, operation, path, via, version, result, error }: FoundRequest): string[] {
+function tableRow(found: FoundRequest): string[] {
+  const { time, client, token, parent, role, person, address, operation, path, via, version, result, error } = found;
   const outcome = [
     result === "error" ? `error: ${error}` : result,
     version > 0 && `version ${version}`,
     via && `via ${via}`,
+    found.created && `created ${found.created}`,
   ];
-  const cells = [time, client, address, operation, path, outcome.filter(Boolean).join(", ")];
+  const cells = [
+    time,
+    client,
+    token,
+    parent,
+    role,
+    found.person_id && person,
+    address,
+    operation,
+    path,
+    outcome.filter(Boolean).join(", "),
+  ];
   return cells.map((cell) => withoutControls(cell) || "-");
 }
 

@@ -1,4 +1,6 @@
 import {
+  EVERY_REQUEST,
+  type FoundRequest,
   parseSearchQuery,
   positionOf,
   type SearchGap,
@@ -14,23 +16,26 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { formatFrom } from "../../output/format.ts";
+import { withoutControls } from "../../output/stream-output.ts";
 import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
 import { SEARCH_PRINTERS, type SearchPrinter } from "./search-output.ts";
 
-/** Returns the page after a position, with at most `limit` requests. */
-type Source = (after: string, limit: number) => Promise<SearchPage>;
+/** Returns the page after a position, with at most `limit` requests. `isUnknown`: nothing has the client's name. */
+type Source = (after: string, limit: number) => Promise<SearchPage & { readonly isUnknown: boolean }>;
 
+/** A server of an earlier release leaves these out. */
+const UNNAMED = { token: "", parent: "", role: "", person: "", person_id: "", created: "" };
 const SERVER_PAGE = 10_000;
 /** Larger, because each page reads all files again. */
 const FILES_PAGE = 200_000;
 
 export const auditSearch: Command = defineCommand({
   usage: "[options] [FILE|DIRECTORY…]",
-  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports and unwraps count as reads of the secret. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
+  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports and unwraps count as reads of the secret. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
 
 With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order.
 
-Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors.
+Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors, such as an unknown or ambiguous client.
 
   strongroom audit search -path=secret/data/app/db -since=24h
   strongroom audit search -client=ldap-ann -operation=read -format=csv
@@ -46,7 +51,11 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
       variable: "VAULT_FORMAT",
     },
     path: { kind: "string", value: "PATH", help: "An exact API path, a folder that ends in /, or a pattern with *." },
-    client: { kind: "string", value: "NAME", help: "The client's display name or entity id." },
+    client: {
+      kind: "string",
+      value: "NAME",
+      help: "A person, role or token, by any name that this command or who-can prints.",
+    },
     source: { kind: "list", value: "ADDRESS", help: "The client's address or network. Can be repeated." },
     operation: { kind: "list", value: "OPERATION", help: "An operation, such as read. Can be repeated." },
     "request-id": { kind: "string", value: "ID", help: "The id of a request, as in an error response." },
@@ -83,27 +92,38 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
       positional.length > 0
         ? fileSource(positional, query)
         : serverSource(new ServerApi(connectionFrom(context, flags)), query);
-    const { count, gaps } = await printPages(context.terminal, printer, source, limit);
+    const { count, gaps, isUnknown } = await printPages(context.terminal, printer, source, limit);
+    for (const gap of gaps) context.terminal.error(gapWarning(gap));
+    if (isUnknown) throw unknownClient(client, positional.length > 0);
     if (count === 0) {
       const hint = path === "" || path.includes("/data/") ? "" : " The path of a versioned secret is MOUNT/data/NAME.";
       context.terminal.error(`No request matches.${hint}\n`);
     }
-    for (const gap of gaps) context.terminal.error(gapWarning(gap));
     return gaps.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
   },
 });
+
+function unknownClient(name: string, inFiles: boolean): Error {
+  const unknown = `The client ${withoutControls(JSON.stringify(name))} is unknown`;
+  return inFiles
+    ? new LocalError(
+        `${unknown}: no record has this name. Only a server knows the names of entities and the HMACs of accessors.`,
+      )
+    : new RemoteError(`${unknown}: no entity, login, role, token or searched record has this name.`, 200);
+}
 
 async function printPages(
   terminal: Terminal,
   printer: SearchPrinter,
   source: Source,
   limit: number,
-): Promise<{ readonly count: number; readonly gaps: readonly SearchGap[] }> {
+): Promise<{ readonly count: number; readonly gaps: readonly SearchGap[]; readonly isUnknown: boolean }> {
   const named = new Map<string, SearchGap>();
   let [count, after, more] = [0, "", true];
   while (more && count < limit) {
     const page = await source(after, limit - count);
     for (const gap of page.gaps) named.set(gapWarning(gap), gap);
+    if (page.isUnknown) return { count, gaps: [...named.values()], isUnknown: true };
     const last = page.requests.at(-1);
     more = page.more && last !== undefined;
     if (last === undefined) break;
@@ -114,21 +134,28 @@ async function printPages(
   const gaps = [...named.values()];
   await terminal.outBytes(utf8(printer.end({ isEmpty: count === 0, more, gaps })));
   if (more) terminal.error(`More requests match than -limit=${limit} shows.\n`);
-  return { count, gaps };
+  return { count, gaps, isUnknown: false };
 }
 
-function serverSource(api: ServerApi, { addresses, requestId, ...query }: Omit<SearchQuery, "tenant">): Source {
+function serverSource(
+  api: ServerApi,
+  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only">,
+): Source {
   // The first page fixes the end of the period, or the search of a busy cluster would never end.
   let { since, until } = query;
   return async (after, wanted) => {
     const limit = Math.min(wanted, SERVER_PAGE);
     const parameters = queryOf({ ...query, address: addresses, request_id: requestId, since, until, after, limit });
     const { json } = await api.call({ method: "GET", path: "sys/audit-search", query: parameters });
-    const page = (json?.data ?? {}) as Partial<SearchPage & { next: string; until: string }>;
+    const page = (json?.data ?? {}) as Partial<SearchPage & { next: string; until: string; client_kind: string }>;
     if (!Array.isArray(page.requests) || !Array.isArray(page.gaps))
       throw new RemoteError("The response is not the result of a search. Is this the address of a node?", 200);
     [since, until] = ["", page.until ?? until];
-    return { requests: page.requests, gaps: page.gaps, more: page.next !== "" };
+    const requests = page.requests.map((found: FoundRequest) => ({
+      ...found,
+      ...(found.token === undefined && UNNAMED),
+    }));
+    return { requests, gaps: page.gaps, more: page.next !== "", isUnknown: page.client_kind === "unknown" };
   };
 }
 
@@ -136,10 +163,13 @@ function fileSource(paths: readonly string[], given: SearchQuery): Source {
   const nowMs = nodeClock.wallMs();
   return async (after, wanted) => {
     try {
-      return await searchFiles(
+      const page = await searchFiles(
         paths,
         parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs),
       );
+      if (given.client === "" || page.requests.length > 0) return { ...page, isUnknown: false };
+      const { requests } = await searchFiles(paths, { ...EVERY_REQUEST, client: given.client });
+      return { ...page, isUnknown: requests.length === 0 };
     } catch (cause) {
       throw new LocalError(`Cannot search the files: ${asError(cause).message}.`, { cause });
     }

@@ -4,6 +4,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
+import { withoutControls } from "../../output/stream-output.ts";
 
 export const tokenRevoke: Command = defineCommand({
   usage: "[options] [TOKEN | ACCESSOR | PATH | ENTITY_ID | -]",
@@ -17,7 +18,7 @@ export const tokenRevoke: Command = defineCommand({
   flags: {
     ...CONNECTION_FLAGS,
     self: { kind: "switch", help: "Revoke the token in use." },
-    accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
+    accessor: { kind: "switch", help: "The argument is an accessor, or a token's id from audit search." },
     mode: {
       kind: "string",
       help: "orphan: the children stay valid. path: revoke all tokens that were created at the given path, batch tokens too. batch: revoke the batch tokens of the given entity.",
@@ -44,8 +45,10 @@ export const tokenRevoke: Command = defineCommand({
     else if (flags.mode === "path") await call(`sys/leases/revoke-prefix/${trimEnd(named ?? "", "/")}`, {});
     else if (flags.mode === "batch") await call("auth/token/revoke-batch", { entity_id: named });
     else if (flags.mode === "orphan") await call("auth/token/revoke-orphan", { token: named });
-    else if (flags.accessor) await call("auth/token/revoke-accessor", { accessor: named });
-    else await call("auth/token/revoke", { token: named });
+    else if (flags.accessor) {
+      const { json } = await call("auth/token/revoke-accessor", { accessor: named });
+      for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);
+    } else await call("auth/token/revoke", { token: named });
     context.terminal.out("Success! Revoked token (if it existed)\n");
     return EXIT.ok;
   },

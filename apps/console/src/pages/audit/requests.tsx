@@ -14,11 +14,31 @@ export interface AuditedRequest {
   readonly error: string;
   readonly request_id: string;
   readonly node: string;
+  readonly token?: string;
+  readonly parent?: string;
+  readonly role?: string;
+  readonly person?: string;
   readonly via?: string;
   readonly version?: number;
 }
 
 const TONES: Readonly<Record<string, Tone>> = { ok: "good", wrapped: "info", denied: "bad", error: "warn" };
+
+function Client({ client, token, parent, role, person }: AuditedRequest): ReactNode {
+  if (!client && !token) return <span className="muted">no token</span>;
+  const details = [
+    person !== client && person !== role && person,
+    role,
+    token && `token ${token}`,
+    parent && `created by ${parent}`,
+  ];
+  return (
+    <>
+      <div>{client}</div>
+      <div className="muted small">{details.filter(Boolean).join(" · ")}</div>
+    </>
+  );
+}
 
 export function Requests({ requests }: { readonly requests: readonly AuditedRequest[] }): ReactNode {
   return (
@@ -29,7 +49,7 @@ export function Requests({ requests }: { readonly requests: readonly AuditedRequ
       keyOf={({ node, time, request_id: id }, index) => `${node} ${time} ${id || index}`}
       columns={{
         Time: ({ time }) => <Moment time={time} />,
-        Client: ({ client }) => client || <span className="muted">no token</span>,
+        Client: (request) => <Client {...request} />,
         Operation: ({ operation }) => operation,
         Path: ({ path, via, version }) => (
           <>

@@ -18,6 +18,7 @@ interface ResultPage {
   readonly requests: readonly AuditedRequest[];
   readonly next: string;
   readonly until: string;
+  readonly client_kind?: string;
   readonly gaps: readonly { readonly node: string; readonly message: string }[];
 }
 
@@ -40,7 +41,9 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
     getNextPageParam: ({ next, until }) => (next === "" ? undefined : { after: next, until }),
   });
   const pages = search.data?.pages ?? [];
-  const gaps = new Set(pages.flatMap((page) => page.gaps.map(({ node, message }) => `${node}: ${message}`)));
+  const gaps = new Set(
+    pages.flatMap((page) => page.gaps.map(({ node, message }) => (node ? `${node}: ${message}` : message))),
+  );
   const requests = pages.flatMap((page) => page.requests);
   return (
     <>
@@ -55,7 +58,11 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
       <Card flush>
         <Loaded query={search}>
           {() =>
-            requests.length === 0 ? (
+            pages[0]?.client_kind === "unknown" ? (
+              <Empty icon={SearchX} title="Unknown client">
+                No entity, login, role, token or searched record has the name {filter.client}.
+              </Empty>
+            ) : requests.length === 0 ? (
               <Empty icon={SearchX} title="No request matches">
                 {filter.since && `The search covers the time since ${filter.since}.`}
               </Empty>

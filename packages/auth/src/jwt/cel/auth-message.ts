@@ -79,6 +79,7 @@ export function authGrant(auth: AuthMessage, roleName: string): TokenGrant {
     groupAliases: auth.groupAliases.map(({ name }) => name),
     metadata: new Map(Object.entries(auth.metadata)),
     role: roleName,
+    rolePath: `cel/role/${roleName}`,
     internal: { role: roleName, celToken: token },
   });
   return { ...grant, renewable: auth.leaseOptions?.renewable ?? false };

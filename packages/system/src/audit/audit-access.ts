@@ -1,0 +1,12 @@
+/** The right to search the audit trail: read and sudo on `sys/audit-tail`. */
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { requireRequest } from "@strongroom/core/streams";
+
+/** Throws unless the request's token may search the audit trail. Returns a function that checks this again. */
+export function requireAuditAccess({ streams }: CoreServices, context: Omit<SystemContext, "transaction">): () => void {
+  const withAccess = streams.admit(context);
+  const authorize = (): void =>
+    withAccess((acl) => requireRequest(acl, { ...context.request, path: "sys/audit-tail" }, { sudo: true }));
+  authorize();
+  return authorize;
+}

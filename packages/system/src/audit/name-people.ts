@@ -1,0 +1,33 @@
+/** Names the person of each found request as the identity store knows it now. */
+import type { FoundRequest } from "@strongroom/audit";
+import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
+import { authMountsOf, personOf } from "../clients/login-names.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+
+/** A request keeps its recorded name if the entity is deleted, or belongs to a namespace above `within`. */
+export async function withPeople(
+  review: Review,
+  within: Namespace,
+  requests: readonly FoundRequest[],
+): Promise<FoundRequest[]> {
+  const people = new Map<string, string | undefined>();
+  for (const found of requests) {
+    if (found.person_id === "" || people.has(found.person_id)) continue;
+    await review.pacer.step(STEPS_OF_A_ROW);
+    people.set(found.person_id, nameOf(review, within, found));
+  }
+  return requests.map((found) => ({ ...found, person: people.get(found.person_id) ?? found.person }));
+}
+
+/** The entity belongs to the request's namespace or to one above it. */
+function nameOf(review: Review, within: Namespace, { path, person_id: id }: FoundRequest): string | undefined {
+  const { services, tx } = review;
+  const { entities } = services.identities;
+  let home: Namespace | undefined = services.namespaces.tree(tx, "read").resolve(within, path).namespace;
+  for (; home !== undefined && isWithin(home, within); home = home.parent) {
+    if (isBehindSeal(home)) continue;
+    const entity = inNamespace(tx, home, () => entities.listed(tx, entities.mergedInto(tx, id) ?? id));
+    if (entity !== undefined) return home.path.slice(within.path.length) + personOf(authMountsOf(review, home), entity);
+  }
+  return undefined;
+}

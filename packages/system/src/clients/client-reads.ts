@@ -1,0 +1,42 @@
+/** Lists everything that a client has read, from the audit records of all members. */
+import { EVERY_REQUEST, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import type { Namespace } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { forClient, searchMembers, tenantOf } from "../audit/search-members.ts";
+import type { Client } from "./client.ts";
+
+export interface ClientRead {
+  /** The path as in the API, relative to the namespace of the search. */
+  readonly path: string;
+  /** The version of a KV secret; 0 if it is not known. */
+  readonly version: number;
+  /** The time of the last read. */
+  readonly time: string;
+}
+
+const READS_MAX = 50_000;
+
+/**
+ * Returns one read for each path and version, also if its response was wrapped or not recorded. The list is complete only
+ * if there are no gaps. The caller has checked that its own client may search the audit trail.
+ */
+export async function readsOf(
+  services: CoreServices,
+  namespace: Namespace,
+  client: Client,
+  { since = "" }: { readonly since?: string } = {},
+): Promise<{ readonly reads: readonly ClientRead[]; readonly gaps: readonly SearchGap[] }> {
+  const asked: SearchQuery = { ...EVERY_REQUEST, since, tenant: tenantOf(services, namespace) };
+  const { query, gaps } = await forClient(services, asked, client);
+  const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
+  const found = pages
+    .flatMap(({ requests }) => requests)
+    .filter(({ error, result }) => error === "" && result !== "not found");
+  const reads = new Map<string, ClientRead>();
+  for (const { path, version, time } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
+    reads.set(`${version} ${path}`, { path, version, time });
+  const cut: SearchGap[] = pages.some(({ more }) => more)
+    ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
+    : [];
+  return { reads: [...reads.values()], gaps: [...pages.flatMap((page) => page.gaps), ...gaps, ...cut] };
+}

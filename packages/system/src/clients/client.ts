@@ -1,0 +1,46 @@
+/** A client of the cluster under all of its names: an entity, a token or a role. */
+import { type ClientNames, isNamed, roleNameOf, tokenIdOf } from "@strongroom/audit";
+import { type Namespace, ownerId } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import type { Entity } from "@strongroom/core/identity";
+import type { TokenEntry } from "@strongroom/core/token";
+
+export type Client = {
+  /** A name that resolves to this client again, relative to `namespace`. */
+  readonly name: string;
+  readonly namespace: Namespace;
+  readonly names: ClientNames;
+} & (
+  | { readonly kind: "entity"; readonly entity: Entity }
+  | { readonly kind: "token"; readonly hash: Uint8Array; readonly entry: TokenEntry }
+  /** `entity` is set if all logins of the role share one. */
+  | { readonly kind: "role"; readonly path: string; readonly entity: Entity | undefined }
+  /** Nothing that is stored has the name. Records and the lineages of tokens may still have it. */
+  | { readonly kind: "unknown" }
+);
+
+/** Returns the name of a token in the audit trail. */
+export function auditIdOf({ dependencies }: CoreServices, accessor: string): string {
+  return tokenIdOf(dependencies.audit.hash(accessor)) ?? "";
+}
+
+/** True for the client's own tokens, and for all that these have created. */
+export function isTokenOf(services: CoreServices, client: Client, entry: TokenEntry): boolean {
+  const { lineage, displayName } = entry;
+  if (
+    client.kind === "role" &&
+    ownerId(entry) === client.namespace.id &&
+    client.path === `auth/token/roles/${entry.role}`
+  )
+    return true;
+  const accessors = [entry.accessor, ...(lineage?.creator?.accessors ?? [])];
+  return isNamed(client.names, {
+    tokens:
+      client.kind === "unknown" ? [...accessors, ...accessors.map((each) => auditIdOf(services, each))] : accessors,
+    entityIds: [entry.entityId, lineage?.creator?.entityId ?? ""],
+    roles: [lineage?.role ?? "", ...(lineage?.creator?.roles ?? [])],
+    displayNames: [displayName, lineage?.creator?.displayName ?? ""],
+    roleName: lineage === undefined ? roleNameOf(displayName, entry.meta) : "",
+    namespaceId: ownerId(entry),
+  });
+}

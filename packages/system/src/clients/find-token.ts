@@ -1,0 +1,54 @@
+/** Finds a live token by its accessor, or by a name that the audit trail has for it. */
+
+import { NO_NAMES, tokenIdOf } from "@strongroom/audit";
+import { accessorRowKey } from "@strongroom/barrier";
+import { isWithin, type Namespace } from "@strongroom/core/common";
+import { ACCESSOR_RANGE } from "@strongroom/core/token";
+import { utf8 } from "@strongroom/runtime";
+import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { auditIdOf, type Client } from "./client.ts";
+
+const PAGE = 256;
+
+export type TokenClient = Extract<Client, { kind: "token" }>;
+
+/** Returns the tokens of `within` and of the namespaces below it. Only two tokens with the same id make it more than one. */
+export async function tokensNamed(review: Review, within: Namespace, name: string): Promise<TokenClient[]> {
+  const { services, tx, nowMs } = review;
+  const { store } = services.tokens;
+  const id = tokenIdOf(name);
+  const hashes = id === undefined ? hashOfAccessor(review, name) : await hashesOfId(review, id, name);
+  return hashes.flatMap((hash) => {
+    const entry = store.live(tx, hash, "read", nowMs);
+    const namespace = entry && services.namespaces.tree(tx, "read").ownerOf(entry);
+    if (entry === undefined || namespace === undefined || !isWithin(namespace, within)) return [];
+    const names = { ...NO_NAMES, tokens: [auditIdOf(services, entry.accessor), entry.accessor] };
+    return [{ kind: "token", name: entry.accessor, namespace, names, hash, entry }];
+  });
+}
+
+function hashOfAccessor({ services: { tokens }, tx }: Review, accessor: string): Uint8Array[] {
+  const key = accessorRowKey(tokens.store.hash(utf8(accessor)));
+  const row = tx.peek(key);
+  return row === undefined ? [] : [tokens.store.openAccessor(key, row).hash];
+}
+
+/** An HMAC cannot be reversed, so this computes that of each accessor. `name` is the id, or the whole HMAC. */
+async function hashesOfId({ services, tx, pacer }: Review, id: string, name: string): Promise<Uint8Array[]> {
+  const { store } = services.tokens;
+  const found = [];
+  const rows = tx.iterate(ACCESSOR_RANGE);
+  try {
+    for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
+      for (const { key, row } of page) {
+        await pacer.step(STEPS_OF_A_ROW);
+        const { hash, accessor } = store.openAccessor(key, row);
+        const hmac = services.dependencies.audit.hash(accessor || (store.lookup(tx, hash, "read")?.accessor ?? ""));
+        if (tokenIdOf(hmac) === id && hmac.includes(name)) found.push(hash);
+      }
+    }
+  } finally {
+    await rows.close();
+  }
+  return found;
+}

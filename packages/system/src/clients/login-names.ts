@@ -1,0 +1,38 @@
+/** The names under which entities log in, such as `userpass-mia`. They are the display names of their tokens. */
+import type { Namespace } from "@strongroom/core/common";
+import type { Entity } from "@strongroom/core/identity";
+import type { Mount } from "@strongroom/core/mounts";
+import type { Review } from "../policies/holders.ts";
+
+const GENERATED_NAME = /^entity_[0-9a-f]{8}$/;
+
+/** The auth methods of a namespace, by their accessors. */
+export type AuthMounts = ReadonlyMap<string, Mount>;
+
+export function authMountsOf({ services, tx }: Review, home: Namespace): AuthMounts {
+  const table = services.mounts.all(tx, "read").of(home.id);
+  const mounts = [...table.uuids].flatMap((uuid) => table.byUuid.get(uuid) ?? []);
+  return new Map(
+    mounts.filter(({ entry }) => entry.path.startsWith("auth/")).map((mount) => [mount.entry.accessor, mount]),
+  );
+}
+
+/** Returns the start of the display names of a mount's logins, without the hyphen after it. */
+export function displayPrefixOf({ entry }: Mount): string {
+  return entry.path.slice("auth/".length, -1).replaceAll("/", "-");
+}
+
+/** An AppRole is named by its path, because the name of its alias is the role ID, which is a credential. */
+export function loginNamesOf(mounts: AuthMounts, { aliases }: Entity): string[] {
+  return aliases.flatMap(({ mountAccessor, name, metadata }) => {
+    const mount = mounts.get(mountAccessor);
+    if (mount === undefined) return [];
+    if (mount.entry.type !== "approle") return [`${displayPrefixOf(mount)}-${name}`];
+    return metadata["role_name"] === undefined ? [] : [`${mount.entry.path}role/${metadata["role_name"]}`];
+  });
+}
+
+/** Returns the name that an operator gave the entity, or else the name of its first login. */
+export function personOf(mounts: AuthMounts, entity: Entity): string {
+  return GENERATED_NAME.test(entity.name) ? (loginNamesOf(mounts, entity)[0] ?? entity.name) : entity.name;
+}

@@ -1,0 +1,137 @@
+/**
+ * Resolves any name that a tool prints for a client: an accessor, its HMAC or the token's id in the audit trail, the id or
+ * name of an entity, a login name, a display name, and the path or name of a role.
+ */
+import { literalNames, NO_NAMES } from "@strongroom/audit";
+import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import type { Entity } from "@strongroom/core/identity";
+import type { Mount } from "@strongroom/core/mounts";
+import { invalid, type LogicalError, type LoginRole } from "@strongroom/logical";
+import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { auditIdOf, type Client } from "./client.ts";
+import { tokensNamed } from "./find-token.ts";
+import { authMountsOf, displayPrefixOf, loginNamesOf } from "./login-names.ts";
+
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+const TOKEN_ROLES = "auth/token/roles/";
+const USERS = "users/";
+/** The tokens of these auth methods record no role but the user, who is found by the alias. */
+const METHODS_OF_USERS: ReadonlySet<string> = new Set(["userpass", "ldap", "radius", "kerberos"]);
+const CANDIDATES_NAMED = 10;
+
+/**
+ * Finds the client in `within` or below it. An id needs no namespace; any other name begins with the path of its own.
+ * Throws `LogicalError` for an empty name, and for one of several clients.
+ */
+export async function resolveClient(review: Review, within: Namespace, given: string): Promise<Client> {
+  if (given === "") throw invalid("the name of a client must be supplied");
+  // Errors and warnings quote the name, and the audit trail has them in clear.
+  if (/^hv[sb]\./.test(given))
+    throw invalid("a token is a secret: name it by its accessor, or by its id in the audit trail");
+  const { namespace, path: name } = review.services.namespaces.tree(review.tx, "read").resolve(within, given);
+  // An id wins over a name, so that nobody can make it ambiguous by choosing it as a name.
+  const byId = [...(await tokensNamed(review, namespace, name)), ...(await entityWithId(review, namespace, name))];
+  const found = byId.length > 0 || isBehindSeal(namespace) ? byId : await named(review, namespace, name);
+  if (found.length > 1) throw ambiguous(review, within, given, found);
+  if (found[0] !== undefined) return found[0];
+  const literal = literalNames(name, namespace.path);
+  const tokens = [...literal.tokens, auditIdOf(review.services, name)];
+  const namespaceId = namespace.id === within.id ? undefined : namespace.id;
+  return { kind: "unknown", name, namespace, names: { ...literal, tokens, namespaceId } };
+}
+
+export function unknownClient(name: string): LogicalError {
+  return invalid(`no entity, login, role or live token has the name ${JSON.stringify(name)}`);
+}
+
+async function entityWithId(review: Review, within: Namespace, id: string): Promise<Client[]> {
+  if (!UUID.test(id)) return [];
+  const { services, tx, pacer } = review;
+  const { entities } = services.identities;
+  for (const home of [within, ...services.namespaces.tree(tx, "read").descendants(within)]) {
+    await pacer.step(STEPS_OF_A_ROW);
+    if (isBehindSeal(home)) continue;
+    const entity = inNamespace(tx, home, () => entities.get(tx, entities.mergedInto(tx, id) ?? id));
+    if (entity !== undefined) return [entityClient(home, entity)];
+  }
+  return [];
+}
+
+async function named(review: Review, home: Namespace, name: string): Promise<Client[]> {
+  const { services, tx, pacer } = review;
+  const mounts = authMountsOf(review, home);
+  const byName = inNamespace(tx, home, () => services.identities.entities.byName(tx, name));
+  const found = [...(byName ? [entityClient(home, byName)] : []), ...tokenRole(review, home, name)];
+  for (const mount of mounts.values()) {
+    await pacer.step(STEPS_OF_A_ROW);
+    found.push(...logins(review, home, mount, name), ...(await roles(review, home, mount, name)));
+  }
+  // An entity that has the name of its own role, or of its own login, is still one client.
+  const keyOf = (client: Client): string => ("entity" in client && client.entity ? client.entity.id : client.name);
+  return [...new Map(found.map((client) => [keyOf(client), client])).values()];
+}
+
+/** `name` is an alias of the mount by itself, in a display name, or in the path of a user. */
+function logins(review: Review, home: Namespace, mount: Mount, name: string): Client[] {
+  const prefix = `${displayPrefixOf(mount)}-`;
+  return ["", prefix, mount.entry.path + USERS].flatMap((start) => {
+    const entity = name.startsWith(start) ? ownerOfAlias(review, home, mount, name.slice(start.length)) : undefined;
+    // The display name also finds the requests from before the entity was deleted and created again.
+    return entity === undefined ? [] : [entityClient(home, entity, [prefix + name.slice(start.length)])];
+  });
+}
+
+async function roles(review: Review, home: Namespace, mount: Mount, name: string): Promise<Client[]> {
+  const { services, tx } = review;
+  const { path, type } = mount.entry;
+  const hasUsers = METHODS_OF_USERS.has(type);
+  if (!name.startsWith(path) && (hasUsers || name.includes("/"))) return [];
+  if (hasUsers && logins(review, home, mount, name).length > 0) return [];
+  const all = await mount.backend.loginRoles?.(inNamespace(tx, home, () => services.mounts.storage(tx, mount)));
+  const matching = (all ?? []).filter((role) => path + role.path === name || role.path.endsWith(`/${name}`));
+  return matching.map((role) => roleClient(review, home, mount, role));
+}
+
+function roleClient(review: Review, namespace: Namespace, mount: Mount, role: LoginRole): Client {
+  const path = mount.entry.path + role.path;
+  const entity = role.alias && ownerOfAlias(review, namespace, mount, role.alias.name);
+  const client = { kind: "role", name: path, path, namespace, entity } as const;
+  const [prefix, name] = [displayPrefixOf(mount), role.path.slice(role.path.lastIndexOf("/") + 1)];
+  const own = { ...NO_NAMES, roles: [namespace.path + path], namespaceId: namespace.id };
+  if (role.path.startsWith(USERS)) return { ...client, names: { ...own, displayNames: [`${prefix}-${name}`] } };
+  // A token does not record which groups of a directory gave it its policies.
+  if (METHODS_OF_USERS.has(mount.entry.type)) return { ...client, names: NO_NAMES };
+  const entityIds = entity?.aliases.length === 1 ? [entity.id] : [];
+  return { ...client, names: { ...own, entityIds, roleNames: [{ name, mount: prefix }] } };
+}
+
+function tokenRole({ services, tx }: Review, namespace: Namespace, given: string): Client[] {
+  const name = given.startsWith(TOKEN_ROLES) ? given.slice(TOKEN_ROLES.length) : given;
+  if (!/^[\w.-]{1,256}$/.test(name) || inNamespace(tx, namespace, () => services.roles.get(tx, name)) === undefined)
+    return [];
+  const path = TOKEN_ROLES + name;
+  const names = { ...NO_NAMES, roles: [namespace.path + path] };
+  return [{ kind: "role", name: path, path, namespace, entity: undefined, names }];
+}
+
+function ownerOfAlias({ services, tx }: Review, home: Namespace, mount: Mount, name: string): Entity | undefined {
+  return inNamespace(tx, home, () => {
+    const aliasCase = mount.backend.aliasCase?.(services.mounts.storage(tx, mount));
+    return services.identities.entities.byAliasName(tx, { mountAccessor: mount.entry.accessor, name, aliasCase });
+  });
+}
+
+function entityClient(namespace: Namespace, entity: Entity, displayNames: readonly string[] = []): Client {
+  const names = { ...NO_NAMES, entityIds: [entity.id, ...entity.mergedIds], displayNames, namespaceId: namespace.id };
+  return { kind: "entity", name: entity.id, namespace, names, entity };
+}
+
+function ambiguous(review: Review, within: Namespace, given: string, found: readonly Client[]): LogicalError {
+  const described = found.slice(0, CANDIDATES_NAMED).map((client) => {
+    const name = `${client.kind} ${client.namespace.path.slice(within.path.length)}${client.name}`;
+    if (client.kind !== "entity") return name;
+    const mounts = authMountsOf(review, client.namespace);
+    return `${name} (${[client.entity.name, ...loginNamesOf(mounts, client.entity)].join(", ")})`;
+  });
+  return invalid(`the name ${JSON.stringify(given)} is ambiguous; give one of these: ${described.join("; ")}`);
+}
