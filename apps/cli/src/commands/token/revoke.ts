@@ -39,16 +39,14 @@ export const tokenRevoke: Command = defineCommand({
     const api = new ServerApi(connectionFrom(context, flags));
     const call = async (path: string, body: object): Promise<void> => {
       const { json } = await api.call({ method: "PUT", path, body: JSON.stringify(body) });
-      for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+      for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);
     };
     if (flags.self) await call("auth/token/revoke-self", {});
     else if (flags.mode === "path") await call(`sys/leases/revoke-prefix/${trimEnd(named ?? "", "/")}`, {});
     else if (flags.mode === "batch") await call("auth/token/revoke-batch", { entity_id: named });
     else if (flags.mode === "orphan") await call("auth/token/revoke-orphan", { token: named });
-    else if (flags.accessor) {
-      const { json } = await call("auth/token/revoke-accessor", { accessor: named });
-      for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);
-    } else await call("auth/token/revoke", { token: named });
+    else if (flags.accessor) await call("auth/token/revoke-accessor", { accessor: named });
+    else await call("auth/token/revoke", { token: named });
     context.terminal.out("Success! Revoked token (if it existed)\n");
     return EXIT.ok;
   },
