@@ -1,4 +1,6 @@
 /** For tests of other packages and across packages: whole nodes in memory, and one replica that is stepped manually. */
+
+export { endlessSpace } from "../disk/disk-space.ts";
 export { unpackKeys } from "../port/packed.ts";
 export { entryOf, ManualReplica, PEER, peerCommand, SELF } from "./manual-replica.ts";
 export type { TestNodeOptions } from "./nodes.ts";

@@ -59,13 +59,17 @@ export class VirtualTime implements Clock, Timers {
   /** Advances by `durationMs` and runs the callbacks that become due. */
   advance(durationMs: number): void {
     const endMs = this.#nowMs + durationMs;
-    for (;;) {
-      const next = this.#next(endMs);
-      if (next === undefined) break;
-      this.#nowMs = Math.max(this.#nowMs, next.atMs);
-      next.callback();
-    }
+    while (this.step(endMs));
     this.#nowMs = endMs;
+  }
+
+  /** Advances to the next callback and runs it. Returns false, and stays, if none is due by the monotonic time `endMs`. */
+  step(endMs: number): boolean {
+    const next = this.#next(endMs);
+    if (next === undefined) return false;
+    this.#nowMs = Math.max(this.#nowMs, next.atMs);
+    next.callback();
+    return true;
   }
 
   /** Advances by a millisecond in each turn of the event loop, until `work` has settled. */
