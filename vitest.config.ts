@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { WITHOUT_METADATA_SERVERS } from "./test/services/metadata-servers.ts";
 import { filesOf } from "./test/suites.ts";
@@ -11,7 +12,7 @@ export default defineConfig({
     isolate: false,
     ...filesOf(process.env["TEST_SUITE"]),
     setupFiles: ["./test/before-each-file.ts"],
-    env: WITHOUT_METADATA_SERVERS,
+    env: { ...WITHOUT_METADATA_SERVERS, NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node") },
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,

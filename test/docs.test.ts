@@ -11,7 +11,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { SERVICE_PASSWORD } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, SERVICE_PASSWORD } from "@strongroom/network/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { DevServer } from "./e2e/dev-process.ts";
@@ -97,7 +97,14 @@ function run(
     cwd: scratch,
     encoding: "utf8",
     // The ceiling keeps git from finding a repository around the folder, since a page rewrites history.
-    env: { PATH: path, HOME: scratch, GIT_CEILING_DIRECTORIES: folder, VAULT_ADDR: address, VAULT_TOKEN: "root" },
+    env: {
+      ...CHILD_ENVIRONMENT,
+      PATH: path,
+      HOME: scratch,
+      GIT_CEILING_DIRECTORIES: folder,
+      VAULT_ADDR: address,
+      VAULT_TOKEN: "root",
+    },
   });
   return {
     output: (stdout + stderr).replaceAll(new URL(address).host, DOCUMENTED_ADDRESS).trimEnd(),

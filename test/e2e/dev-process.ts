@@ -1,7 +1,7 @@
 /** A development server of Strongroom or OpenBao on loopback, with the root token `root`. */
 
 import assert from "node:assert/strict";
-import { freePort, startProgram } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, freePort, startProgram } from "@strongroom/network/testing";
 import { STRONGROOM } from "../guarantees/server-process.ts";
 import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
 
@@ -24,7 +24,7 @@ export class DevServer {
   ): Promise<DevServer> {
     const listen = `127.0.0.1:${await freePort()}`;
     const options = ["server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=${listen}`];
-    const env = { PATH: process.env["PATH"], HOME: home, ...environment, ...WITHOUT_METADATA_SERVERS };
+    const env = { ...CHILD_ENVIRONMENT, HOME: home, ...environment, ...WITHOUT_METADATA_SERVERS };
     // Only the banner counts: a response on the port could come from another server that took it first.
     const close = await startProgram(
       [...program, ...options, ...flags],

@@ -4,7 +4,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findBao } from "@strongroom/bench/bao-binary";
-import { freePort, startProgram } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, freePort, startProgram } from "@strongroom/network/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import type { RunningKeyService } from "./running-service.ts";
 
@@ -31,7 +31,7 @@ async function startTransit(name: string, command: string, args: readonly string
     return text === "" ? {} : (JSON.parse(text) as Readonly<Record<string, unknown>>);
   };
   const options = ["server", "-dev", `-dev-root-token-id=${ROOT_TOKEN}`, `-dev-listen-address=${listen}`];
-  const env = { PATH: process.env["PATH"], HOME: mkdtempSync(join(tmpdir(), "strongroom-transit-")) };
+  const env = { ...CHILD_ENVIRONMENT, HOME: mkdtempSync(join(tmpdir(), "strongroom-transit-")) };
   const probe = async (): Promise<void> => {
     if (!(await fetch(`${address}/v1/sys/health`)).ok) throw new Error("not ready");
   };

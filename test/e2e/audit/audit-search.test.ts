@@ -1,4 +1,5 @@
 /** `audit search` and `audit tail -cluster` on three real nodes, through the command line. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,6 +12,7 @@ import type { FoundRequest } from "@strongroom/audit";
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { StrongroomClient } from "@strongroom/client";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
@@ -53,7 +55,7 @@ async function rawGet(path: string): Promise<string> {
 }
 
 function start(node: number, line: string, token?: string) {
-  const env = { PATH: process.env["PATH"], ...environmentOf(node, token) };
+  const env = { ...CHILD_ENVIRONMENT, ...environmentOf(node, token) };
   const child = spawn(process.execPath, [STRONGROOM, ...line.split(" ")], { env });
   const running = { out: "", err: "" };
   for (const name of ["out", "err"] as const) {

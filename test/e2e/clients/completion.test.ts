@@ -1,9 +1,11 @@
 /** Completion in real shells, with names from a real server. */
+
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -34,6 +36,7 @@ afterAll(async () => {
 
 function shell(program: string, args: readonly string[], environment: Readonly<Record<string, string>> = {}): string {
   const env = {
+    ...CHILD_ENVIRONMENT,
     HOME: home,
     PATH: `${home}:${process.env["PATH"]}`,
     VAULT_ADDR: server.address,

@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { LocalCluster } from "@strongroom/cli";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { watchWrites } from "../../chaos/watched-writes.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
@@ -18,7 +19,7 @@ threeNodes((started) => {
 /** Runs a command against a node until the test ends. */
 function start(node: number, ...args: string[]) {
   const env = {
-    PATH: process.env["PATH"],
+    ...CHILD_ENVIRONMENT,
     VAULT_ADDR: cluster.nodes[node]?.apiAddress,
     VAULT_TOKEN: cluster.rootToken,
     VAULT_CACERT: cluster.caCertificateFile,

@@ -1,7 +1,9 @@
 /** A process of `strongroom agent` or `strongroom proxy` with a folder of its own. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { until } from "@strongroom/runtime/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { WITHOUT_METADATA_SERVERS } from "../../services/metadata-servers.ts";
@@ -23,7 +25,7 @@ export class AgentProcess {
   /** Relative paths of the configuration lie in `folder`. */
   constructor(folder: string, config: string, { command = "agent", flags, environment }: AgentOptions = {}) {
     writeFileSync(join(folder, `${command}.hcl`), config);
-    const env = { PATH: process.env["PATH"], HOME: folder, ...WITHOUT_METADATA_SERVERS, ...environment };
+    const env = { ...CHILD_ENVIRONMENT, HOME: folder, ...WITHOUT_METADATA_SERVERS, ...environment };
     const args = [STRONGROOM, command, ...(flags ?? [`-config=${command}.hcl`])];
     const child = spawn(process.execPath, args, { cwd: folder, env, stdio: ["ignore", "pipe", "pipe"] });
     for (const stream of [child.stdout, child.stderr]) {

@@ -1,4 +1,5 @@
 /** The agent's templates against a real server: beside `bao agent`, and with certificates across restarts. */
+
 import { execFile } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -6,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { findBao } from "@strongroom/bench/bao-binary";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -76,7 +78,7 @@ async function runAgent(
   const inputs = { "agent.hcl": config, "role-id": "app", "secret-id": secret_id, "header.txt": " # generated\n" };
   for (const [name, text] of Object.entries(inputs)) writeFileSync(join(cwd, name), text);
   for (const [name, text] of Object.entries(templates)) writeFileSync(join(cwd, `${name}.tpl`), text);
-  const env = { PATH: process.env["PATH"], HOME: cwd, TEAM: "beta" };
+  const env = { ...CHILD_ENVIRONMENT, HOME: cwd, TEAM: "beta" };
   await promisify(execFile)(program, [...args, "agent", "-config=agent.hcl"], { cwd, env, timeout: 90_000 });
   const names = readdirSync(join(cwd, "out"));
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(cwd, "out", name), "latin1")]));

@@ -1,4 +1,5 @@
 /** Delivery and `strongroom run` against three nodes and PostgreSQL. */
+
 import { spawn } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -15,6 +16,7 @@ import {
   type JsonObject,
   type Reader,
 } from "@strongroom/delivery";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { mountDatabase } from "../../chaos/database-users.ts";
@@ -97,7 +99,7 @@ function runWithUser(args: readonly string[], environment: object = {}) {
   const command = ["sh", "-c", 'echo "$U $P"; read -r _'];
   const all = ["--conditions=source", STRONGROOM, "run", ...fallbacks, ...args, ...sources, "--", ...command];
   const env = {
-    PATH: process.env["PATH"],
+    ...CHILD_ENVIRONMENT,
     HOME: "/nonexistent",
     VAULT_ADDR: first,
     VAULT_CACERT: cluster.caCertificateFile,

@@ -1,4 +1,5 @@
 /** `strongroom run -on-change` against a server. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -6,6 +7,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -28,7 +30,7 @@ afterAll(async () => {
 const put = (name: string, data: object) => server.ask("POST", `secret/data/${name}`, { data });
 
 function start(args: readonly string[], script: string, address = server.address) {
-  const env = { PATH: process.env["PATH"], HOME: home, VAULT_ADDR: address, VAULT_TOKEN: "app-token" };
+  const env = { ...CHILD_ENVIRONMENT, HOME: home, VAULT_ADDR: address, VAULT_TOKEN: "app-token" };
   const child = spawn(process.execPath, ["--conditions=source", STRONGROOM, "run", ...args, "--", "sh", "-c", script], {
     env,
   });

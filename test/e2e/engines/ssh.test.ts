@@ -5,7 +5,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePort } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, freePort } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -81,7 +81,7 @@ afterAll(async () => {
 });
 
 function strongroom(...args: readonly string[]) {
-  const env = { PATH: process.env["PATH"], HOME: home, VAULT_ADDR: server.address, VAULT_TOKEN: "root" };
+  const env = { ...CHILD_ENVIRONMENT, HOME: home, VAULT_ADDR: server.address, VAULT_TOKEN: "root" };
   const { status, stdout, stderr } = spawnSync(process.execPath, ["--conditions=source", STRONGROOM, ...args], {
     env,
     encoding: "utf8",

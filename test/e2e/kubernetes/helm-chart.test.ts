@@ -1,10 +1,12 @@
 /** Renders the Helm chart and checks each object against the schema of its kind, and the configuration with the server. */
+
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import * as admission from "kubernetes-models/admissionregistration.k8s.io/v1";
 import * as apps from "kubernetes-models/apps/v1";
 import * as networking from "kubernetes-models/networking.k8s.io/v1";
@@ -243,7 +245,7 @@ describe("the Helm chart", () => {
     for (const [name, text] of Object.entries(config)) writeFileSync(join(folder, name), text);
     const files = ["strongroom.hcl", "vault-strongroom-0.hcl"].map((name) => `-config=${join(folder, name)}`);
     const env = {
-      PATH: process.env["PATH"],
+      ...CHILD_ENVIRONMENT,
       HOME: folder,
       VAULT_RAFT_NODE_ID: "vault-strongroom-0",
       VAULT_API_ADDR: "https://vault-strongroom-0.vault-strongroom-internal.secrets.svc:8200",

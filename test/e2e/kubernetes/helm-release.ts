@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { ControlPlane } from "@strongroom/kubernetes/testing";
-import { freePort } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, freePort } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { eventually } from "@strongroom/runtime/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
@@ -168,6 +168,6 @@ export class Release {
   }
 
   #environment(): NodeJS.ProcessEnv {
-    return { PATH: process.env["PATH"], HOME: this.#folder, KUBECONFIG: this.plane.kubeconfig };
+    return { ...CHILD_ENVIRONMENT, HOME: this.#folder, KUBECONFIG: this.plane.kubeconfig };
   }
 }

@@ -2,6 +2,7 @@
  * Does a kubelet's work for tests: runs a container of a pod as a process, with its arguments, variables and volumes.
  * Mount paths move to a folder, and names and ports move to loopback, wherever they occur in that text.
  */
+
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -9,6 +10,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ControlPlane } from "@strongroom/kubernetes/testing";
 import { HttpClient } from "@strongroom/network/http";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { WITHOUT_METADATA_SERVERS } from "../../services/metadata-servers.ts";
 
@@ -110,6 +112,7 @@ export class PodProcess {
       key === CONFIG_VARIABLE ? this.#move(Buffer.from(value, "base64").toString()) : expand(value),
     ]);
     this.#environment = {
+      ...CHILD_ENVIRONMENT,
       ...WITHOUT_METADATA_SERVERS,
       HOME: join(folder, "tmp"),
       KUBECONFIG: await plane.kubeconfigOf({ namespace, name: this.pod.spec.serviceAccountName }),

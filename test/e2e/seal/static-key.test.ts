@@ -1,9 +1,11 @@
 /** A cluster whose static key is replaced. */
+
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { portBlock } from "../port-block.ts";
@@ -39,7 +41,7 @@ const status = async (index: number) => (await cluster.request(index, { method: 
 
 function command(...args: readonly string[]): string {
   const env = {
-    PATH: process.env["PATH"],
+    ...CHILD_ENVIRONMENT,
     HOME: directory,
     VAULT_ADDR: cluster.nodes[0]?.apiAddress,
     VAULT_CACERT: cluster.caCertificateFile,

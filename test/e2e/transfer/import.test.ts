@@ -1,9 +1,11 @@
 /** `strongroom import` and `export` with a real OpenBao. Skipped where OpenBao cannot be installed. */
+
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findBao } from "@strongroom/bench/bao-binary";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -67,7 +69,7 @@ interface Ended {
 
 function start(args: readonly string[], server: DevServer) {
   const env = {
-    PATH: process.env["PATH"],
+    ...CHILD_ENVIRONMENT,
     HOME: home,
     VAULT_ADDR: server.address,
     VAULT_TOKEN: "root",

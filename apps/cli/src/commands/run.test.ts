@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type Harness, startHarness } from "../testing/harness.ts";
 
@@ -47,7 +48,7 @@ interface Ended {
 
 function start(args: readonly string[], environment: Readonly<Record<string, string>> = {}) {
   const env = {
-    PATH: process.env["PATH"] ?? "",
+    ...CHILD_ENVIRONMENT,
     HOME: home,
     VAULT_ADDR: harness.address,
     VAULT_TOKEN: "hvs.test",

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";
-import { freePort } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, freePort } from "@strongroom/network/testing";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { customResourceDefinitions } from "../controller/definitions.ts";
 import type { ControlPlane } from "./control-plane.ts";
@@ -102,7 +102,7 @@ export class ControllerProcess {
   ): Promise<ControllerProcess> {
     const port = await freePort();
     const args = ["kubernetes", job, `-health-address=127.0.0.1:${port}`, ...flags];
-    const child = spawn(launcher, args, { env: { PATH: process.env["PATH"], KUBECONFIG: kubeconfig } });
+    const child = spawn(launcher, args, { env: { ...CHILD_ENVIRONMENT, KUBECONFIG: kubeconfig } });
     const controller = new ControllerProcess(child, job, port);
     const isReady = async (): Promise<boolean> => {
       if (child.exitCode !== null) throw new Error(`the controller has ended:\n${controller.log}`);

@@ -3,4 +3,10 @@
 export { areFree, freePort, tryListen } from "./free-port.ts";
 export { type Identity, issue, serve, temporaryDirectory, textFrom } from "./servers.ts";
 export { SERVICE_PASSWORD, Service } from "./service.ts";
-export { type RunningService, SERVICE_START_MS, startProgram, startService } from "./service-process.ts";
+export {
+  CHILD_ENVIRONMENT,
+  type RunningService,
+  SERVICE_START_MS,
+  startProgram,
+  startService,
+} from "./service-process.ts";

@@ -12,6 +12,15 @@ const SCRIPTS = resolve(import.meta.dirname, "../../../../test/services");
 export const SERVICE_START_MS = 300_000;
 const LOG_CHARACTERS = 4000;
 
+/**
+ * The variables that a test's child process needs from this one. A child with a home of its own would otherwise compile
+ * the sources anew, which takes seconds.
+ */
+export const CHILD_ENVIRONMENT: NodeJS.ProcessEnv = {
+  PATH: process.env["PATH"],
+  NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
+};
+
 export interface RunningService {
   /** The port on 127.0.0.1. */
   readonly port: number;
