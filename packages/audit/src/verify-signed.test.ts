@@ -120,6 +120,7 @@ class Node {
     };
     const maxLineBytes = Number.POSITIVE_INFINITY;
     const consumer = new DeviceConsumer({
+      random: new SeededRandom(1),
       config: { path: "late/", type: "file", uuid: "u", description: "", local: false, options: {}, enabledMs: 0 },
       device: { maxLineBytes, settleMs: 0, write, reopen: () => {}, close: async () => {} },
       rewriter: new Rewriter({ hmacAccessor: true, elideListResponses: false, maxLineBytes }, this.keys.salt),

@@ -5,6 +5,7 @@
 
 export { Alarm } from "./alarm.ts";
 export { AssertionError, assert, present, unreachable } from "./assert.ts";
+export { backoffMs } from "./backoff.ts";
 export { Budget, type BudgetLimits } from "./budget.ts";
 export { type Build, readBuild } from "./build.ts";
 export { ByteReader, ByteWriter, ShortInputError } from "./byte-io.ts";

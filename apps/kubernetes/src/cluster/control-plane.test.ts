@@ -1,6 +1,6 @@
 /** The shared parts against a real API server. */
 import { silentLogger, utf8 } from "@strongroom/runtime";
-import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { ControlPlane } from "../testing/control-plane.ts";
@@ -16,7 +16,13 @@ const MAPS = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
 const HERE = { namespace: "default" };
 const stop = new AbortController();
 let plane: ControlPlane;
-const parts = (api = plane.api) => ({ api, clock: nodeClock, timers: nodeTimers, logger: silentLogger });
+const parts = (api = plane.api) => ({
+  api,
+  clock: nodeClock,
+  random: nodeRandom,
+  timers: nodeTimers,
+  logger: silentLogger,
+});
 
 beforeAll(async () => {
   plane = await ControlPlane.start({ flags: ["--watch-cache=false", "--etcd-compaction-interval=500ms"] });

@@ -1,5 +1,5 @@
 /** A copy of the objects of one kind, which a list and then a watch keep current. */
-import { asError, type Logger, sleep, type Timers } from "@strongroom/runtime";
+import { asError, backoffMs, type Logger, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { statusOf } from "./errors.ts";
 import type { KubeApi, Selection } from "./kube-api.ts";
 import { type KubeObject, keyOf, type Resource } from "./objects.ts";
@@ -7,6 +7,7 @@ import { type KubeObject, keyOf, type Resource } from "./objects.ts";
 export interface InformerParts {
   readonly api: KubeApi;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
@@ -19,7 +20,6 @@ export interface InformerOptions extends Selection {
 /** `current` is undefined after a deletion, and `previous` for a new object. A listener must not throw. */
 export type Listener<Item> = (key: string, current: Item | undefined, previous: Item | undefined) => void;
 
-const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5000;
 
 export class Informer<Item extends KubeObject> {
@@ -70,14 +70,14 @@ export class Informer<Item extends KubeObject> {
 
   async #follow(signal: AbortSignal): Promise<void> {
     const { timers, logger } = this.#parts;
-    let pauseMs = FIRST_PAUSE_MS;
+    let failures = 0;
     let reported = "";
     while (!signal.aborted) {
       try {
         this.#position ??= await this.#list();
         this.#listed.resolve();
         await this.#watch(this.#position, signal, () => {
-          pauseMs = FIRST_PAUSE_MS;
+          failures = 0;
           reported = "";
         });
       } catch (thrown) {
@@ -92,9 +92,9 @@ export class Informer<Item extends KubeObject> {
           logger.warn(message, { kind: this.#resource.kind, error });
         }
         reported = error.message;
-        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+        failures += 1;
       }
-      await sleep(timers, pauseMs, signal);
+      await sleep(timers, backoffMs(this.#parts, { failures, maxMs: LONGEST_PAUSE_MS }), signal);
     }
   }
 

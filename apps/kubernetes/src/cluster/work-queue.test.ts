@@ -4,6 +4,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WorkQueue } from "./work-queue.ts";
 
+/** Chooses the longest pause. */
+const LONGEST = { below: (bound: number) => bound - 1 };
+
 describe("WorkQueue", () => {
   it("runs each key after its last change, never twice at once, and within the bound", async () => {
     const steps = fc.array(fc.oneof(fc.constantFrom("a", "b", "c", "d"), fc.nat(3)), { maxLength: 30 });
@@ -22,7 +25,13 @@ describe("WorkQueue", () => {
           running.get(key)?.();
           running.delete(key);
         };
-        const queue = new WorkQueue({ timers: new VirtualTime(), work, onError() {}, concurrency: 2 });
+        const queue = new WorkQueue({
+          random: LONGEST,
+          timers: new VirtualTime(),
+          work,
+          onError() {},
+          concurrency: 2,
+        });
         queue.start();
         for (const step of script) {
           if (typeof step === "number") finish([...running.keys()][step]);
@@ -43,7 +52,7 @@ describe("WorkQueue", () => {
       runs.push(`${key} ${time.monotonicMs()}`);
       if (key === "bad") throw new Error("refused");
     };
-    const queue = new WorkQueue({ timers: time, work, onError() {}, concurrency: 1 });
+    const queue = new WorkQueue({ random: LONGEST, timers: time, work, onError() {}, concurrency: 1 });
     for (const key of ["bad", "good"]) queue.add(key);
     queue.start();
     for (let i = 0; i < 10; i++) time.advance(await nextTurn(100));

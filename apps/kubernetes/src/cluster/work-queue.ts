@@ -1,8 +1,9 @@
 /** Runs a function for each key that has changed. A key that fails is tried again and holds up no other. */
-import { asError, type Cancel, type Timers } from "@strongroom/runtime";
+import { asError, backoffMs, type Cancel, type Random, type Timers } from "@strongroom/runtime";
 
 export interface WorkQueueOptions {
   readonly timers: Pick<Timers, "after">;
+  readonly random: Random;
   /** Never runs twice at once for one key. */
   readonly work: (key: string) => Promise<void>;
   readonly onError: (key: string, error: Error) => void;
@@ -10,7 +11,6 @@ export interface WorkQueueOptions {
   readonly concurrency?: number;
 }
 
-const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 30_000;
 
 export class WorkQueue {
@@ -86,7 +86,7 @@ export class WorkQueue {
     } catch (error) {
       const failures = this.#failures.get(key) ?? 0;
       this.#failures.set(key, failures + 1);
-      this.addAfter(key, Math.min(FIRST_PAUSE_MS * 2 ** failures, LONGEST_PAUSE_MS));
+      this.addAfter(key, backoffMs(this.#options, { failures, maxMs: LONGEST_PAUSE_MS }));
       this.#options.onError(key, asError(error));
     } finally {
       this.#running.delete(key);

@@ -28,9 +28,10 @@ export class StoreStatus {
   readonly #logins = new Map<string, Connection>();
 
   constructor(parts: StoreParts) {
-    const { timers, logger } = parts.term;
+    const { timers, random, logger } = parts.term;
     this.#parts = parts;
     this.queue = new WorkQueue({
+      random,
       timers,
       work: (id) => this.#reconcile(id),
       onError: (store, error) => logger.debug("a store will be checked again", { store, error }),

@@ -29,6 +29,7 @@ export class SealedSecretReconciler {
     this.#keys = keys;
     this.#informer = new Informer(term, { resource: SEALED_SECRETS, namespace: term.watchNamespace });
     this.#queue = new WorkQueue({
+      random: term.random,
       timers: term.timers,
       work: (key) => this.#reconcile(key).finally(() => this.#count()),
       onError: (key, error) => term.logger.debug("a SealedSecret will be tried again", { object: key, error }),

@@ -2,7 +2,9 @@
  * Starts a node's threads, and decides what a node without a cluster does first: it restores a backup, founds a cluster,
  * or joins one. A node that must join waits until it is admitted, and meanwhile cannot be initialised.
  */
-import { asError, StrongroomError, sleep } from "@strongroom/runtime";
+
+import { asError, backoffMs, StrongroomError, sleep } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import { notifyReady } from "@strongroom/runtime/service-manager";
 import type { ServerConfig } from "../config/index.ts";
 import { foundsCluster, joinTokenIn, type NodeSettings } from "../settings/settings.ts";
@@ -23,7 +25,7 @@ class ClusterExistsError extends StrongroomError {
 
 const POLL_MS = 1000;
 /** An attempt starts threads, and with a key service it also stores a token. */
-const PAUSE_MS = { first: 2000, longest: 30_000 } as const;
+const BACKOFF = { minMs: 2000, maxMs: 30_000 } as const;
 
 export class Admission {
   readonly #config: ServerConfig;
@@ -113,14 +115,14 @@ export class Admission {
     startWith: (joinToken: string) => Promise<StartedNode>,
   ): Promise<StartedNode> {
     const { joinFile, name } = this.#settings;
-    let pauseMs: number = PAUSE_MS.first;
+    let failures = 0;
     for (let token = first; ; token = joinTokenIn(joinFile) ?? (await this.#retryJoin.ask())) {
       if (token === undefined) {
         await this.#wait(
           joinFile === undefined
             ? "this node waits until a member of retry_join admits it"
             : `this node waits for a join token in ${joinFile}: create one on a member with "strongroom operator raft join-token -name=${name}"`,
-          PAUSE_MS.first,
+          BACKOFF.minMs,
         );
         continue;
       }
@@ -128,8 +130,8 @@ export class Admission {
         return await startWith(token);
       } catch (error) {
         if (!(error instanceof NotAdmittedError)) throw error;
+        const pauseMs = backoffMs({ random: nodeRandom }, { ...BACKOFF, failures: failures++ });
         await this.#wait(`this node was not admitted and tries again: ${error.message}`, pauseMs);
-        pauseMs = Math.min(2 * pauseMs, PAUSE_MS.longest);
       }
     }
   }

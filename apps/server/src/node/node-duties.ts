@@ -1,4 +1,5 @@
 /** The duties that one worker performs for its whole node. */
+
 import { join } from "node:path";
 import type { AuditLog } from "@strongroom/audit";
 import { type Barrier, SharedCommandAuthenticator } from "@strongroom/barrier";
@@ -26,6 +27,7 @@ import {
 } from "@strongroom/cluster";
 import { type Core, currentAutopilotSettings, freshMemberUnsealSettings } from "@strongroom/core";
 import { asError, type PeriodicDuty } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import { isStaticSeal, type KeyServices } from "@strongroom/seal";
 import { AutoUnseal } from "../seal/auto-unseal.ts";
 import { JoinOpening } from "../seal/join-opening.ts";
@@ -64,6 +66,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
   const logger = withMemberNames(parts.logger, () => nodes.nodes);
   const staticKeys = new StaticKeyDuty({ ...parts, nodes, renewSeal: (isDue) => host.renewSeal(isDue) });
   const autoUnseal = new AutoUnseal({
+    random: nodeRandom,
     ...parts,
     open: (rootKey) => host.open(rootKey).then(() => staticKeys.settle()),
   });
@@ -152,6 +155,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     logger,
   });
   const memberUnsealing = new MemberUnsealing({
+    random: nodeRandom,
     nodeId: store.nodeId,
     hasKeyServices: keyServices.enabled.length > 0,
     settings: () => freshMemberUnsealSettings(store, barrier, clock),

@@ -299,6 +299,7 @@ async function joinByToken({
   transport,
   clock,
   timers,
+  random,
   logger,
 }: BeginParts): ReturnType<typeof joinCluster> {
   if (settings.joinToken === undefined) {
@@ -318,7 +319,7 @@ async function joinByToken({
       nonVoter,
       timeoutMs: JOIN_TIMEOUT_MS,
     },
-    { transport, clock, timers, logger },
+    { transport, clock, timers, random, logger },
   );
   identity.adopt(joined.membership);
   logger.info("this node has joined the cluster", {

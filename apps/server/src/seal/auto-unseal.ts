@@ -4,7 +4,16 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import type { WorkerStore } from "@strongroom/cluster";
-import { asError, type Cancel, type Gauge, type Logger, type Metrics, type Timers } from "@strongroom/runtime";
+import {
+  asError,
+  backoffMs,
+  type Cancel,
+  type Gauge,
+  type Logger,
+  type Metrics,
+  type Random,
+  type Timers,
+} from "@strongroom/runtime";
 import { KeyServiceError, type KeyServiceProblem, type KeyServices, type SealRecord } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";
 import { autoUnsealWaiting } from "./seal-metrics.ts";
@@ -17,12 +26,12 @@ export interface AutoUnsealParts {
   /** Unseals this node; the caller wipes the bytes. */
   readonly open: (rootKey: Uint8Array) => Promise<void>;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
 }
 
-const PAUSE_MS = 500;
-const PAUSE_MAX_MS = 30_000;
+const BACKOFF = { minMs: 500, maxMs: 30_000 } as const;
 
 /** For clients without a token: the log has the service's own words. */
 const PROBLEMS: Readonly<Record<KeyServiceProblem, string>> = {
@@ -57,7 +66,7 @@ export class AutoUnseal {
     const unsubscribe = store.onInvalidation((event) => {
       if (event.type === "all" || event.keys.some(isSealRecord)) this.#wake();
     });
-    let pauseMs = PAUSE_MS;
+    let failures = 0;
     while (!this.#closed && barrier.sealed) {
       const record = storedSealRecord(store);
       if (record?.type !== "auto") {
@@ -70,12 +79,12 @@ export class AutoUnseal {
         const error = asError(thrown);
         this.#problem = error instanceof KeyServiceError ? PROBLEMS[error.problem] : error.message;
         this.#waiting.set(1);
+        const pauseMs = backoffMs(this.#parts, { ...BACKOFF, failures: failures++ });
         logger.warn("this node is sealed and cannot unseal itself; trying again", {
           reason: error.message,
           inSeconds: pauseMs / 1000,
         });
         await this.#pause(pauseMs);
-        pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
       }
     }
     this.#waiting.set(0);

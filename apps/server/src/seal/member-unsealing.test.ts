@@ -8,7 +8,7 @@ import { type ClusterClient, NodeIdentity, type ServedMethod } from "@strongroom
 import type { MemberUnsealSettings } from "@strongroom/core";
 import { type Logger, SecretBytes, silentLogger } from "@strongroom/runtime";
 import { nodeEntropy } from "@strongroom/runtime/node";
-import { VirtualTime } from "@strongroom/runtime/testing";
+import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { MemberUnsealing } from "./member-unsealing.ts";
 
@@ -83,6 +83,7 @@ function start(nodeId: number, options: Options): MemberUnsealing {
     identityPublicKey: identityOf(id).publicKeySpki,
   }));
   const unsealing = new MemberUnsealing({
+    random: new SeededRandom(1),
     nodeId,
     settings: async () => settings,
     cluster,

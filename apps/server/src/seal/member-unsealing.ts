@@ -8,10 +8,12 @@ import type { ClusterClient, NodeIdentity, ServedCaller } from "@strongroom/clus
 import type { MemberUnsealSettings } from "@strongroom/core";
 import {
   asError,
+  backoffMs,
   type Cancel,
   type Clock,
   type Entropy,
   type Logger,
+  type Random,
   StrongroomError,
   sleep,
   type Timers,
@@ -37,6 +39,7 @@ export interface MemberUnsealingParts {
   readonly record: (member: { readonly name: string; readonly id: string; readonly address: string }) => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly entropy: Entropy;
   readonly logger: Logger;
 }
@@ -52,8 +55,7 @@ const PURPOSE = "strongroom unseal after restart v1";
 const TIMEOUT_MS = 5_000;
 /** A member that ends directly after its unsealing must have been noticed. */
 const REPORT_INTERVAL_MS = 2_000;
-const PAUSE_MS = 500;
-const PAUSE_MAX_MS = 15_000;
+const BACKOFF = { minMs: 500, maxMs: 15_000 } as const;
 
 export class MemberUnsealing {
   readonly #parts: MemberUnsealingParts;
@@ -79,15 +81,15 @@ export class MemberUnsealing {
   /** Requests the root key from the other members in turn, until this node is unsealed in any way. Never rejects. */
   async run(): Promise<void> {
     const { barrier, nodeId: self, nodes, timers } = this.#parts;
-    let pauseMs = PAUSE_MS;
+    let failures = 0;
     for (let attempt = 0; barrier.sealed && !this.#closed.signal.aborted; attempt++) {
       const others = nodes.nodes.filter(({ nodeId }) => nodeId !== self);
       const member = others[attempt % Math.max(1, others.length)];
       if (member !== undefined) await this.#ask(member);
       if (!barrier.sealed) break;
-      await sleep(timers, pauseMs, this.#closed.signal);
+      await sleep(timers, backoffMs(this.#parts, { ...BACKOFF, failures }), this.#closed.signal);
       // All others are asked before the pause grows.
-      if (attempt % Math.max(1, others.length) === others.length - 1) pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
+      if (attempt % Math.max(1, others.length) === others.length - 1) failures += 1;
     }
     this.#report();
   }

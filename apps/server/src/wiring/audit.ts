@@ -1,4 +1,5 @@
 /** A worker's audit: it writes its own stream, and one of the workers passes all streams to the devices. */
+
 import { realpathSync } from "node:fs";
 import {
   AuditDevices,
@@ -13,6 +14,7 @@ import {
 import type { Barrier } from "@strongroom/barrier";
 import { type AuditDevicesView, AuditHeadWriter, type Core } from "@strongroom/core";
 import { asError, type Clock, type Entropy, type Logger, type Metrics, type Timers } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { AuditStreamSettings, NodeSettings } from "../settings/settings.ts";
 
@@ -80,6 +82,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
     },
     startDevices: ({ core, store }) => {
       const running = new AuditDevices(deviceOptions(audit, own), {
+        random: nodeRandom,
         disk,
         salt,
         clock,

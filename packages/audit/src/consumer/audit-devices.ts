@@ -8,6 +8,7 @@ import {
   type Clock,
   type Logger,
   type Metrics,
+  type Random,
   Slots,
   type Timers,
   utf8,
@@ -36,6 +37,7 @@ export interface AuditDevicesParts {
   readonly salt: AuditSalt;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly stdout: (bytes: Uint8Array) => Promise<void>;
@@ -153,7 +155,16 @@ export class AuditDevices {
       const { target, hmacAccessor, elideListResponses } = parseDevice(config.type, config.options);
       const device = openDevice(target, this.#world);
       const rewriter = new Rewriter({ hmacAccessor, elideListResponses, maxLineBytes: device.maxLineBytes }, salt);
-      const consumer = new DeviceConsumer({ config, device, rewriter, disk, clock, timers, logger });
+      const consumer = new DeviceConsumer({
+        config,
+        device,
+        rewriter,
+        disk,
+        clock,
+        timers,
+        random: this.#parts.random,
+        logger,
+      });
       consumer.start();
       const converts = elideListResponses || !hmacAccessor || Number.isFinite(device.maxLineBytes);
       return { config, consumer, error: "", converts };

@@ -38,6 +38,7 @@ describe("DeviceConsumer", () => {
       const config = { path: "d/", type: "file", description: "", options: {}, local: false, uuid: "u", enabledMs: 0 };
       const rewriter = new Rewriter({ elideListResponses: false, hmacAccessor: true, maxLineBytes: 1e9 }, salt);
       return new DeviceConsumer({
+        random: new SeededRandom(1),
         config,
         device: device(hangs),
         rewriter,

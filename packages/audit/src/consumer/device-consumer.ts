@@ -3,7 +3,15 @@
  * stores its position, so a device that fails, hangs or is away for a day loses nothing and delays no other device.
  * Records that may have been lost in transit are delivered again.
  */
-import { asError, type Cancel, type Clock, type Logger, type Timers } from "@strongroom/runtime";
+import {
+  asError,
+  backoffMs,
+  type Cancel,
+  type Clock,
+  type Logger,
+  type Random,
+  type Timers,
+} from "@strongroom/runtime";
 import type { AuditDevice, DeviceConfig } from "../devices/device.ts";
 import type { DeviceMark, RecordMark } from "../signing/heads.ts";
 import { lineHash, type ParsedLink, parseLink } from "../stream/chain.ts";
@@ -30,6 +38,7 @@ export interface DeviceConsumerParts {
   readonly disk: AuditDisk;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
@@ -43,8 +52,7 @@ interface Round {
 type RoundMark = RecordMark & { readonly round: Round };
 
 const POLL_MS = 50;
-const RETRY_MIN_MS = 200;
-const RETRY_MAX_MS = 10_000;
+const BACKOFF = { minMs: 200, maxMs: 10_000 } as const;
 const SAVE_MS = 500;
 const CLOSE_MS = 1_000;
 const EPOCH = "1970-01-01T00:00:00.000Z";
@@ -160,17 +168,16 @@ export class DeviceConsumer {
 
   async #run(): Promise<void> {
     const { signal } = this.#abort;
-    let retryMs = RETRY_MIN_MS;
+    let failures = 0;
     while (!signal.aborted) {
       try {
         const more = await this.#step();
-        if (more) retryMs = RETRY_MIN_MS;
+        if (more) failures = 0;
         else await this.#sleep(POLL_MS);
       } catch (error) {
         if (signal.aborted) break;
         this.#failed(asError(error));
-        await this.#sleep(retryMs);
-        retryMs = Math.min(2 * retryMs, RETRY_MAX_MS);
+        await this.#sleep(backoffMs(this.#parts, { ...BACKOFF, failures: failures++ }));
       }
     }
   }

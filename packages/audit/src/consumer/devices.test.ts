@@ -22,7 +22,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MetricsRegistry, metricsText, silentLogger } from "@strongroom/runtime";
-import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { until } from "@strongroom/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DeviceConfig } from "../devices/device.ts";
@@ -79,6 +79,7 @@ function openDevices(options: { maxBytes?: number; maxAgeMs?: number } = {}): Au
       disk,
       salt: testSalt().salt,
       clock: nodeClock,
+      random: nodeRandom,
       timers: nodeTimers,
       logger: silentLogger,
       metrics,

@@ -1,7 +1,10 @@
 /** Sends a client's signed request to STS, which answers with the signer. */
+
 import { setTimeout as pause } from "node:timers/promises";
 import { LogicalError } from "@strongroom/logical";
 import { sendHttp } from "@strongroom/logical/http";
+import { backoffMs } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import { type Principal, parsePrincipal } from "./principal.ts";
 import type { SignedRequest } from "./signed-request.ts";
 
@@ -13,8 +16,7 @@ export type Caller = Principal & {
 
 const MAX_RESPONSE_BYTES = 64 * 1024;
 const DEFAULT_RETRIES = 2;
-const FIRST_PAUSE_MS = 200;
-const MAX_PAUSE_MS = 5000;
+const BACKOFF = { minMs: 200, maxMs: 5000 } as const;
 const THROTTLING = /Throttl|RequestLimitExceeded|TooManyRequests/;
 const DOCUMENT_START = /^\s*(?:<\?xml[^<>]*>\s*)?<GetCallerIdentityResponse[\s>]/;
 
@@ -25,9 +27,11 @@ export async function identifyCaller(request: SignedRequest, signal: AbortSignal
     const answer = await askSts(request, signal).catch((error: LogicalError) => error);
     if (typeof answer === "string") return parseCaller(answer);
     if (attempt >= retries || answer.code === "invalid_request") throw answer;
-    await pause(Math.min(FIRST_PAUSE_MS * 2 ** attempt, MAX_PAUSE_MS), undefined, { signal }).catch(() => {
-      throw answer;
-    });
+    await pause(backoffMs({ random: nodeRandom }, { ...BACKOFF, failures: attempt }), undefined, { signal }).catch(
+      () => {
+        throw answer;
+      },
+    );
   }
 }
 

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
-import { asError, sleep } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
+import { nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import type { AccessTokens } from "../tokens/access-token.ts";
 import { parseObject } from "../tokens/json-client.ts";
 import { heapBytesOf, type Listed, MAX_SECRETS, type Session, VaultError } from "./cloud-vault.ts";
@@ -79,7 +79,9 @@ export class VaultApi {
         throw this.#failure("vault", answer);
       }
       if (status !== 429 && !THROTTLED.test(code)) return answer;
-      const pauseMs = Number(headers["retry-after"]) * 1000 || FIRST_PAUSE_MS * 2 ** (attempt - 1);
+      const pauseMs =
+        Number(headers["retry-after"]) * 1000 ||
+        backoffMs({ random: nodeRandom }, { failures: attempt - 1, minMs: FIRST_PAUSE_MS, maxMs: LONGEST_PAUSE_MS });
       if (attempt === ATTEMPTS || pauseMs > LONGEST_PAUSE_MS) throw this.#failure("vault", answer);
       await sleep(nodeTimers, pauseMs, session.signal);
     }

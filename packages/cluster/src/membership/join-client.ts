@@ -10,7 +10,15 @@ import {
   JoinResponseSchema,
   toBinary,
 } from "@strongroom/proto";
-import { type Clock, type Logger, StrongroomError, sleep, type Timers } from "@strongroom/runtime";
+import {
+  backoffMs,
+  type Clock,
+  type Logger,
+  type Random,
+  StrongroomError,
+  sleep,
+  type Timers,
+} from "@strongroom/runtime";
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
@@ -46,6 +54,7 @@ export interface JoinDependencies {
   readonly transport: Pick<PeerTransport, "call">;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
@@ -59,8 +68,7 @@ export interface JoinResult {
 }
 
 const CALL_TIMEOUT_MS = 10_000;
-const FIRST_PAUSE_MS = 250;
-const MAX_PAUSE_MS = 2000;
+const BACKOFF = { minMs: 250, maxMs: 2000 } as const;
 
 /** Errors that another node, or the same one later, may not return. */
 const TRANSIENT_CODES: ReadonlySet<string> = new Set([
@@ -81,7 +89,7 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
   const payload = requestPayload(token, options);
   const { clock, timers, logger } = dependencies;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
-  let pauseMs = FIRST_PAUSE_MS;
+  let rounds = 0;
   try {
     for (;;) {
       let last: PeerCallError | undefined;
@@ -102,6 +110,7 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
           logger.info("a node cannot admit this one now; trying another", { address, reason: last.message });
         }
       }
+      const pauseMs = backoffMs(dependencies, { ...BACKOFF, failures: rounds++ });
       if (clock.monotonicMs() + pauseMs >= deadlineMs)
         throw new JoinFailedError(
           "join_unavailable",
@@ -109,7 +118,6 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
           { cause: last },
         );
       await sleep(timers, pauseMs);
-      pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS);
     }
   } finally {
     payload.fill(0);

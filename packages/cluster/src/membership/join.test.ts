@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create, JoinRequestSchema, toBinary } from "@strongroom/proto";
 import { present, StrongroomError, silentLogger, toHex } from "@strongroom/runtime";
-import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import type { CommandDraft, Revision } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -126,6 +126,7 @@ afterEach(async () => {
 const dependencies = () => ({
   transport: nodes.transport(),
   clock: nodeClock,
+  random: nodeRandom,
   timers: nodeTimers,
   logger: silentLogger,
 });

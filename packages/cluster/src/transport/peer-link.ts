@@ -3,10 +3,11 @@
  * reconnects with pauses that grow from 50 ms to 1 s, until `close`. The peer only answers pings on it, so that a
  * broken link is noticed within seconds instead of after TCP's timeout.
  */
+
 import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
 import type { Cancel, Clock, Logger, Random, Timers } from "@strongroom/runtime";
-import { asError } from "@strongroom/runtime";
+import { asError, backoffMs } from "@strongroom/runtime";
 import { type HostPort, parseHostPort } from "./address.ts";
 import { encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
 import type { PeerMessage } from "./message.ts";
@@ -47,7 +48,7 @@ export class PeerLink {
   readonly #context: PeerLinkContext;
   #socket: TLSSocket | undefined;
   #outbox: Outbox | undefined;
-  #backoffMs: number;
+  #failures = 0;
   #cancelTimer: Cancel = () => {};
   #unansweredPings = 0;
   #isUp = false;
@@ -57,7 +58,6 @@ export class PeerLink {
   constructor(peer: Peer, context: PeerLinkContext) {
     this.peer = peer;
     this.#context = context;
-    this.#backoffMs = context.timing.minBackoffMs;
     this.#dial();
   }
 
@@ -134,7 +134,7 @@ export class PeerLink {
       this.#unansweredPings = 0;
       // Only an answer shows that the peer accepted the connection: in TLS 1.3 a server that rejects the client closes
       // the connection after the handshake.
-      this.#backoffMs = timing.minBackoffMs;
+      this.#failures = 0;
       this.#lastFailure = "";
       if (!this.#isUp) {
         this.#isUp = true;
@@ -174,7 +174,7 @@ export class PeerLink {
 
   #ended(socket: TLSSocket): void {
     if (this.#socket !== socket) return;
-    const { timers, timing, random } = this.#context;
+    const { timers, timing } = this.#context;
     this.#cancelTimer();
     const wasUp = this.#isUp;
     if (this.#outbox !== undefined && !wasUp)
@@ -184,8 +184,11 @@ export class PeerLink {
     this.#outbox = undefined;
     this.#socket = undefined;
     if (this.#closed) return;
-    const pauseMs = this.#backoffMs / 2 + random.below(Math.ceil(this.#backoffMs / 2) + 1);
-    this.#backoffMs = Math.min(this.#backoffMs * 2, timing.maxBackoffMs);
+    const pauseMs = backoffMs(this.#context, {
+      failures: this.#failures++,
+      minMs: timing.minBackoffMs,
+      maxMs: timing.maxBackoffMs,
+    });
     this.#cancelTimer = timers.after(pauseMs, () => this.#dial());
     if (wasUp) this.#context.onDown(this.peer.id);
   }
