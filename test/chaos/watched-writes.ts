@@ -105,11 +105,10 @@ class Watcher {
     const options = {
       path: MOUNT,
       values: true,
-      fallbacks,
       signal: this.#abort.signal,
       onOpen: () => void this.connections++,
     };
-    for await (const message of watchSecrets(cluster.connection(node), options)) {
+    for await (const message of watchSecrets({ ...cluster.connection(node), fallbacks }, options)) {
       onMessage();
       if (message.type === "resync") this.#resyncs++;
       if (message.type !== "change") continue;

@@ -1,4 +1,5 @@
 /** Errors of commands, with the exit codes of Vault's tool. */
+import type { Refusal } from "@strongroom/client/api";
 import { StrongroomError } from "@strongroom/runtime";
 
 /** 0: success; 1: a mistake in the command or on this machine; 2: the server refused, failed or is sealed. */
@@ -14,9 +15,16 @@ export class RemoteError extends StrongroomError {
   readonly code = "remote";
   /** HTTP status; 0 without a response. */
   readonly status: number;
+  /** The codes and texts of the response, if it was an error. */
+  readonly refusal: Refusal | undefined;
 
-  constructor(message: string, status: number, options?: { readonly cause?: unknown }) {
+  constructor(
+    message: string,
+    status: number,
+    options?: { readonly cause?: unknown; readonly refusal?: Refusal | undefined },
+  ) {
     super(message, options);
     this.status = status;
+    this.refusal = options?.refusal;
   }
 }

@@ -33,9 +33,9 @@ const ENVIRONMENT = `Environment variables without an option:
                          ~/.vault-token).
   VAULT_CLIENT_TIMEOUT   Time to wait for a response, in seconds or as a
                          duration such as 2m; 0 for no limit (default 60s).
-  VAULT_MAX_RETRIES      Number of retries of a failed request (default 0). A
-                         read is retried if it may succeed later, a write only
-                         if the server did not execute it.
+  VAULT_MAX_RETRIES      Number of retries of a failed request at each address
+                         (default 0). A read is retried if it may succeed later,
+                         a write only if it cannot take effect twice.
   VAULT_PROXY_ADDR       Proxy for all requests, also VAULT_HTTP_PROXY.
 
 ${VARIABLE_NAMES}

@@ -44,6 +44,6 @@ export async function deliver(
 }
 
 /** The last message of a stream that failed after its response had begun. */
-export function errorMessage({ code, http, text }: WireStatus): LiveMessage {
-  return { type: "error", code, status: http, errors: [text] };
+export function errorMessage({ code, subcode, http, text }: WireStatus): LiveMessage {
+  return { type: "error", code, ...(subcode && { subcode }), status: http, errors: [text] };
 }

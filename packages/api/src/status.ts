@@ -23,6 +23,8 @@ export const GRPC_STATUS = {
 export interface WireStatus {
   /** The error's own code, or `internal` for an error without a row. */
   readonly code: string;
+  /** Tells apart errors with one code. Every `permission_denied` has one, so that no client needs its text. */
+  readonly subcode?: string;
   readonly http: number;
   readonly grpc: number;
   /** Message for the client. */
@@ -34,7 +36,7 @@ interface Rule {
   readonly grpc: number;
   /** Replaces the error's message. */
   readonly text?: string;
-  /** Puts the code in front of the message, because HTTP clients have only the text to distinguish these errors. */
+  /** Puts the code in front of the message, because HTTP clients up to 0.3.0 have only the text to distinguish these errors. */
   readonly named?: true;
 }
 
@@ -141,7 +143,14 @@ export function wireStatus(error: unknown): WireStatus {
   const rule = RULES.get(error.code);
   if (rule === undefined) return INTERNAL;
   const message = rule.named === true ? `${error.code}: ${error.message}` : error.message;
-  return { code: error.code, http: rule.http, grpc: rule.grpc, text: rule.text ?? message };
+  const { subcode = error.code === "permission_denied" ? "denied" : undefined } = error as { subcode?: string };
+  return {
+    code: error.code,
+    ...(subcode && { subcode }),
+    http: rule.http,
+    grpc: rule.grpc,
+    text: rule.text ?? message,
+  };
 }
 
 /** Returns the gRPC status of a code, for an error inside a successful response. */

@@ -13,6 +13,12 @@ export class ClientOptionsError extends StrongroomError {
 
 export interface CallFailure {
   readonly code: string;
+  /** Tells apart errors with one code, such as `invalid_token` for `permission_denied`. */
+  readonly subcode?: string | undefined;
+  /** The time that the server asks the client to wait. */
+  readonly retryAfterMs?: number | undefined;
+  /** Marks a code as temporary that is not so by itself. */
+  readonly isTemporary?: boolean;
   /** The address of the last response. */
   readonly address: string;
   /** gRPC's status code. */
@@ -42,6 +48,8 @@ const TEMPORARY: ReadonlySet<string> = new Set<CallErrorCode>([
 /** Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`. */
 export class CallError extends StrongroomError {
   readonly code: CallErrorCode;
+  readonly subcode: string | undefined;
+  readonly retryAfterMs: number | undefined;
   readonly address: string;
   readonly grpcStatus: number;
   readonly recordedAs: string | undefined;
@@ -52,11 +60,13 @@ export class CallError extends StrongroomError {
   constructor(message: string, failure: CallFailure) {
     super(message, { cause: failure.cause });
     this.code = failure.code as CallErrorCode;
+    this.subcode = failure.subcode;
+    this.retryAfterMs = failure.retryAfterMs;
     this.address = failure.address;
     this.grpcStatus = failure.grpcStatus;
     this.recordedAs = failure.recordedAs;
     this.requestId = failure.requestId;
-    this.retryable = TEMPORARY.has(failure.code);
+    this.retryable = failure.isTemporary === true || TEMPORARY.has(failure.code);
   }
 }
 

@@ -65,7 +65,7 @@ export interface RetryOptions {
   /** The maximum number of attempts; 1 disables retries. Default: as many as the deadline allows. */
   readonly maxTries: number;
   /**
-   * The limit of the first pause. After all addresses were tried once, the pause is a random time up to this, and the
+   * The limit of the first pause. After all addresses were tried once, the pause is a random time between half of this and this, and the
    * limit doubles each round. Default: 50.
    */
   readonly firstDelayMs: number;

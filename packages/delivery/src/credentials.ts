@@ -2,8 +2,8 @@
  * The leases and tokens of a delivery, from their issue to their end. A lease is revoked one overlap after its last
  * holder has released it. A replaced token is revoked after its last lease.
  */
-import { backoffMs, isRetryable, linkedController } from "@strongroom/client/http";
-import { asError, Slots, sleep } from "@strongroom/runtime";
+import { isRetryable, linkedController } from "@strongroom/client/http";
+import { asError, backoffMs, Slots, sleep } from "@strongroom/runtime";
 import { type Lease, tokenLease } from "./leases.ts";
 import type { Surroundings } from "./surroundings.ts";
 

@@ -1,20 +1,19 @@
 /** Keeps a set of secrets current for one login. */
 import {
   type ApiRequest,
-  backoffMs,
   type CallOptions,
   ClientOptionsError,
-  errorsOf,
   HttpCaller,
   HttpSession,
   type JsonObject,
   linkedController,
   type RawReply,
   type RawRequest,
+  refusalOf,
   waitFor,
 } from "@strongroom/client/http";
 import { HttpClient } from "@strongroom/network/http";
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { Credentials } from "./credentials.ts";
 import { LeaseWatch } from "./lease-watch.ts";
@@ -63,7 +62,7 @@ export class Delivery {
     const restored = parseState(options);
     const note: Surroundings["note"] = (kind, path) => onActivity?.({ kind, path });
     const session = new HttpSession(
-      new HttpCaller(options.connection, { clock, timers, random, http }),
+      new HttpCaller(options.connection, { clock, timers, random, entropy, http }),
       {
         method: login,
         namespace: options.loginNamespace,
@@ -143,7 +142,7 @@ export class Delivery {
     await session.authenticated(options);
     const { token } = session;
     const reply = await send();
-    if (reply.status !== 403 || errorsOf(reply)[0] !== "permission denied") return reply;
+    if (reply.status !== 403 || refusalOf(reply).subcode !== "invalid_token") return reply;
     await session.verify();
     await session.authenticated(options);
     return session.token === token ? reply : send();

@@ -1,6 +1,6 @@
 /** Keeps a stream open. A refused stream is tried again later, since a policy may change or the server be upgraded. */
 import { type ApiRequest, isRetryable, type JsonObject, linkedController } from "@strongroom/client/http";
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
 
 interface Stream {
@@ -39,7 +39,11 @@ export async function followStream({ session, context }: Surroundings, stream: S
       const wait = linkedController(signal, session.tokenReplaced);
       if (session.isAuthenticated) {
         await stream.onRefusal();
-        await sleep(context.timers, Math.min(REFUSED_MS * 2 ** refusals++, REFUSED_MS_MAX), wait.signal);
+        await sleep(
+          context.timers,
+          backoffMs(context, { failures: refusals++, minMs: REFUSED_MS, maxMs: REFUSED_MS_MAX }),
+          wait.signal,
+        );
       } else {
         await sleep(context.timers, REFUSED_MS, wait.signal);
       }

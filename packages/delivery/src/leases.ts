@@ -1,13 +1,13 @@
 /** The requests that renew, look up and revoke what a response has granted: a lease, or a token. */
 import {
   type ApiRequest,
-  CallError,
   type CallOptions,
   isInvalidToken,
   type JsonObject,
   type Lifetime,
   PermissionDeniedError,
   parseObject,
+  replyOf,
 } from "@strongroom/client/http";
 import type { Surroundings } from "./surroundings.ts";
 import type { Secret } from "./types.ts";
@@ -97,7 +97,7 @@ async function unlessRefused(response: Promise<JsonObject>): Promise<JsonObject 
   try {
     return await response;
   } catch (error) {
-    if (error instanceof CallError && ["invalid_request", "permission_denied", "not_found"].includes(error.code)) {
+    if ([400, 403, 404].includes(replyOf(error)?.status ?? 0)) {
       return undefined;
     }
     throw error;

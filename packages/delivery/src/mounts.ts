@@ -1,5 +1,5 @@
 /** Finds the mount of a path, and from it the request that reads the path and the watch that covers it. */
-import { type ApiRequest, CallError, isInvalidToken, type JsonObject } from "@strongroom/client/http";
+import { type ApiRequest, isInvalidToken, type JsonObject, replyOf } from "@strongroom/client/http";
 import { Slots } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
 import type { SecretOptions } from "./types.ts";
@@ -101,7 +101,7 @@ export class Mounts {
       this.#known.set(mount.path, mount);
       return mount;
     } catch (error) {
-      const isHidden = error instanceof CallError && ["permission_denied", "not_found"].includes(error.code);
+      const isHidden = [403, 404].includes(replyOf(error)?.status ?? 0);
       if (isHidden && !isInvalidToken(error)) return undefined;
       throw error;
     }

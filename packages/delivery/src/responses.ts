@@ -1,5 +1,5 @@
 /** Makes the request of a wanted secret, and reads the response. */
-import { type JsonObject, parseObject, replyOf, uuidV7 } from "@strongroom/client/http";
+import { type JsonObject, parseObject, replyOf } from "@strongroom/client/http";
 import { fromUtf8 } from "@strongroom/runtime";
 import type { Wanted } from "./mounts.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -12,12 +12,11 @@ export interface Response {
   readonly token: string | undefined;
 }
 
-export async function request({ session, context }: Surroundings, wanted: Wanted): Promise<Response> {
+export async function request({ session }: Surroundings, wanted: Wanted): Promise<Response> {
   const isRead = wanted.request.method === "GET";
   await session.authenticated();
   try {
-    const requestId = isRead ? undefined : uuidV7(context.clock.wallMs(), context.entropy);
-    const { text, body, token } = await session.call({ ...wanted.request, requestId });
+    const { text, body, token } = await session.call({ ...wanted.request, hasKey: !isRead });
     return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token };
   } catch (error) {
     if (isRead && isMissing(error)) return { secret: undefined, token: undefined };

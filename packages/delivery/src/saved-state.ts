@@ -1,7 +1,7 @@
 /** The state that outlasts a restart: the token, and the responses that issued credentials. See docs/formats/delivery-state.md. */
 import { createHash } from "node:crypto";
-import { backoffMs, parseObject } from "@strongroom/client/http";
-import { asError, sleep } from "@strongroom/runtime";
+import { parseObject } from "@strongroom/client/http";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
 import type { DeliveryOptions } from "./types.ts";
 

@@ -1,6 +1,6 @@
 /** Renders and delivers for one consumer, again whenever something that it read has changed. */
-import { backoffMs, ClientOptionsError } from "@strongroom/client/http";
-import { asError, type Cancel } from "@strongroom/runtime";
+import { ClientOptionsError } from "@strongroom/client/http";
+import { asError, backoffMs, type Cancel } from "@strongroom/runtime";
 import type { Credential } from "./credentials.ts";
 import { Reading } from "./reading.ts";
 import type { Dependent, Source } from "./source.ts";

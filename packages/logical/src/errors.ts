@@ -57,6 +57,8 @@ export interface LogicalErrorOptions {
   readonly cause?: unknown;
   /** A text that Vault's clients compare exactly. Over HTTP it is an element of `errors`, before the message. */
   readonly exactText?: string;
+  /** Tells this error from others with its code, for a client that reacts to it. */
+  readonly subcode?: string;
 }
 
 export class LogicalError extends StrongroomError {
@@ -64,6 +66,7 @@ export class LogicalError extends StrongroomError {
   readonly status: number;
   readonly fromState: boolean;
   declare readonly exactText?: string;
+  declare readonly subcode?: string;
 
   constructor(code: LogicalErrorCode, message: string, options: LogicalErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -71,12 +74,13 @@ export class LogicalError extends StrongroomError {
     this.status = LOGICAL_ERROR_STATUS[code];
     this.fromState = options.fromState ?? false;
     if (options.exactText !== undefined) this.exactText = options.exactText;
+    if (options.subcode !== undefined) this.subcode = options.subcode;
   }
 }
 
 /** Returns the error for a request that a role or other stored state does not allow. */
-export function refused(message: string): LogicalError {
-  return new LogicalError("invalid_request", message, { fromState: true });
+export function refused(message: string, subcode?: string): LogicalError {
+  return new LogicalError("invalid_request", message, { fromState: true, ...(subcode && { subcode }) });
 }
 
 /** Returns the error for a field that is wrong in combination with stored settings. */

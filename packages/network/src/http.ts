@@ -36,6 +36,8 @@ export interface HttpRequest {
   readonly usesProxy?: boolean | undefined;
   /** Allows a second attempt if the server closes a kept connection without a response. Default: true for GET. */
   readonly isRepeatable?: boolean | undefined;
+  /** Limits the time for opening a connection, including TLS. */
+  readonly connectMs?: number | undefined;
   /** Default: 1 MiB. */
   readonly maxResponseBytes?: number | undefined;
   /** Is called with the size of each part of the body, before the part is kept. An error of it ends the call. */
@@ -73,7 +75,7 @@ export class HttpClient {
   async send(request: HttpRequest): Promise<HttpResponse> {
     let url = checkedUrl(request.url);
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-      const response = await read(url, await this.open({ ...request, url }), request);
+      const response = await readResponse(await this.open({ ...request, url }), { ...request, url });
       if (request.followsRedirects === false) return response;
       const { location } = response.headers;
       if (location === undefined || !repeatsRequest(response.status, request.method)) return response;
@@ -121,7 +123,11 @@ export class HttpClient {
     return this.#options.proxyFor === undefined ? proxyFor(url, process.env) : this.#options.proxyFor(url);
   }
 
-  async #start({ method, headers, body, signal }: HttpRequest, route: Route, poolName: string): Promise<ClientRequest> {
+  async #start(
+    { method, headers, body, signal, connectMs }: HttpRequest,
+    route: Route,
+    poolName: string,
+  ): Promise<ClientRequest> {
     const { url } = route;
     const forwarder = url.protocol === "http:" ? route.proxy : undefined;
     const options: PoolOptions = {
@@ -138,7 +144,8 @@ export class HttpClient {
       signal,
       agent: this.#pool,
       poolName,
-      open: () => connect(route, signal),
+      open: () =>
+        connect(route, connectMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(connectMs)])),
     };
     const release = await this.#slots.take(signal, poolName);
     try {
@@ -176,7 +183,9 @@ function responseTo(sent: ClientRequest, { body, upload }: HttpRequest): Promise
   });
 }
 
-async function read(url: URL, response: IncomingMessage, request: HttpRequest): Promise<HttpResponse> {
+/** Reads the response that `open` has returned for `request`. Throws `NetworkError`. */
+export async function readResponse(response: IncomingMessage, request: HttpRequest): Promise<HttpResponse> {
+  const url = checkedUrl(request.url);
   const { signal, maxResponseBytes = DEFAULT_MAX_RESPONSE_BYTES } = request;
   const chunks: Buffer[] = [];
   let length = 0;

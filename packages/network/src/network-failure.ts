@@ -43,7 +43,7 @@ const CODES: readonly (readonly [NetworkFailure, RegExp])[] = [
   ["unreachable", /^(?:EHOSTUNREACH|ENETUNREACH)$/],
   ["unknown-host", /^(?:ENOTFOUND|EAI_AGAIN)$/],
   ["closed", /^(?:ECONNRESET|EPIPE|PROTOCOL_CONNECTION_LOST)$/],
-  ["silent", /^ETIMEDOUT$/],
+  ["silent", /^(?:ETIMEDOUT|ABORT_ERR)$/],
   ["no-tls", /^HANDSHAKE_NO_SSL_SUPPORT$/],
   ["untrusted", /^(?:CERT_|ERR_TLS_|ERR_SSL_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|HOSTNAME_|HANDSHAKE_SSL_ERROR)/],
 ];

@@ -1,7 +1,6 @@
 /** Connects the `auto_auth` block to a delivery, which logs in and renews, and writes each token to the sinks. */
-import { backoffMs } from "@strongroom/client/http";
 import { type Activity, Delivery, type HttpConnection, type LoginMethod } from "@strongroom/delivery";
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { AgentConfig } from "../config/agent-config.ts";
 import type { MethodConfig } from "../config/auto-auth-config.ts";
 import { AgentError } from "../errors.ts";

@@ -1,6 +1,6 @@
 /** Response wrapping for sinks and for methods with `wrap_ttl`. */
 
-import { errorsOf, parseObject } from "@strongroom/client/http";
+import { parseObject, refusalOf } from "@strongroom/client/http";
 import type { Delivery, JsonObject, LoginMethod, RawReply } from "@strongroom/delivery";
 import { AgentError } from "../errors.ts";
 
@@ -47,5 +47,5 @@ async function post(
   });
   const value = reply.status === 200 ? parseObject(Buffer.from(reply.body).toString())?.[member] : undefined;
   if (typeof value === "object" && value !== null) return value as JsonObject;
-  throw new AgentError(`${path} answered ${reply.status}: ${errorsOf(reply).join("; ")}`);
+  throw new AgentError(`${path} answered ${reply.status}: ${refusalOf(reply).errors.join("; ")}`);
 }

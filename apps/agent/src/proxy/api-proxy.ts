@@ -2,6 +2,7 @@
 import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
+import type { OpenReply } from "@strongroom/client/http";
 import type { Delivery } from "@strongroom/delivery";
 import { trimAround } from "@strongroom/runtime";
 import type { AgentConfig } from "../config/agent-config.ts";
@@ -9,7 +10,7 @@ import type { ListenerConfig } from "../config/proxy-config.ts";
 import type { Parts } from "../parts.ts";
 import { type ApiCall, keyOf } from "./api-call.ts";
 import type { LeaseCache } from "./lease-cache.ts";
-import { endToEndHeaders, Refusal, type Reply, readBody, type Stream, sendReply } from "./messages.ts";
+import { bodyOf, endToEndHeaders, Refusal, type Reply, type Stream, sendReply } from "./messages.ts";
 import { describesToken, headersWithoutToken, refuseSealedCopy, withoutToken } from "./own-token.ts";
 import type { Upstream } from "./upstream.ts";
 import { refuseWebPage } from "./web-pages.ts";
@@ -52,7 +53,7 @@ export class ApiProxy {
     this.#parts = parts;
   }
 
-  /** Throws `Refusal` or `NetworkError`. */
+  /** Throws `Refusal` or `CallError`. */
   async forward(incoming: Incoming, response: ServerResponse, listener: ListenerConfig): Promise<void> {
     const stop = new AbortController();
     response.once("close", () => response.writableFinished || stop.abort());
@@ -62,7 +63,7 @@ export class ApiProxy {
     await pipeline(answer.message, response);
   }
 
-  /** Connects a WebSocket to the cluster. Throws `Refusal` or `NetworkError` before it has written anything. */
+  /** Connects a WebSocket to the cluster. Throws `Refusal` or `CallError` before it has written anything. */
   async tunnel(request: IncomingMessage, socket: Socket, listener: ListenerConfig): Promise<void> {
     const stop = new AbortController();
     socket.once("close", () => stop.abort());
@@ -72,7 +73,7 @@ export class ApiProxy {
       stop,
       async (call) => {
         const headers = { ...call.request.headers, connection: "Upgrade", upgrade: request.headers.upgrade ?? "" };
-        return answerOf(await this.#parts.upstream.upgrade({ ...call.request, headers }, stop.signal), call);
+        return answerOf(await this.#parts.upstream.open({ ...call.request, headers }, stop.signal), call);
       },
     );
     const isUpgraded = answer.status === 101;
@@ -206,20 +207,24 @@ export class ApiProxy {
 }
 
 /** Reads a response to its end, unless it is a stream or a download. Throws `Refusal`. */
-async function answerOf(message: IncomingMessage, call: Call): Promise<(Reply & { body: Buffer }) | Stream> {
-  const { statusCode: status = 502 } = message;
-  if (status === 101) return { status, headers: message.headers, message };
-  const { "content-type": type = "", "content-length": length, "content-encoding": encoding } = message.headers;
-  const headers = endToEndHeaders(message.headers);
-  const isStream = call.path.endsWith("/sys/monitor") || !(DOCUMENT_TYPE.test(type) || describesToken(call));
-  if (call.request.method === "HEAD" || (status === 200 && isStream)) {
-    return { status, headers: { ...headers, ...(length && { "content-length": length }) }, message };
+async function answerOf(reply: OpenReply, call: Call): Promise<(Reply & { body: Buffer }) | Stream> {
+  const { status } = reply;
+  const { "content-type": type = "", "content-length": length, "content-encoding": encoding } = reply.headers;
+  const headers = endToEndHeaders(reply.headers);
+  if ("message" in reply) {
+    const { message } = reply;
+    if (status === 101) return { status, headers: reply.headers, message };
+    const isStream = call.path.endsWith("/sys/monitor") || !(DOCUMENT_TYPE.test(type) || describesToken(call));
+    if (call.request.method === "HEAD" || (status === 200 && isStream)) {
+      return { status, headers: { ...headers, ...(length && { "content-length": length }) }, message };
+    }
   }
-  const isOpaque = call.isLent && encoding !== undefined && encoding !== "identity";
-  const body = isOpaque ? undefined : await readBody(message, REPLY_BYTES_MAX);
-  if (body !== undefined) return { status, headers, body };
-  message.destroy();
-  throw new Refusal(502, `the response is ${isOpaque ? "compressed, and so unreadable" : "too large"} for the proxy`);
+  const body = await bodyOf(reply, REPLY_BYTES_MAX);
+  if (body === undefined) throw new Refusal(502, "the response is too large for the proxy");
+  if (call.isLent && encoding !== undefined && encoding !== "identity") {
+    throw new Refusal(502, "the proxy cannot read a compressed response");
+  }
+  return { status, headers, body };
 }
 
 function headOf(status: number, headers: Readonly<IncomingHttpHeaders>): string {

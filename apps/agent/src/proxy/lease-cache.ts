@@ -9,7 +9,7 @@ import { asError, type Cancel, fromUtf8, trimAround, utf8 } from "@strongroom/ru
 import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
 import { type ApiCall, editJson, fieldOf, keyOf, memberOf, textIn } from "./api-call.ts";
-import { type Reply, readBody } from "./messages.ts";
+import { bodyOf, type Reply } from "./messages.ts";
 import type { Forwarded, Upstream } from "./upstream.ts";
 
 /** The times are wall times, so that they hold across a restart. See docs/formats/agent-cache.md. */
@@ -201,9 +201,7 @@ export class LeaseCache {
   async #send(request: Forwarded): Promise<{ status: number; text: string }> {
     const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RENEWAL_TIMEOUT_MS)]);
     const response = await this.#parts.upstream.open(request, signal);
-    const body = await readBody(response, BODY_BYTES_MAX);
-    if (body === undefined) response.destroy();
-    return { status: response.statusCode ?? 0, text: body?.toString() ?? "" };
+    return { status: response.status, text: (await bodyOf(response, BODY_BYTES_MAX))?.toString() ?? "" };
   }
 
   async #renew(entry: Entry): Promise<void> {

@@ -1,5 +1,6 @@
 /** Reads and writes the HTTP messages that pass through the proxy. */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import type { OpenReply } from "@strongroom/client/http";
 import { StrongroomError } from "@strongroom/runtime";
 
 /** A response that is complete in memory. */
@@ -59,6 +60,14 @@ export async function readBody(message: IncomingMessage, maxBytes: number): Prom
     if (length > maxBytes) return undefined;
   }
   return Buffer.concat(chunks);
+}
+
+/** Returns undefined, and closes the connection, if the body of a success is longer than `maxBytes`. */
+export async function bodyOf(reply: OpenReply, maxBytes: number): Promise<Buffer | undefined> {
+  if ("body" in reply) return Buffer.from(reply.body);
+  const body = await readBody(reply.message, maxBytes);
+  if (body === undefined) reply.message.destroy();
+  return body;
 }
 
 export function jsonReply(status: number, body: unknown): Reply {

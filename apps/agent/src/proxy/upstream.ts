@@ -1,11 +1,12 @@
 /** Passes requests to the cluster as they are, and returns responses as streams. */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import { HttpCaller, type OpenReply } from "@strongroom/client/http";
 import { NetworkError } from "@strongroom/network";
 import { connect } from "@strongroom/network/connect";
-import { HttpClient } from "@strongroom/network/http";
+import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import type { ClientTls } from "@strongroom/network/tls";
-import { asError, proxyFor, sleep } from "@strongroom/runtime";
+import { asError, proxyFor } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import type { Parts } from "../parts.ts";
 
@@ -13,98 +14,57 @@ export interface Forwarded {
   readonly method: string;
   /** The path and query, which begin with a slash. */
   readonly target: string;
-  /** The names are in lower case. */
+  /** The names are in lower case. With `upgrade` and status 101, the response's socket speaks the other protocol. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array | undefined;
 }
 
 const READS = new Set(["GET", "HEAD", "LIST", "SCAN"]);
-/** These routes describe the node, so their 503 is the answer. */
-const NODE_STATE = /^\/v1\/sys\/(?:health|seal-status|unseal|init|leader)\b/;
-const PAUSE_MS = { first: 50, max: 1000 } as const;
 /** With other nodes to try, a read or a handshake waits this long for one that is silent. */
 const SILENCE_MS = 10_000;
 
 export class Upstream {
-  readonly #cluster: ClusterConfig;
-  readonly #tls: () => ClientTls;
-  readonly #parts: Pick<Parts, "timers" | "environment">;
-  readonly #http = new HttpClient();
-  /** The position of the address that answered last. */
-  #preferred = 0;
+  readonly #caller: HttpCaller;
+  readonly #silenceMs: number | undefined;
 
-  constructor(cluster: ClusterConfig, tls: () => ClientTls, parts: Pick<Parts, "timers" | "environment">) {
-    this.#cluster = cluster;
-    this.#tls = tls;
-    this.#parts = parts;
+  constructor({ addresses, retries }: ClusterConfig, tls: () => ClientTls, parts: Parts) {
+    const http = (): Pick<HttpClient, "send" | "open" | "close"> => {
+      const client = new HttpClient();
+      return {
+        send: (request) => client.send(request),
+        open: (request) => (request.headers?.["upgrade"] ? upgrade(request, parts) : client.open(request)),
+        close: () => client.close(),
+      };
+    };
+    const maxTries = Math.max(retries + 1, addresses.length);
+    const limits = { maxTries, deadlineMs: Number.POSITIVE_INFINITY, retryAfterMsMax: SILENCE_MS };
+    const backoff = { firstDelayMs: 50, maxDelayMs: 1000 };
+    this.#caller = new HttpCaller({ addresses, tls, inOrder: true, backoff, ...limits }, { ...parts, http });
+    this.#silenceMs = addresses.length > 1 ? SILENCE_MS : undefined;
   }
 
-  /** The caller must read or destroy the response. Throws `NetworkError` if no node answers. */
-  open(request: Forwarded, signal: AbortSignal): Promise<IncomingMessage> {
-    return this.#tryNodes(request, signal, (url, attempt) =>
-      this.#http.open({ ...request, url, tls: this.#tls(), signal: attempt }),
-    );
-  }
-
-  /** Asks for another protocol. With status 101 the response's socket speaks it. Throws `NetworkError`. */
-  upgrade(request: Forwarded, signal: AbortSignal): Promise<IncomingMessage> {
-    return this.#tryNodes(request, signal, async (url, attempt) => {
-      try {
-        // A forward proxy passes no upgrade in plain HTTP.
-        const proxy = url.protocol === "https:" ? proxyFor(url, this.#parts.environment) : undefined;
-        return await handshake(await connect({ url, tls: this.#tls(), proxy }, attempt), url, request, attempt);
-      } catch (cause) {
-        throw new NetworkError("the upgrade got no response", { url, unsent: true, cause: asError(cause) });
-      }
-    });
+  /** Throws `CallError` if no node answers. */
+  open(request: Forwarded, signal: AbortSignal): Promise<OpenReply> {
+    return this.#caller.open(request, { signal, silenceMs: READS.has(request.method) ? this.#silenceMs : undefined });
   }
 
   close(): void {
-    this.#http.close();
-  }
-
-  /** Repeats a write only if it has certainly not taken effect, or if it has an idempotency key. */
-  async #tryNodes(
-    { method, target, headers }: Forwarded,
-    signal: AbortSignal,
-    send: (url: URL, signal: AbortSignal) => Promise<IncomingMessage>,
-  ): Promise<IncomingMessage> {
-    const { addresses, retries } = this.#cluster;
-    const { timers } = this.#parts;
-    const isRepeatable = READS.has(method) || "idempotency-key" in headers;
-    const tries = Math.max(retries + 1, addresses.length);
-    for (let attempt = 1; ; attempt++) {
-      const position = this.#preferred;
-      const silence = new AbortController();
-      const cancel = isRepeatable && addresses.length > 1 ? timers.after(SILENCE_MS, () => silence.abort()) : undefined;
-      try {
-        const response = await send(
-          new URL(`${addresses[position]}${target}`),
-          AbortSignal.any([signal, silence.signal]),
-        );
-        const isAway = [502, 503, 504].includes(response.statusCode ?? 0) && !NODE_STATE.test(target);
-        if (isAway) this.#leave(position);
-        if (!isAway || !isRepeatable || attempt === tries) return response;
-        response.destroy();
-      } catch (error) {
-        if (signal.aborted) throw error;
-        this.#leave(position);
-        if (attempt === tries || !(isRepeatable || (error instanceof NetworkError && error.unsent))) throw error;
-      } finally {
-        cancel?.();
-      }
-      const rounds = attempt / addresses.length;
-      if (Number.isInteger(rounds))
-        await sleep(timers, Math.min(PAUSE_MS.max, PAUSE_MS.first * 2 ** (rounds - 1)), signal);
-    }
-  }
-
-  #leave(position: number): void {
-    if (this.#preferred === position) this.#preferred = (position + 1) % this.#cluster.addresses.length;
+    this.#caller.close();
   }
 }
 
-function handshake(socket: Socket, url: URL, { headers }: Forwarded, signal: AbortSignal): Promise<IncomingMessage> {
+async function upgrade(request: HttpRequest, { environment }: Parts): Promise<IncomingMessage> {
+  const url = new URL(request.url);
+  try {
+    // A forward proxy passes no upgrade in plain HTTP.
+    const proxy = url.protocol === "https:" ? proxyFor(url, environment) : undefined;
+    return await handshake(await connect({ url, tls: request.tls ?? {}, proxy }, request.signal), url, request);
+  } catch (cause) {
+    throw new NetworkError("the upgrade got no response", { url, unsent: true, cause: asError(cause) });
+  }
+}
+
+function handshake(socket: Socket, url: URL, { headers, signal }: HttpRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const path = url.pathname + url.search;
     httpRequest({ path, headers: { ...headers, host: url.host }, signal, createConnection: () => socket })

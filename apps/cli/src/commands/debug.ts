@@ -8,6 +8,7 @@ import { type Collected, type CollectOptions, Collector, TARGETS, type Target } 
 import { REDACTIONS } from "../debug/redact.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import { oneNode } from "../http/one-node.ts";
 import { durationFlagMs } from "../input/duration-flag.ts";
 
 const SECOND_MS = 1000;
@@ -38,7 +39,7 @@ export const debug: Command = defineCommand({
   },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const connection = connectionFrom(context, flags);
+    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
     const range = { minMs: SECOND_MS, maxMs: DAY_MS };
     const duration = flags.duration ?? "2m";
     const durationMs = durationFlagMs("duration", duration, range);

@@ -2,7 +2,7 @@ import { auth } from "@strongroom/delivery";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom, parseAddress } from "../http/connection.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
 import { cacheFrom, RUN_FLAGS, reactionFrom, stopTimeoutFrom } from "../run/run-flags.ts";
@@ -58,7 +58,6 @@ With -on-change the command is restarted or signalled when a value changes. With
     const stored = auth.token(() => connectionFrom(context, flags).token ?? "");
     const feed = new SecretFeed({
       connection: { ...defaults, ...given },
-      fallbacks: flags["fallback-address"].map(parseAddress),
       login: loginFrom(context, flags) ?? (given.token === undefined ? undefined : stored),
       follows: reaction !== undefined,
       overlapMs: stopTimeoutMs + OVERLAP_MS,

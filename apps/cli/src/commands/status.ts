@@ -1,6 +1,7 @@
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../errors.ts";
 import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import { oneNode } from "../http/one-node.ts";
 import { failingLocally, ServerApi } from "../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { unsealSummary } from "../output/member-state.ts";
@@ -13,7 +14,7 @@ export const status: Command = defineCommand({
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const connection = connectionFrom(context, flags);
+    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
     const api = new ServerApi(connection);
     const seal = (await failingLocally(api.call({ method: "GET", path: "sys/seal-status" }))).json ?? {};
     const leader = (await failingLocally(api.call({ method: "GET", path: "sys/leader" }))).json;

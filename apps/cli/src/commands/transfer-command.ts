@@ -2,7 +2,7 @@
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { type Advice, DEFAULT_ADVICE } from "../http/advice.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../http/connection.ts";
+import { CONNECTION_FLAGS, type Connection, connectionFrom, parseAddresses } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import type { FlagValues } from "../input/flags.ts";
@@ -135,11 +135,11 @@ export function transferCommand(kind: Kind): Command {
 }
 
 async function remoteConnection({ environment, terminal }: Context, flags: Given, url: string): Promise<Connection> {
-  if (!URL.canParse(url)) throw new LocalError(`Invalid address "${url}": give a URL such as https://host:8200.`);
-  const address = new URL(url);
+  const { address, fallbacks } = parseAddresses(url);
   const ca = flags["remote-ca-cert"];
   return {
     address,
+    fallbacks,
     caCertificates: ca === undefined ? [] : [readPem(ca, "the CA certificate")],
     caFingerprint: undefined,
     serverName: undefined,

@@ -18,12 +18,9 @@ export const DEFAULT_ADVICE: Advice = {
 };
 
 /** Returns the next step after an error response, if there is a usual one. */
-export function hintFor(status: number, errors: readonly string[], advice: Advice): string | undefined {
+export function hintFor(status: number, code: string, advice: Advice): string | undefined {
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
   if (status === 403) return advice.token;
-  const sealed = status === 503 ? errors.find((error) => /sealed/i.test(error)) : undefined;
-  if (sealed === undefined) return undefined;
-  return /namespace/i.test(sealed)
-    ? "Unseal it from its parent namespace with: strongroom namespace unseal NAME"
-    : "Unseal it with: strongroom operator unseal";
+  if (code === "namespace_sealed") return "Unseal it from its parent namespace with: strongroom namespace unseal NAME";
+  return code === "sealed" ? "Unseal it with: strongroom operator unseal" : undefined;
 }

@@ -174,18 +174,18 @@ describe("VAULT_MAX_RETRIES", () => {
   }, 30_000);
 
   it("never repeats a write whose connection broke", async () => {
-    let connections = 0;
+    const seen: string[] = [];
     const server = createServer((request) => {
-      connections++;
+      seen.push(`${request.method} ${request.url}`);
       request.socket.resetAndDestroy();
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const environment = { VAULT_ADDR: address, VAULT_MAX_RETRIES: "1" };
     expect((await run(["write", "a", "v=1"], { environment })).code).toBe(2);
-    expect(connections).toBe(1);
+    expect(seen.splice(0)).toEqual(["PUT /v1/a", "GET /v1/sys/health"]);
     expect((await run(["read", "a"], { environment })).code).toBe(2);
-    expect(connections).toBe(3);
+    expect(seen).toEqual(["GET /v1/a", "GET /v1/a"]);
     await new Promise((resolve) => server.close(resolve));
   });
 

@@ -19,7 +19,7 @@ export const CONNECTION_FLAGS = {
   address: {
     kind: "string",
     value: "URL",
-    help: "Address of the server.",
+    help: "Address of the server, or of several nodes with commas between them.",
     default: "https://127.0.0.1:8200",
     variable: "VAULT_ADDR",
   },
@@ -103,6 +103,8 @@ export const CONNECTION_FLAGS = {
 
 export interface Connection {
   readonly address: URL;
+  /** Further nodes, tried in turn. `atNode` drops them. */
+  readonly fallbacks?: readonly URL[];
   /** PEM texts. Empty for the system's CAs. */
   readonly caCertificates: readonly string[];
   readonly caFingerprint: string | undefined;
@@ -116,7 +118,7 @@ export interface Connection {
   readonly client?: { readonly certificate: string; readonly key: string };
   /** Time to wait for a response; 0 for no limit. Default: one minute. */
   readonly timeoutMs?: number;
-  /** Number of retries after a failure that allows them. Default: none. */
+  /** Number of further rounds through all nodes after a failure that allows them. Default: none. */
   readonly retries?: number;
   /** Proxy for all requests. */
   readonly proxy?: URL;
@@ -133,6 +135,7 @@ export interface Connection {
 interface ConnectionFlagValues {
   readonly address: string | undefined;
   readonly "agent-address": string | undefined;
+  readonly "fallback-address"?: readonly string[];
   readonly "ca-cert": string | undefined;
   readonly "ca-path": string | undefined;
   readonly "ca-fingerprint": string | undefined;
@@ -167,9 +170,11 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
   const timeout = findVariable(environment, "CLIENT_TIMEOUT");
   const retries = findVariable(environment, "MAX_RETRIES");
   const proxy = parseProxy(findVariable(environment, "PROXY_ADDR") ?? findVariable(environment, "HTTP_PROXY"));
+  const { address, fallbacks } = parseAddresses(addressFrom(environment, flags));
   const preview = flags["output-curl-string"] ? "curl" : flags["output-policy"] ? "policy" : undefined;
   return {
-    address: parseAddress(addressFrom(environment, flags)),
+    address,
+    fallbacks: [...fallbacks, ...(flags["fallback-address"] ?? []).map(parseAddress)],
     caCertificates: caCertificates(files),
     caFingerprint: normaliseFingerprint(flags["ca-fingerprint"] ?? fromEnvironment(environment, "CA_FINGERPRINT")),
     serverName: flags["tls-server-name"] ?? fromEnvironment(environment, "TLS_SERVER_NAME"),
@@ -188,9 +193,18 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
   };
 }
 
+export function addressesOf({ address, fallbacks = [] }: Connection): readonly URL[] {
+  return [address, ...fallbacks];
+}
+
+/** Returns the connection to one node, without failover. */
+export function atNode(connection: Connection, address: URL): Connection {
+  return { ...connection, address, fallbacks: [] };
+}
+
 /** Refuses to send key shares to a server that is not authenticated: an attacker could collect them. */
 export function refuseUnverified(connection: Connection): void {
-  if (connection.skipVerify && !LOOPBACK_HOSTS.has(connection.address.hostname)) {
+  if (connection.skipVerify && !addressesOf(connection).every(({ hostname }) => LOOPBACK_HOSTS.has(hostname))) {
     throw new LocalError(
       "Key shares are never sent to a server whose certificate is not verified. Give -ca-cert or -ca-fingerprint instead of -tls-skip-verify.",
     );
@@ -276,7 +290,13 @@ export function isTrue(value: string | undefined): boolean {
   return value !== undefined && ["1", "t", "true"].includes(value.toLowerCase());
 }
 
-export function parseAddress(text: string): URL {
+/** Parses URLs with commas between them. A comma that no URL follows belongs to a path or a password. */
+export function parseAddresses(text: string): Required<Pick<Connection, "address" | "fallbacks">> {
+  const [first = "", ...others] = text.split(/,(?= ?[a-z]{1,9}:\/\/)/i).map((one) => one.trim());
+  return { address: parseAddress(first), fallbacks: others.map(parseAddress) };
+}
+
+function parseAddress(text: string): URL {
   const url = httpUrl(text);
   if (url === undefined) throw new LocalError(`Invalid address "${text}": give a URL such as https://host:8200.`);
   return url;

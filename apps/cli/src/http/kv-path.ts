@@ -46,7 +46,7 @@ export async function kvPath(
   if (response.status === 403) {
     // The server responds alike for a path without a mount and for one that the token may not access, but not for an
     // invalid token.
-    if (response.json?.errors?.some((error) => error.startsWith("preflight")) !== true) {
+    if (response.refusal?.subcode !== "hidden_mount") {
       throw api.failure(request, response);
     }
     throw new RemoteError(

@@ -1,16 +1,17 @@
 /** Reads a response that stays open, and reconnects when it ends. */
+
 import { StringDecoder } from "node:string_decoder";
+import { backoffMs } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
 import { RemoteError } from "../errors.ts";
 import { parseExactly } from "../input/exact-json.ts";
 import { pause } from "../wait.ts";
-import type { Connection } from "./connection.ts";
+import { addressesOf, type Connection, MAX_TIMER_MS } from "./connection.ts";
 import { type ApiBody, type ApiRequest, ServerApi } from "./server-api.ts";
 
 export interface ReconnectOptions {
   /** Ends the stream without an error. */
   readonly signal?: AbortSignal | undefined;
-  /** Other nodes, tried in turn after the connection's own. */
-  readonly fallbacks?: readonly URL[];
   /** The stream has no bookmarks, so silence does not mean that the connection is lost. */
   readonly mayBeSilent?: true;
   /** Called when a node has accepted the request. */
@@ -21,7 +22,6 @@ export interface ReconnectOptions {
 
 /** A node sends a bookmark at least every 10 s. */
 const SILENCE_MS = 20_000;
-const FIRST_PAUSE_MS = 100;
 const PAUSE_MS_MAX = 3_000;
 const ERROR_LINE = '{"type":"error",';
 
@@ -52,17 +52,24 @@ export async function* streamLines(
 export async function* reconnectingLines(
   connection: Connection,
   request: () => ApiRequest,
-  { signal, fallbacks = [], mayBeSilent, onOpen, onRetry }: ReconnectOptions,
+  { signal, mayBeSilent, onOpen, onRetry }: ReconnectOptions,
 ): AsyncGenerator<string, void> {
-  const addresses = [connection.address, ...fallbacks];
+  const addresses = [...addressesOf(connection)];
   const isAborted = (): boolean => signal?.aborted === true;
-  let pauseMs = FIRST_PAUSE_MS;
-  for (let attempt = 0; !isAborted(); attempt++) {
-    const address = addresses[attempt % addresses.length] ?? connection.address;
-    const api = new ServerApi({ ...connection, address, timeoutMs: mayBeSilent ? 0 : SILENCE_MS, retries: 0 });
+  for (let failures = 0; !isAborted(); failures++) {
+    const [address = connection.address, ...fallbacks] = addresses;
+    // The next connection begins with another node.
+    addresses.push(...addresses.splice(0, 1));
+    const api = new ServerApi({
+      ...connection,
+      address,
+      fallbacks,
+      timeoutMs: mayBeSilent ? 0 : SILENCE_MS,
+      retries: 0,
+    });
     try {
       for await (const line of streamLines(api, { ...request(), signal }, onOpen)) {
-        pauseMs = FIRST_PAUSE_MS;
+        failures = 0;
         yield line;
       }
       throw new RemoteError(`${address.origin} ended the stream.`, 0);
@@ -70,9 +77,9 @@ export async function* reconnectingLines(
       if (isAborted()) return;
       if (!isTemporary(error)) throw error;
       onRetry?.(error);
+      const askedMs = Math.min(error.refusal?.retryAfterMs ?? 0, MAX_TIMER_MS - PAUSE_MS_MAX);
+      await pause(askedMs + backoffMs({ random: nodeRandom }, { failures, maxMs: PAUSE_MS_MAX }), signal);
     }
-    await pause(pauseMs, signal);
-    pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
   }
 }
 

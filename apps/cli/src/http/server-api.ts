@@ -5,20 +5,18 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Readable } from "node:stream";
-import { NetworkError } from "@strongroom/network";
+import { type CallError, HttpCaller, type OpenReply, type Refusal, refusalOf } from "@strongroom/client/api";
 import { HttpClient } from "@strongroom/network/http";
-import { type ClientTls, handshake, pinnedCertificate } from "@strongroom/network/tls";
-import { asError, endpointOf, StrongroomError, trimEnd } from "@strongroom/runtime";
-import { nodeBackgroundTimers } from "@strongroom/runtime/node";
+import { asError, trimEnd, utf8 } from "@strongroom/runtime";
+import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../errors.ts";
 import { parseExactly } from "../input/exact-json.ts";
-import { pause } from "../wait.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
 import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
-import type { Connection } from "./connection.ts";
+import { callerSettings, TIMEOUT_MS } from "./caller-settings.ts";
+import { addressesOf, type Connection } from "./connection.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
-import { mayRepeat, RETRY_PAUSE_MS } from "./retry.ts";
-import { otherScheme } from "./spoken-scheme.ts";
+import { unanswered, wrongScheme } from "./unanswered.ts";
 
 type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE" | "LIST";
 
@@ -45,13 +43,14 @@ export interface ApiRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Parts of a request that override the connection's settings. */
-type OwnParts = Pick<ApiRequest, "token" | "preflight" | "wrapTtl" | "signal" | "upload">;
-
 export interface ApiResponse {
   readonly status: number;
   readonly text: string;
   readonly contentType?: string | undefined;
+  /** The node that has answered. */
+  readonly address?: URL;
+  /** The codes of an error. */
+  readonly refusal?: Refusal | undefined;
   /** Parsed body; undefined if there is none. */
   readonly json: ApiBody | undefined;
 }
@@ -66,20 +65,24 @@ export interface ApiBody {
 }
 
 const TOO_LARGE = 413;
-export const TIMEOUT_MS = 60_000;
 const FOREIGN_TEXT_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
+/** A write to these paths changes the node that gets it, so another node is no substitute. */
+const NODE_PATH = /^sys\/(?:init|seal|storage\/raft\/join|loggers|config\/reload)(?:\/|$)/;
 
 export class ServerApi {
   readonly #connection: Connection;
-  readonly #client: HttpClient;
+  readonly #caller: HttpCaller;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#client = new HttpClient({
-      keepsConnections: connection.keepAlive === true,
-      proxyFor: () => connection.proxy,
-    });
+    const http = (): HttpClient =>
+      new HttpClient({ keepsConnections: connection.keepAlive === true, proxyFor: () => connection.proxy });
+    const backoff = { firstDelayMs: 1000, maxDelayMs: 2000 };
+    this.#caller = new HttpCaller(
+      { ...callerSettings(connection), backoff, deadlineMs: Number.POSITIVE_INFINITY },
+      { clock: nodeClock, timers: nodeTimers, random: nodeRandom, entropy: nodeEntropy, http },
+    );
   }
 
   /**
@@ -87,27 +90,24 @@ export class ServerApi {
    * not from the API.
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
-    const { method, body } = request;
-    const text = targetOf(request);
-    if (this.#connection.preview !== undefined && request.preflight !== true) {
-      throw await this.#previewOf(this.#connection.preview, request, text);
-    }
-    const response = await this.#exchange(method === "LIST" ? "GET" : method, text, body, request);
+    const { preview } = this.#connection;
+    if (preview !== undefined && request.preflight !== true) throw await this.#previewOf(preview, request);
+    const parsed = await responseOf(await this.#open(request));
     // The responses of Go and nginx to a request without TLS.
-    if (response.status === 400 && /HTTP request .{0,40}to (?:an )?HTTPS (?:server|port)/.test(response.text)) {
-      throw wrongScheme(this.#connection, "https");
+    if (parsed.status === 400 && /HTTP request .{0,40}to (?:an )?HTTPS (?:server|port)/.test(parsed.text)) {
+      throw wrongScheme({ ...this.#connection, address: parsed.address }, "https");
     }
-    const parsed = { ...response, json: parseBody(response.text) };
     if (parsed.status < 300 && request.anyContent !== true && isForeign(parsed)) throw this.#notJson(request, parsed);
     return parsed;
   }
 
-  async #previewOf(preview: Preview, request: ApiRequest, target: string): Promise<RequestPreview> {
+  async #previewOf(preview: Preview, request: ApiRequest): Promise<RequestPreview> {
     const { method, path, body } = request;
+    const target = targetOf(request);
     if (preview.as === "policy") return new RequestPreview(policyFor(method, path, await this.#needsSudo(path)));
     const verb = method === "LIST" ? "GET" : method;
     const url = requestUrl(this.#connection.address, target);
-    const headers = this.#headers(verb, body, request);
+    const headers = this.#headers(request);
     return new RequestPreview(curlCommand({ method: verb, url, headers, body }, preview));
   }
 
@@ -130,7 +130,7 @@ export class ServerApi {
   async call(request: ApiRequest, accepted: readonly number[] = []): Promise<ApiResponse> {
     const response = await this.send(request);
     // A mistyped namespace must not look like a missing secret.
-    const expected = accepted.includes(response.status) && response.json?.errors?.[0] !== "namespace not found";
+    const expected = accepted.includes(response.status) && response.refusal?.code !== "namespace_not_found";
     // Neither must the error page of a proxy. Only its limit on sizes means the same as the server's.
     if (response.status < 300 || (expected && (response.status === TOO_LARGE || !isForeign(response)))) return response;
     throw this.failure(request, response);
@@ -138,19 +138,15 @@ export class ServerApi {
 
   /** Returns the body as a stream. Throws like `call`; a response that ends early ends the stream with an error. */
   async download(request: ApiRequest): Promise<AsyncIterable<Uint8Array>> {
-    const target = targetOf(request);
     const { preview } = this.#connection;
-    if (preview !== undefined) throw await this.#previewOf(preview, { ...request, preflight: true }, target);
-    const response = await this.#request(request.method, target, undefined, { ...request, preflight: true });
-    const status = response.statusCode ?? 0;
-    const contentType = response.headers["content-type"];
-    if (status < 300 && isWebPage(contentType)) {
-      response.destroy();
-      throw this.#notJson(request, { status, contentType });
-    }
-    if (status < 300) return whole(response, this.#connection.address);
-    const text = await readAll(response);
-    throw this.failure(request, { status, text, json: parseBody(text) });
+    if (preview !== undefined) throw await this.#previewOf(preview, { ...request, preflight: true });
+    const reply = await this.#open({ ...request, preflight: true });
+    if ("body" in reply || reply.status >= 300) throw this.failure(request, await responseOf(reply));
+    const { status, message, headers } = reply;
+    const address = new URL(reply.address);
+    if (!isWebPage(headers["content-type"])) return whole(message, address);
+    message.destroy();
+    throw this.#notJson(request, { status, address, contentType: headers["content-type"] });
   }
 
   /** The address of a path for a browser, which sends no namespace header. */
@@ -160,7 +156,8 @@ export class ServerApi {
   }
 
   failure(request: ApiRequest, response: ApiResponse): RemoteError {
-    const url = requestUrl(this.#connection.address, requestTarget(request.path));
+    const url = requestUrl(response.address ?? this.#connection.address, requestTarget(request.path));
+    const { status, refusal = refusalOf({ status, headers: {}, body: utf8(response.text) }) } = response;
     const errors = [response.json?.errors ?? []].flat().map(String);
     const list =
       response.json === undefined
@@ -168,14 +165,15 @@ export class ServerApi {
         : errors.map((error) => `\n* ${error.trimEnd()}`).join("");
     const id = response.json?.["request_id"];
     const named = typeof id === "string" && id !== "" ? `\n\nRequest: ${id}` : "";
-    const hint = hintFor(response.status, errors, this.#connection.advice ?? DEFAULT_ADVICE);
+    const hint = hintFor(status, refusal.code, this.#connection.advice ?? DEFAULT_ADVICE);
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
-    return new RemoteError(withWarnings(message, response.json), response.status);
+    return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }
 
   /** The message does not quote the body, which may be a secret in another format. */
-  #notJson(request: ApiRequest, { status, contentType }: Pick<ApiResponse, "status" | "contentType">): RemoteError {
-    const { address, advice = DEFAULT_ADVICE } = this.#connection;
+  #notJson(request: ApiRequest, response: Pick<ApiResponse, "status" | "contentType" | "address">): RemoteError {
+    const { status, contentType, address = this.#connection.address } = response;
+    const { advice = DEFAULT_ADVICE } = this.#connection;
     const url = requestUrl(address, requestTarget(request.path));
     const type = contentType === undefined ? "no content type" : `content type ${foreignText(contentType).trim()}`;
     const raw =
@@ -188,56 +186,37 @@ export class ServerApi {
     );
   }
 
-  async #exchange(
-    method: string,
-    path: string,
-    body: string | undefined,
-    own: OwnParts,
-  ): Promise<Omit<ApiResponse, "json">> {
-    const response = await this.#request(method, path, body, own);
-    const contentType = response.headers["content-type"];
-    return { status: response.statusCode ?? 0, contentType, text: await readAll(response) };
-  }
-
-  /** Sends the request, repeats it as often as allowed, and returns the last response. */
-  async #request(method: string, path: string, body: string | undefined, own: OwnParts): Promise<IncomingMessage> {
-    const connection = this.#connection;
-    for (let left = connection.retries ?? 0; ; left--) {
-      const answer = await this.#try(method, path, body, own).catch(asError);
-      if (left === 0 || !mayRepeat(method, answer)) {
-        if (answer instanceof Error) throw await unreachable(connection, answer);
-        return answer;
-      }
-      if (!(answer instanceof Error)) answer.resume();
-      await pause(RETRY_PAUSE_MS);
+  async #open(request: ApiRequest): Promise<OpenReply> {
+    const { path, body, upload, signal } = request;
+    const method = request.method === "LIST" ? "GET" : request.method;
+    const { timeoutMs = TIMEOUT_MS } = this.#connection;
+    if (method !== "GET" && NODE_PATH.test(path) && addressesOf(this.#connection).length > 1) {
+      throw new LocalError(`${path} acts on one node, but there are several addresses. Name that node with -address.`);
     }
-  }
-
-  async #try(method: string, path: string, body: string | undefined, own: OwnParts): Promise<IncomingMessage> {
-    const { address, timeoutMs: timeout = TIMEOUT_MS } = this.#connection;
-    const headers = { "User-Agent": "strongroom", ...this.#headers(method, body, own) };
-    const silence = new AbortController();
-    const signal = AbortSignal.any([silence.signal, ...(own.signal ? [own.signal] : [])]);
-    const expire = (): void => silence.abort(new Error(noAnswer(timeout)));
-    const cancel = timeout === 0 ? undefined : nodeBackgroundTimers.after(timeout, expire);
-    try {
-      const tls = await tlsOf(this.#connection, signal);
-      const request = { method, url: requestUrl(address, path), headers, body, upload: own.upload, tls, signal };
-      const response = await this.#client.open(request);
-      return response.setTimeout(timeout, () => {
-        // With unread data in the buffer not the server is slow, but the consumer of the response.
-        if (response.readableLength === 0) response.destroy(new Error(noAnswer(timeout)));
+    const named = Object.entries({ "User-Agent": "strongroom", ...this.#headers(request) });
+    const headers = Object.fromEntries(named.map(([name, value]) => [name.toLowerCase(), value]));
+    const failures: CallError[] = [];
+    const options = {
+      signal,
+      silenceMs: timeoutMs || undefined,
+      insists: true,
+      onFailure: failures.push.bind(failures),
+    };
+    const reply = await this.#caller
+      .open({ method, target: targetOf(request), headers, body, upload }, options)
+      .catch(async (error: unknown) => {
+        throw await unanswered(this.#connection, asError(error), failures);
       });
-    } catch (error) {
-      signal.throwIfAborted();
-      // The advice for the user depends on Node's own error.
-      throw error instanceof NetworkError ? (error.cause ?? new Error(error.reason.replace("node's ", ""))) : error;
-    } finally {
-      cancel?.();
-    }
+    if ("body" in reply) return reply;
+    const { message } = reply;
+    message.setTimeout(timeoutMs, () => {
+      // With unread data in the buffer not the server is slow, but the consumer of the response.
+      if (message.readableLength === 0) message.destroy(new Error(`no response within ${timeoutMs / 1000} s`));
+    });
+    return reply;
   }
 
-  #headers(method: string, body: string | undefined, own: OwnParts): Record<string, string> {
+  #headers({ method, body, ...own }: ApiRequest): Record<string, string> {
     const { token, namespace, headers: given = [] } = this.#connection;
     const wrapTtl = own.wrapTtl ?? this.#connection.wrapTtl;
     const headers: Record<string, string> = { ...Object.fromEntries(given), "X-Vault-Request": "true" };
@@ -261,28 +240,6 @@ function targetOf({ method, path, query = {} }: ApiRequest): string {
   return `${requestTarget(path)}${search.size === 0 ? "" : `?${search.toString()}`}`;
 }
 
-/** A CA that is given by its fingerprint comes from the chain that the server presents on a connection without data. */
-export async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
-  const { address, caCertificates, caFingerprint, serverName, skipVerify, client, proxy } = connection;
-  const tls = { cert: client?.certificate, key: client?.key, serverName, insecure: skipVerify };
-  if (caFingerprint === undefined || address.protocol !== "https:") {
-    // An empty file must not stand for the system's authorities.
-    return { ...tls, ca: caCertificates.map((pem) => `${pem}\n`).join("") };
-  }
-  if (proxy !== undefined) {
-    throw new LocalError("-ca-fingerprint does not work through a proxy. Give the CA with -ca-cert.");
-  }
-  const ca = pinnedCertificate(await handshake({ ...endpointOf(address), serverName }, signal), caFingerprint);
-  if (ca !== undefined) return { ...tls, ca };
-  throw new LocalError(
-    `The certificate of ${address.origin} was not issued by the CA with the fingerprint ${caFingerprint}. A node that was restored or has joined drops its temporary CA for that of its cluster, whose fingerprint it logs. Otherwise the connection may be intercepted: compare the fingerprint with the one that the server printed last.`,
-  );
-}
-
-function noAnswer(timeoutMs: number): string {
-  return `no response within ${timeoutMs / 1000} s; the cluster may have no leader: run \`strongroom status\` for each node`;
-}
-
 /** Yields the body. Throws an error that names the server if the connection ends early. */
 async function* whole(response: IncomingMessage, { origin }: URL): AsyncIterable<Uint8Array> {
   try {
@@ -292,13 +249,21 @@ async function* whole(response: IncomingMessage, { origin }: URL): AsyncIterable
   }
 }
 
-async function readAll(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
+async function responseOf(reply: OpenReply): Promise<ApiResponse & { readonly address: URL }> {
+  const { status, headers } = reply;
+  const address = new URL(reply.address);
+  const text =
+    "body" in reply ? Buffer.from(reply.body).toString() : await readAll(whole(reply.message, address), status);
+  const refusal = "body" in reply ? refusalOf(reply) : undefined;
+  return { status, address, refusal, text, contentType: headers["content-type"], json: parseBody(text) };
+}
+
+async function readAll(body: AsyncIterable<Uint8Array>, status: number): Promise<string> {
+  const chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
+  for await (const chunk of body) {
     length += chunk.length;
-    if (length > BODY_BYTES_MAX)
-      throw new RemoteError("The server's response is larger than 64 MiB.", response.statusCode ?? 0);
+    if (length > BODY_BYTES_MAX) throw new RemoteError("The server's response is larger than 64 MiB.", status);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");
@@ -339,18 +304,6 @@ function isWebPage(contentType: string | undefined): boolean {
   return /html/i.test(contentType ?? "");
 }
 
-function wrongScheme(connection: Connection, spoken: "http" | "https", cause?: Error): RemoteError {
-  const {
-    address: { host, protocol },
-    advice = DEFAULT_ADVICE,
-  } = connection;
-  return new RemoteError(
-    `The server at ${host} uses ${spoken.toUpperCase()}, but the address begins with ${protocol}//. If this is the right server, set ${advice.address} to ${spoken}://${host}.`,
-    0,
-    { cause },
-  );
-}
-
 /** The beginning of a response that is not from the API, such as a proxy's error page. */
 function foreignText(text: string): string {
   const start = text
@@ -358,22 +311,6 @@ function foreignText(text: string): string {
     .trim()
     .slice(0, FOREIGN_TEXT_MAX);
   return start === "" ? "" : `\n${start}`;
-}
-
-export async function unreachable(connection: Connection, cause: Error): Promise<StrongroomError> {
-  if (cause instanceof StrongroomError) return cause;
-  const code = "code" in cause ? String(cause.code) : "";
-  const { advice = DEFAULT_ADVICE } = connection;
-  const spoken = connection.proxy === undefined ? await otherScheme(connection.address, cause) : undefined;
-  if (spoken !== undefined) return wrongScheme(connection, spoken, cause);
-  if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ERR_TLS/.test(code)) {
-    return new LocalError(
-      `The certificate of ${connection.address.origin} cannot be trusted: ${cause.message}. Give its CA with ${advice.ca}.`,
-      { cause },
-    );
-  }
-  const next = code === "ECONNREFUSED" ? ` Is the server running there? Set the address with ${advice.address}.` : "";
-  return new RemoteError(`Cannot reach ${connection.address.origin}: ${cause.message || code}.${next}`, 0, { cause });
 }
 
 /** Node's own error for an invalid character in a header does not name the cause. */

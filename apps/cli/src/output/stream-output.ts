@@ -26,12 +26,9 @@ export function printsJson(context: Context, flag: string | undefined): boolean 
 export class StreamOutput {
   readonly #terminal: Terminal;
   #state: "connecting" | "connected" | "interrupted" = "connecting";
-  #untried: number;
 
-  /** `addresses`: the number of nodes to try before the first connection counts as failed. */
-  constructor(terminal: Terminal, addresses: number = 1) {
+  constructor(terminal: Terminal) {
     this.#terminal = terminal;
-    this.#untried = addresses;
   }
 
   /** The callbacks for a stream that reconnects. */
@@ -46,7 +43,7 @@ export class StreamOutput {
 
   /** Throws `error` if there never was a connection, since the address is then probably wrong. */
   #interrupted(error: RemoteError): void {
-    if (this.#state === "connecting" && --this.#untried === 0) throw error;
+    if (this.#state === "connecting") throw error;
     if (this.#state !== "connected") return;
     this.#state = "interrupted";
     this.#terminal.error(`${error.message}\nReconnecting…\n`);

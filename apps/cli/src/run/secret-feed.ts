@@ -15,7 +15,6 @@ import { type SecretValues, type SourceOptions, type Variables, variablesFrom } 
 
 interface FeedOptions extends Pick<DeliveryOptions, "follows" | "overlapMs"> {
   readonly connection: Connection;
-  readonly fallbacks: readonly URL[];
   readonly login: LoginMethod | undefined;
   readonly sources: readonly string[];
   readonly names: SourceOptions;
@@ -40,9 +39,9 @@ export class SecretFeed {
 
   /** Starts to log in. */
   constructor(options: FeedOptions) {
-    const { connection, fallbacks, login, follows, overlapMs, sharesToken } = options;
+    const { connection, login, follows, overlapMs, sharesToken } = options;
     this.#options = options;
-    this.#delivery = openDelivery(connection, fallbacks, {
+    this.#delivery = openDelivery(connection, {
       login,
       follows,
       overlapMs,

@@ -7,8 +7,8 @@ export class RefusedError extends RemoteError {
   /** One line for a list of failures. */
   readonly reason: string;
 
-  constructor({ message, status }: RemoteError, reason: string) {
-    super(message, status);
+  constructor({ message, status, refusal }: RemoteError, reason: string) {
+    super(message, status, { refusal });
     this.reason = reason;
   }
 }

@@ -34,9 +34,12 @@ export class ApiError extends Error {
   readonly status: number;
   readonly call: Pick<Call, "operation" | "path">;
   readonly body: Json;
+  /** The server's stable code. Empty if the node is of a release before 0.4.0, or did not answer. */
+  readonly code: string;
 
-  constructor(message: string, status: number, { operation, path }: Call, body: Json = null) {
+  constructor(message: string, status: number, { operation, path }: Call, body: Json = null, code = "") {
     super(message);
+    this.code = code;
     this.status = status;
     this.call = { operation, path };
     this.body = body;
@@ -46,6 +49,11 @@ export class ApiError extends Error {
 /** True if `error` is a response with one of these statuses. */
 export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiError {
   return error instanceof ApiError && statuses.includes(error.status);
+}
+
+/** True if `error` has one of these codes. A node that sends no code is judged by the text `older`. */
+export function hasCode(error: unknown, codes: readonly string[], older: RegExp): error is ApiError {
+  return error instanceof ApiError && (error.code === "" ? older.test(error.message) : codes.includes(error.code));
 }
 
 /** Dispatches `refused` when a request with the session's token gets a 403, which may mean that the token has ended. */
@@ -86,7 +94,13 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseJson : JSON.parse)(text) : text;
   if (response.ok) return parsed as T;
   if (response.status === 403 && call.token === undefined) refusals.dispatchEvent(new Event("refused"));
-  throw new ApiError(messageOf(parsed, response.status), response.status, call, parsed);
+  throw new ApiError(
+    messageOf(parsed, response.status),
+    response.status,
+    call,
+    parsed,
+    response.headers.get("strongroom-code") ?? "",
+  );
 }
 
 /** Returns the `data` of a read. */

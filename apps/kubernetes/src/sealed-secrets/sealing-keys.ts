@@ -1,6 +1,6 @@
 /** The public halves of the sealing key's versions and of the imported keys. The private halves stay in transit. */
 import { createHash, createPublicKey } from "node:crypto";
-import { CallError, type Delivery } from "@strongroom/delivery";
+import { type Delivery, replyOf } from "@strongroom/delivery";
 import { asError, type Clock, type Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import { type KeyDescription, type KeyName, type KeyVersion, TransitKey } from "../upstream/transit-key.ts";
@@ -89,7 +89,7 @@ async function versionsIfAny(key: TransitKey): Promise<SealingVersion[]> {
     const description = await key.describe();
     return description.type.startsWith("rsa-") ? versionsOf(key, description) : [];
   } catch (error) {
-    if (error instanceof CallError && (error.code === "permission_denied" || error.code === "not_found")) return [];
+    if ([403, 404].includes(replyOf(error)?.status ?? 0)) return [];
     throw error;
   }
 }

@@ -32,7 +32,7 @@ import type { CountResponse } from "../response-metrics.ts";
 import { type BatchGrpcCall, type BatchResult, BatchStream } from "./batch-stream.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
 import { CANCELLED, GrpcRefusal } from "./errors.ts";
-import { CODE_METADATA, type RefusalStatus, refusalStatus, requestIdMetadata } from "./refusal.ts";
+import { CODE_METADATA, type RefusalStatus, refusalStatus, requestIdMetadata, SUBCODE_METADATA } from "./refusal.ts";
 
 /** One handler for each method of a service, under the method's name in lower camel case. */
 export type Handlers<Service extends DescService> = {
@@ -204,7 +204,12 @@ export class Dispatcher {
       return { id, response, requestId: call.id };
     } catch (thrown) {
       const { code, details, metadata } = await this.#refusal(call, thrown);
-      const error = { code: String(metadata.get(CODE_METADATA)[0]), message: details, status: code };
+      const error = {
+        code: String(metadata.get(CODE_METADATA)[0]),
+        subcode: String(metadata.get(SUBCODE_METADATA)[0] ?? ""),
+        message: details,
+        status: code,
+      };
       return { id, error, requestId: call.id };
     } finally {
       hold.release();

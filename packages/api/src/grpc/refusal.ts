@@ -6,6 +6,7 @@ import { GrpcRefusal } from "./errors.ts";
 
 /** Trailing metadata with the error's stable code. */
 export const CODE_METADATA = "strongroom-code";
+export const SUBCODE_METADATA = "strongroom-subcode";
 /** Trailing metadata with the request id, under which the audit records the call. */
 const REQUEST_ID_METADATA = "strongroom-request-id";
 
@@ -17,15 +18,16 @@ export interface RefusalStatus {
 
 /** Returns the code and text from the error table, and logs internal errors. */
 export function refusalStatus(error: Error, id: string, logger: Logger): RefusalStatus {
-  const { code, grpc, text } =
+  const { code, subcode, grpc, text } =
     error instanceof GrpcRefusal
-      ? { code: error.code, grpc: error.grpcStatus, text: error.message }
+      ? { code: error.code, subcode: undefined, grpc: error.grpcStatus, text: error.message }
       : wireStatus(error);
   if (grpc === status.INTERNAL || grpc === status.DATA_LOSS) {
     logger.error("a call failed", { request: id, code, error });
   }
   const metadata = requestIdMetadata(id);
   metadata.set(CODE_METADATA, code);
+  if (subcode !== undefined) metadata.set(SUBCODE_METADATA, subcode);
   return { code: grpc, details: text, metadata };
 }
 

@@ -27,7 +27,8 @@ export function corsHeaders(
     ["Vary", "Origin"],
   ]);
   if (cors.allowCredentials) headers.set("Access-Control-Allow-Credentials", "true");
-  if (method !== "OPTIONS") return headers.set("Access-Control-Expose-Headers", "Retry-After");
+  if (method !== "OPTIONS")
+    return headers.set("Access-Control-Expose-Headers", "Retry-After,Strongroom-Code,Strongroom-Subcode");
   return headers
     .set("Access-Control-Allow-Methods", METHODS)
     .set("Access-Control-Allow-Headers", cors.headers.join(","))

@@ -38,7 +38,7 @@ import { operationOf } from "./operation.ts";
 import { isNoncePath, nonceHeadReply, withUrlSafeOcsp } from "./pki-protocols.ts";
 import { sendRaw } from "./raw-response.ts";
 import { BadTargetError, parseQuery, parseTarget } from "./request-target.ts";
-import { errorReply, type Reply, resultReply } from "./response-body.ts";
+import { codeHeaders, errorReply, type Reply, resultReply } from "./response-body.ts";
 import { addRecoverParameters, uploadOf } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
@@ -152,6 +152,7 @@ export class HttpHandler {
     const close = this.#closing || malformed || !request.complete || reply.stream instanceof LiveStream;
     // The status of a health check reports a state, not a failed request.
     if (incoming.path !== "sys/health") this.#count(String(reply.status));
+    else if (headers?.idempotencyKey !== undefined) reply = withHeaders(reply, HONORS_KEYS);
     this.#send(response, reply, id, close, headers?.namespaceHeader);
   }
 
@@ -359,7 +360,8 @@ export class HttpHandler {
       this.#logger.error("a request failed", { request: id, code: status.code, error: asError(error) });
     }
     const exactText = error instanceof LogicalError ? error.exactText : undefined;
-    const reply = errorReply(status.http, exactText === undefined ? [status.text] : [exactText, status.text], id);
+    const texts = exactText === undefined ? [status.text] : [exactText, status.text];
+    const reply = { ...errorReply(status.http, texts, id), error: status };
     if (status.code === "negotiation_required") return { ...reply, headers: NEGOTIATE };
     return status.code === "overloaded" ? { ...reply, headers: RETRY_SOON } : reply;
   }
@@ -373,7 +375,7 @@ export class HttpHandler {
     if (this.#options.strictTransportSecurity) headers.push("Strict-Transport-Security", STRICT_TRANSPORT_SECURITY);
     if (namespace !== undefined) headers.push("X-Vault-Namespace", namespace);
     if (reply.headers !== undefined) headers.push(...[...reply.headers].flat());
-    if (reply.status >= 400) headers.push(REQUEST_ID_HEADER, id);
+    if (reply.status >= 400) headers.push(REQUEST_ID_HEADER, id, ...codeHeaders(reply).flat());
     if (close) headers.push("Connection", "close");
     else if (this.#keepAlive !== undefined && response.shouldKeepAlive) headers.push("Keep-Alive", this.#keepAlive);
     response.writeHead(reply.status, headers);
@@ -420,6 +422,9 @@ const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
 ]);
 
 const PREFLIGHT: Reply = { status: 200, body: Buffer.alloc(0) };
+
+/** Tells a client that its idempotency keys arrive at a server that honors them, before it repeats a write. */
+const HONORS_KEYS: ReadonlyMap<string, string> = new Map([["Strongroom-Idempotency", "honored"]]);
 
 const NEGOTIATE: ReadonlyMap<string, string> = new Map([["WWW-Authenticate", "Negotiate"]]);
 

@@ -3,6 +3,7 @@
  */
 import { type CoreResult, envelopeJson } from "@strongroom/core";
 import { encodeJson } from "@strongroom/logical";
+import type { WireStatus } from "../status.ts";
 
 export interface Reply {
   readonly status: number;
@@ -11,6 +12,8 @@ export interface Reply {
   readonly body?: Buffer;
   /** Headers of the engine, in addition to the listener's. */
   readonly headers?: ReadonlyMap<string, string>;
+  /** The stable names of an error. They are headers, because the body must remain Vault's. */
+  readonly error?: Pick<WireStatus, "code" | "subcode">;
   /** `no-store` by default. */
   readonly cacheControl?: string;
   /** Sent instead of a body, as the data arrives. */
@@ -18,6 +21,17 @@ export interface Reply {
 }
 
 const JSON_TYPE = "application/json";
+
+/** The codes of the listener's own refusals, which have only a status. */
+const CODES: Readonly<Record<number, string>> = {
+  403: "permission_denied",
+  404: "not_found",
+  405: "unsupported_operation",
+  413: "too_large",
+  429: "overloaded",
+  431: "too_large",
+  503: "unavailable",
+};
 
 const NOT_FOUND: Reply = { status: 404, contentType: JSON_TYPE, body: Buffer.from('{"errors":[]}\n') };
 const NO_CONTENT: Reply = { status: 204 };
@@ -60,7 +74,15 @@ export function resultReply(result: CoreResult, requestId: string): Reply {
  */
 export function errorReply(status: number, texts: readonly string[], requestId: string): Reply {
   const id = texts.length === 0 ? "" : `,"request_id":"${requestId}"`;
-  return { status, contentType: JSON_TYPE, body: Buffer.from(`{"errors":${JSON.stringify(texts)}${id}}\n`) };
+  const error = { code: CODES[status] ?? "invalid_request", ...(status === 403 && { subcode: "denied" }) };
+  return { status, error, contentType: JSON_TYPE, body: Buffer.from(`{"errors":${JSON.stringify(texts)}${id}}\n`) };
+}
+
+/** Returns the names and values of the headers with an error's code; none for another reply. */
+export function codeHeaders({ status, error }: Reply): readonly (readonly [string, string])[] {
+  const code = error?.code ?? (status === 404 ? "not_found" : undefined);
+  if (code === undefined) return [];
+  return [["Strongroom-Code", code], ...(error?.subcode ? [["Strongroom-Subcode", error.subcode] as const] : [])];
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {

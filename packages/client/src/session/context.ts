@@ -23,16 +23,6 @@ export interface Context {
 
 /** Node runs longer timers at once. */
 export const TIMER_MS_MAX: number = 2 ** 31 - 1;
-const FIRST_BACKOFF_MS = 100;
-
-/** A pause that doubles with each failure. It is random, so that clients do not return all at once after an outage. */
-export function backoffMs(
-  { random }: Pick<Context, "random">,
-  { failures, minMs = FIRST_BACKOFF_MS, maxMs }: { failures: number; minMs?: number; maxMs: number },
-): number {
-  const halfMs = Math.ceil(Math.min(maxMs, minMs * 2 ** failures) / 2);
-  return halfMs + random.below(halfMs);
-}
 
 /** Waits for work that other callers may share. A deadline or signal ends this wait, not the work. */
 export async function waitFor<T>(

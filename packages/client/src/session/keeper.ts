@@ -1,9 +1,9 @@
 /** Keeps a credential with a limited lifetime, a token or a lease: renews it, and replaces it before it expires. */
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { isRetryable } from "../transport/failure.ts";
 import { linkedController, onAbort, throwIfAborted } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
-import { backoffMs, type Context, TIMER_MS_MAX } from "./context.ts";
+import { type Context, TIMER_MS_MAX } from "./context.ts";
 
 export interface Lifetime {
   /** Infinity for a credential that never expires. */

@@ -1,10 +1,10 @@
 /** Obtains the client's own token, over either transport. */
 import { ResponseError } from "../errors.ts";
 import { checkToken } from "../settings.ts";
+import { uuidV7 } from "../transport/uuid-v7.ts";
 import type { CallOptions, JsonObject, LoginMethod, LoginTools } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
 import type { Lifetime } from "./keeper.ts";
-import { uuidV7 } from "./uuid-v7.ts";
 
 export interface Login extends Lifetime {
   readonly token: string;

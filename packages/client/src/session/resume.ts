@@ -1,10 +1,10 @@
 /** A stream that continues on another node, or with another token. */
-import { sleep } from "@strongroom/runtime";
+import { backoffMs, sleep } from "@strongroom/runtime";
+import { CallError } from "../errors.ts";
 import type { StreamLimits } from "../transport/failover.ts";
 import { isRetryable } from "../transport/failure.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
-import { backoffMs } from "./context.ts";
 import type { TokenSession } from "./token-session.ts";
 
 /** `deadlineMs` limits the time without a connection. */
@@ -70,10 +70,15 @@ export async function* resume<Message>(
       } catch (error) {
         if (closed.aborted) return;
         const isSlow = attemptMs !== undefined && clock.monotonicMs() - attemptMs >= SLOW_MS;
-        const pauseMs =
+        const ownMs =
           isSlow && ++slowFailures > 1
-            ? context.random.below(Math.min(SLOW_BACKOFF_MS_MAX, SLOW_MS * 2 ** (slowFailures - 2), 1 + leftMs() / 2))
+            ? backoffMs(context, {
+                failures: slowFailures - 2,
+                minMs: SLOW_MS,
+                maxMs: Math.min(SLOW_BACKOFF_MS_MAX, leftMs() / 2),
+              })
             : backoffMs(context, { failures: failures++, maxMs: BACKOFF_MS_MAX });
+        const pauseMs = ownMs + ((error instanceof CallError && error.retryAfterMs) || 0);
         if (!isRetryable(error) || pauseMs >= leftMs()) throw error;
         await sleep(timers, pauseMs, signal);
       }

@@ -4,13 +4,13 @@ import { AbortedError, ClientOptionsError, OutcomeUnknownError } from "../errors
 import type { Caller } from "../transport/caller.ts";
 import type { UnaryMethod } from "../transport/channel.ts";
 import { isInvalidToken } from "../transport/failure.ts";
+import { isUuidV7, uuidV7 } from "../transport/uuid-v7.ts";
 import type { CallOptions, LoginMethod, WriteOptions } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
 import { grpcTokenCalls } from "./grpc-token-calls.ts";
 import { Keeper } from "./keeper.ts";
 import { logIn } from "./login.ts";
 import { TokenSession } from "./token-session.ts";
-import { isUuidV7, uuidV7 } from "./uuid-v7.ts";
 
 /** Refused calls cause at most one login in this time. */
 const LOGIN_INTERVAL_MS = 1000;

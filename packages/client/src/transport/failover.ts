@@ -3,7 +3,7 @@
  * deadline. A write keeps one idempotency key through all attempts, so it takes effect once. If an attempt may have
  * taken effect and no later one was answered, the error says so, whatever the last node returned.
  */
-import { asError, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
+import { asError, backoffMs, type Clock, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { type CallError, ClientOptionsError, NotCommittedError, OutcomeUnknownError } from "../errors.ts";
 import type { CallOptions, RetryOptions } from "../types.ts";
 import { type Failure, isInvalidToken } from "./failure.ts";
@@ -30,6 +30,10 @@ export interface FailoverOptions<Channel> {
   readonly channels: readonly Channel[];
   readonly deadlineMs: number;
   readonly retry: RetryOptions;
+  /** Tries the channels in the given order, instead of one of this client's own. */
+  readonly inOrder?: boolean | undefined;
+  /** A call ends rather than wait longer for a node that has sent `Retry-After`. Default: only the deadline limits it. */
+  readonly retryAfterMsMax?: number | undefined;
   /** Classifies the error of an attempt. */
   readonly readFailure: (thrown: Error, address: string) => Failure;
 }
@@ -55,12 +59,12 @@ export interface CallKind {
   readonly requestId?: string | undefined;
   /** The server may ignore that key, so the call ends after an attempt that may have taken effect. */
   readonly atMostOnce?: boolean;
+  readonly onFailure?: (failure: Failure) => void;
 }
 
 export class Failover<Channel extends Endpoint> {
   readonly #options: FailoverOptions<Channel>;
   readonly #parts: CallerParts;
-  /** The channels in an order of this client's own. */
   readonly #channels: readonly Channel[];
   #preferred = 0;
   #closed = false;
@@ -70,7 +74,9 @@ export class Failover<Channel extends Endpoint> {
     this.#parts = parts;
     // Spreads many clients with the same list over the nodes, and those of a failed node over the others.
     const rest = [...options.channels];
-    this.#channels = options.channels.flatMap(() => rest.splice(parts.random.below(rest.length), 1));
+    this.#channels = options.inOrder
+      ? rest
+      : options.channels.flatMap(() => rest.splice(parts.random.below(rest.length), 1));
   }
 
   /** Repeats `attempt`, which must end within `tryMs`. Throws a `CallError` if the call fails. */
@@ -80,10 +86,10 @@ export class Failover<Channel extends Endpoint> {
     { deadlineMs = this.#options.deadlineMs, signal }: CallOptions,
   ): Promise<T> {
     const { clock } = this.#parts;
-    const { readFailure } = this.#options;
+    const { readFailure, retry, retryAfterMsMax = Number.POSITIVE_INFINITY } = this.#options;
     const channels = this.#channels;
     const endMs = clock.monotonicMs() + deadlineMs;
-    const tries = new Tries(kind, channels.length, this.#options.retry);
+    const tries = new Tries(kind, channels.length, retry.maxTries);
     for (;;) {
       if (this.#closed) throw new ClientOptionsError("this client is closed");
       const index = this.#preferred;
@@ -97,9 +103,13 @@ export class Failover<Channel extends Endpoint> {
       } catch (thrown) {
         throwIfAborted(channel.address, signal);
         const failure = readFailure(asError(thrown), channel.address);
-        const pauseBoundMs = tries.failed(failure);
-        this.#leave(index);
-        const pauseMs = pauseBoundMs === 0 ? 0 : this.#parts.random.below(Math.ceil(pauseBoundMs) + 1);
+        kind.onFailure?.(failure);
+        if (failure.kind !== "final") this.#leave(index);
+        const rounds = tries.failed(failure, clock.monotonicMs());
+        const askedMs = tries.notBeforeMs(channels[this.#preferred] as Channel) - clock.monotonicMs();
+        if (askedMs > retryAfterMsMax) throw tries.verdict(failure);
+        const backoff = { failures: rounds - 1, minMs: retry.firstDelayMs, maxMs: retry.maxDelayMs };
+        const pauseMs = Math.max(0, askedMs) + (Number.isInteger(rounds) ? backoffMs(this.#parts, backoff) : 0);
         const neededMs = pauseMs + Math.min(LAST_TRY_MS_MAX, deadlineMs * LAST_TRY_SHARE);
         if (clock.monotonicMs() + neededMs >= endMs) throw tries.verdict(failure);
         if (pauseMs > 0) await sleep(this.#parts.timers, pauseMs, signal);
@@ -141,31 +151,37 @@ export class Failover<Channel extends Endpoint> {
 class Tries {
   readonly #kind: CallKind;
   readonly #channels: number;
-  readonly #retry: RetryOptions;
+  readonly #maxTries: number;
+  /** The monotonic times that nodes have named with `Retry-After`, by address. */
+  readonly #notBeforeMs = new Map<string, number>();
   readonly #sealed = new Set<string>();
   #count = 0;
   #uncertain: Failure | undefined;
 
-  constructor(kind: CallKind, channels: number, retry: RetryOptions) {
+  constructor(kind: CallKind, channels: number, maxTries: number) {
     this.#kind = kind;
     this.#channels = channels;
-    this.#retry = retry;
+    this.#maxTries = maxTries;
   }
 
-  /** The longest pause before the next attempt in milliseconds. Throws if there should be none. */
-  failed(failure: Failure): number {
+  notBeforeMs({ address }: Endpoint): number {
+    return this.#notBeforeMs.get(address) ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** Returns how often all nodes have been tried, as a fraction. Throws if there should be no further attempt. */
+  failed(failure: Failure, nowMs: number): number {
+    const { address, retryAfterMs } = failure.error;
+    if (retryAfterMs !== undefined) this.#notBeforeMs.set(address, nowMs + retryAfterMs);
     this.#count += 1;
     if (failure.kind === "final") throw this.verdict(failure);
     if (failure.kind === "uncertain") this.#uncertain = failure;
     if (failure.kind === "uncertain" && this.#kind.atMostOnce) throw this.verdict(failure);
-    if (failure.kind === "sealed") this.#sealed.add(failure.error.address);
-    else this.#sealed.delete(failure.error.address);
+    if (failure.kind === "sealed") this.#sealed.add(address);
+    else this.#sealed.delete(address);
     // Only a person can unseal a node, so the call does not wait for it.
     if (this.#sealed.size === this.#channels) throw this.verdict(failure);
-    if (this.#count >= this.#retry.maxTries) throw this.verdict(failure);
-    if (this.#count % this.#channels !== 0) return 0;
-    const round = Math.min(this.#count / this.#channels, 30);
-    return Math.min(this.#retry.maxDelayMs, this.#retry.firstDelayMs * 2 ** (round - 1));
+    if (this.#count >= this.#maxTries) throw this.verdict(failure);
+    return this.#count / this.#channels;
   }
 
   /**

@@ -14,6 +14,7 @@ import { status } from "./grpc-status.ts";
 
 /** The trailing metadata with an error's stable code. */
 export const CODE_METADATA = "strongroom-code";
+export const SUBCODE_METADATA = "strongroom-subcode";
 /** The trailing metadata with the request's id in the audit trail. */
 export const REQUEST_ID_METADATA = "strongroom-request-id";
 
@@ -27,7 +28,7 @@ export type TryError = ServiceError & { readonly sent: boolean };
 export interface Failure {
   readonly error: CallError;
   /**
-   * `final`: every node would respond the same. `sealed`: another node may be unsealed. `clean`: nothing was changed.
+   * `final`: every node would respond the same. `sealed`: this node needs a person, but another may answer. `clean`: nothing was changed.
    * `uncertain`: the write may have taken effect, or may do so later.
    */
   readonly kind: "final" | "sealed" | "clean" | "uncertain";
@@ -58,7 +59,8 @@ export function readFailure(thrown: Error, address: string): Failure {
   const remoteCode = thrown.metadata.get(CODE_METADATA)[0];
   if (typeof remoteCode !== "string") return unspoken(thrown, address);
   const recordedAs = thrown.metadata.get(REQUEST_ID_METADATA)[0]?.toString();
-  const failure = { code: remoteCode, address, grpcStatus: thrown.code, recordedAs, cause: thrown };
+  const subcode = thrown.metadata.get(SUBCODE_METADATA)[0]?.toString();
+  const failure = { code: remoteCode, subcode, address, grpcStatus: thrown.code, recordedAs, cause: thrown };
   return refusal(thrown.details, failure);
 }
 
@@ -67,9 +69,10 @@ export function refusal(message: string, failure: CallFailure): Failure {
   return { error: errorOf(message, failure), kind: RETRIED[failure.code] ?? "final" };
 }
 
-/** True if the token is unknown, expired or revoked. As in Vault, only the text distinguishes a refusal by policy. */
+/** True if the token is unknown, expired or revoked. A server before 0.4.0 tells that only by its text. */
 export function isInvalidToken(error: unknown): boolean {
-  return error instanceof PermissionDeniedError && error.message === "permission denied";
+  if (!(error instanceof PermissionDeniedError)) return false;
+  return error.subcode === undefined ? error.message === "permission denied" : error.subcode === "invalid_token";
 }
 
 export function isRetryable(error: unknown): boolean {

@@ -1,12 +1,16 @@
 /** Makes HTTP requests, with failover between the nodes. */
-import { fromUtf8 } from "@strongroom/runtime";
-import { ClientOptionsError, OutcomeUnknownError, ResponseError } from "../errors.ts";
+import { type Entropy, fromUtf8 } from "@strongroom/runtime";
+import { type CallError, ClientOptionsError, OutcomeUnknownError, ResponseError } from "../errors.ts";
 import { checkNamespace, DEFAULT_DEADLINE_MS, DEFAULT_RETRY } from "../settings.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
-import { type CallerParts, type CallKind, Failover, type StreamLimits } from "./failover.ts";
+import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";
+import type { Failure } from "./failure.ts";
 import { HttpChannel, type HttpParts } from "./http-channel.ts";
-import { parseObject, ReplyError, readHttpFailure, replyOf } from "./http-failure.ts";
-import type { HttpConnection, RawReply, RawRequest } from "./http-types.ts";
+import { ReplyError, readHttpFailure } from "./http-failure.ts";
+import { parseObject, refusalOf } from "./http-refusal.ts";
+import type { HttpConnection, OpenReply, RawReply, RawRequest } from "./http-types.ts";
+import { honorsKey, KEY_HEADER, KeyedWrite, type KeySource } from "./keyed-write.ts";
+import { uuidV7 } from "./uuid-v7.ts";
 
 /** A request to a path of the API. */
 export interface ApiRequest {
@@ -18,8 +22,8 @@ export interface ApiRequest {
   readonly token?: string | undefined;
   /** Replaces the connection's namespace. */
   readonly namespace?: string | undefined;
-  /** The idempotency key. */
-  readonly requestId?: string | undefined;
+  /** Gives all attempts one idempotency key. */
+  readonly hasKey?: boolean;
 }
 
 export interface ApiReply {
@@ -28,53 +32,89 @@ export interface ApiReply {
   readonly text: string;
 }
 
+export interface OpenOptions extends CallOptions {
+  /** The longest wait for one node's response. Default: no limit. */
+  readonly silenceMs?: number | undefined;
+  /**
+   * Acts for the end user, not as a relay: gives a write an idempotency key, and also repeats a request after 412 and 429,
+   * and a read after 500.
+   */
+  readonly insists?: boolean;
+  /** Receives the error of each failed attempt. */
+  readonly onFailure?: (error: CallError) => void;
+}
+
+/** These routes describe the node, so their 503 is the answer. */
+const NODE_STATE = /^\/v1\/sys\/(?:health|seal-status|unseal|init|leader)\b/;
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD", "LIST", "SCAN", "OPTIONS"]);
 
 export class HttpCaller {
   readonly deadlineMs: number;
   readonly #connection: HttpConnection;
   readonly #failover: Failover<HttpChannel>;
+  readonly #keys: KeySource;
 
   /** Throws `ClientOptionsError`. */
-  constructor(connection: HttpConnection, parts: CallerParts & HttpParts) {
-    const { addresses, namespace, deadlineMs = DEFAULT_DEADLINE_MS } = connection;
+  constructor(connection: HttpConnection, parts: CallerParts & HttpParts & { readonly entropy: Entropy }) {
+    const { addresses, namespace, inOrder, retryAfterMsMax, deadlineMs = DEFAULT_DEADLINE_MS } = connection;
     if (addresses.length === 0) throw new ClientOptionsError("addresses is empty: name at least one node");
     if (!(deadlineMs > 0)) throw new ClientOptionsError("deadlineMs must be more than 0");
     checkNamespace(namespace);
     const channels = addresses.map((address) => new HttpChannel(address, connection, parts));
-    const retry = { ...DEFAULT_RETRY, maxTries: connection.maxTries ?? DEFAULT_RETRY.maxTries };
+    const retry = { ...DEFAULT_RETRY, ...connection.backoff, maxTries: connection.maxTries ?? DEFAULT_RETRY.maxTries };
     this.deadlineMs = deadlineMs;
     this.#connection = connection;
-    this.#failover = new Failover({ channels, deadlineMs, retry, readFailure: readHttpFailure }, parts);
+    this.#failover = new Failover(
+      { channels, deadlineMs, retry, inOrder, retryAfterMsMax, readFailure: readHttpFailure },
+      parts,
+    );
+    let skewMs = 0;
+    this.#keys = {
+      create: () => uuidV7(parts.clock.wallMs() + skewMs, parts.entropy),
+      correct: (serverMs) => {
+        const correctionMs = serverMs - parts.clock.wallMs() - skewMs || 0;
+        skewMs += correctionMs;
+        return Math.abs(correctionMs);
+      },
+    };
   }
 
   /** Makes a request that is harmless to repeat. Throws `CallError`, also for a status of 404, and `ResponseError`. */
   async call(request: ApiRequest, options: CallOptions): Promise<ApiReply> {
-    const reply = await this.#send(rawOf(request), { write: false }, options, ({ status }) => status >= 300);
+    const raw = this.#withHeaders(rawOf(request));
+    const keyed = request.hasKey ? new KeyedWrite(raw, this.#keys) : undefined;
+    const attempt = async (channel: HttpChannel, tryMs: number): Promise<RawReply> => {
+      const send = (sent: RawRequest): Promise<RawReply> => channel.send(sent, { tryMs, signal: options.signal });
+      const reply = await (keyed === undefined ? send(raw) : keyed.attempt(send));
+      if (reply.status >= 300) throw new ReplyError(reply);
+      return reply;
+    };
+    const reply = await this.#failover.call(attempt, { write: false }, options);
     const text = fromUtf8(reply.body);
     const body = text === "" ? {} : parseObject(text);
     if (body === undefined) throw new ResponseError(`the response for ${request.path} is not a JSON object`);
     return { body, text };
   }
 
-  /**
-   * Returns the response whatever its status. A write without an idempotency key is not repeated after an attempt that
-   * may have taken effect. Throws `CallError` if no node answers.
-   */
+  /** Like `open`, but adds the connection's headers and reads the whole response. */
   async forward(request: RawRequest, options: CallOptions): Promise<RawReply> {
     if (!request.target.startsWith("/")) throw new ClientOptionsError("the target of a request must begin with /");
-    const write = !READS.has(request.method);
-    const requestId = request.headers?.["idempotency-key"];
-    // The status of the health endpoint describes the node, and is no failure.
-    const fails = ({ status }: RawReply): boolean => status >= 500 && !request.target.startsWith("/v1/sys/health");
-    try {
-      return await this.#send(request, { write, requestId, atMostOnce: write && !requestId }, options, fails);
-    } catch (error) {
-      const reply = replyOf(error);
-      // The last node's refusal must not hide that an earlier attempt may have taken effect.
-      if (reply === undefined || (error instanceof OutcomeUnknownError && reply.status === 503)) throw error;
-      return reply;
-    }
+    const reply = await this.#exchange(this.#withHeaders(request), options, async (channel, sent, tryMs) => ({
+      ...(await channel.send(sent, { tryMs, signal: options.signal })),
+      address: channel.address,
+    }));
+    return reply as RawReply;
+  }
+
+  /**
+   * Returns the last response whatever its status. After an attempt that may have taken effect, a write is repeated only
+   * where its idempotency key is honored. Throws `CallError` if no node answers, or if the outcome is unknown.
+   */
+  open(request: RawRequest, options: OpenOptions): Promise<OpenReply> {
+    const { silenceMs, signal } = options;
+    return this.#exchange(request, { ...options, awaitsUnseal: true }, (channel, sent) =>
+      channel.open(sent, { silenceMs, signal }),
+    );
   }
 
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next request goes to another node. */
@@ -88,19 +128,37 @@ export class HttpCaller {
     this.#failover.close();
   }
 
-  #send(
+  async #exchange(
     request: RawRequest,
-    kind: CallKind,
-    options: CallOptions,
-    fails: (reply: RawReply) => boolean,
-  ): Promise<RawReply> {
-    const raw = this.#withHeaders(request);
-    const attempt = async (channel: HttpChannel, tryMs: number): Promise<RawReply> => {
-      const reply = await channel.send(raw, { tryMs, signal: options.signal });
-      if (fails(reply)) throw new ReplyError(reply);
-      return reply;
+    options: OpenOptions & { readonly awaitsUnseal?: true },
+    send: (channel: HttpChannel, request: RawRequest, tryMs: number) => Promise<OpenReply>,
+  ): Promise<OpenReply> {
+    const write = !READS.has(request.method);
+    const requestId = request.headers?.[KEY_HEADER];
+    // A key costs the server a row, which a single attempt does not need.
+    const wantsKey = requestId !== undefined || (options.insists === true && this.#connection.maxTries !== 1);
+    const keyed = write && wantsKey && honorsKey(request.target) ? new KeyedWrite(request, this.#keys) : undefined;
+    const attempt = async (channel: HttpChannel, tryMs: number): Promise<OpenReply> => {
+      const sendHere = (sent: RawRequest): Promise<OpenReply> => send(channel, sent, tryMs);
+      const reply = await (keyed === undefined ? sendHere(request) : keyed.attempt(sendHere));
+      if ("message" in reply || reply.status < 400) return reply;
+      throw new ReplyError(reply, kindOf(reply, { ...options, write, target: request.target }));
     };
-    return this.#failover.call(attempt, kind, options);
+    let last: Failure | undefined;
+    const onFailure = (failure: Failure): void => {
+      last = failure;
+      if (keyed !== undefined && failure.kind === "uncertain") keyed.isInDoubt = true;
+      options.onFailure?.(failure.error);
+    };
+    try {
+      return await this.#failover.call(attempt, { write, requestId, atMostOnce: write && !keyed, onFailure }, options);
+    } catch (error) {
+      const refused = last?.error.cause;
+      // The last node's refusal must not hide that an earlier attempt may have taken effect.
+      const hidesDoubt = error instanceof OutcomeUnknownError && last?.kind !== "uncertain";
+      if (!(refused instanceof ReplyError) || hidesDoubt || options.signal?.aborted) throw error;
+      return refused.reply as OpenReply;
+    }
   }
 
   #withHeaders(request: RawRequest): RawRequest {
@@ -110,7 +168,19 @@ export class HttpCaller {
   }
 }
 
-function rawOf({ method, path, query, data, token, namespace, requestId }: ApiRequest): RawRequest {
+/** Returns what a response means for the next attempt, where that differs from its meaning for `call`. */
+function kindOf(
+  reply: RawReply,
+  { insists, awaitsUnseal, write, target }: OpenOptions & { awaitsUnseal?: true; write: boolean; target: string },
+): Failure["kind"] | undefined {
+  const { status } = reply;
+  if (target.startsWith("/v1/sys/health")) return "final";
+  if (insists && (status === 412 || (status === 500 && !write))) return "clean";
+  if (!insists && (status === 429 || NODE_STATE.test(target))) return "final";
+  return awaitsUnseal && status === 503 && refusalOf(reply).code === "sealed" ? "clean" : undefined;
+}
+
+function rawOf({ method, path, query, data, token, namespace }: ApiRequest): RawRequest {
   const segments = path.toWellFormed().split("/");
   // A URL would resolve these, and so reach another path than the one that was named.
   if (segments.some((segment) => segment === "." || segment === "..")) {
@@ -123,7 +193,6 @@ function rawOf({ method, path, query, data, token, namespace, requestId }: ApiRe
     headers: {
       ...(token !== undefined && { "x-vault-token": token }),
       ...(namespace !== undefined && { "x-vault-namespace": namespace }),
-      ...(requestId !== undefined && { "idempotency-key": requestId }),
       ...(data !== undefined && { "content-type": "application/json" }),
     },
     body: data && JSON.stringify(data),

@@ -2,13 +2,14 @@
 import type { IncomingMessage } from "node:http";
 import { StringDecoder } from "node:string_decoder";
 import { describeNetworkFailure, NetworkError } from "@strongroom/network";
-import { type HttpClient, type HttpRequest, parseHttpUrl } from "@strongroom/network/http";
-import { type Timers, utf8 } from "@strongroom/runtime";
+import { type HttpClient, type HttpRequest, parseHttpUrl, readResponse } from "@strongroom/network/http";
+import { StrongroomError, type Timers, utf8 } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import type { JsonObject } from "../types.ts";
 import type { StreamLimits } from "./failover.ts";
-import { parseObject, ReplyError } from "./http-failure.ts";
-import type { HttpConnection, RawReply, RawRequest } from "./http-types.ts";
+import { ReplyError } from "./http-failure.ts";
+import { parseObject } from "./http-refusal.ts";
+import type { HttpConnection, OpenReply, RawReply, RawRequest } from "./http-types.ts";
 import { linkedController } from "./signals.ts";
 
 export interface HttpParts {
@@ -18,11 +19,15 @@ export interface HttpParts {
 }
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
+/** With other nodes to try, a node that completes no handshake in this time is left. */
+const CONNECT_MS = 5000;
 const LINE_LENGTH_MAX = 4 * 1024 * 1024;
 
 export class HttpChannel {
   /** The URL without a trailing slash. */
   readonly address: string;
+  /** The address with its user and password, if it has any. */
+  readonly #base: string;
   readonly #connection: HttpConnection;
   readonly #parts: HttpParts;
   readonly #client: ReturnType<HttpParts["http"]>;
@@ -32,6 +37,8 @@ export class HttpChannel {
     const url = parseHttpUrl(address);
     if (url === undefined) throw new ClientOptionsError("an address must be a URL such as https://127.0.0.1:8200");
     this.address = url.origin + url.pathname.replace(/\/$/, "");
+    this.#base =
+      url.username === "" ? this.address : this.address.replace("//", () => `//${url.username}:${url.password}@`);
     this.#connection = connection;
     this.#parts = parts;
     this.#client = parts.http();
@@ -42,10 +49,34 @@ export class HttpChannel {
     const end = linkedController(limits.signal);
     const cancel = this.#parts.timers.after(Math.ceil(limits.tryMs), () => end.abort());
     try {
-      return await this.#client.send(this.#request(request, end.signal));
+      return await this.#client.send(await this.#request(request, end.signal));
     } finally {
       cancel();
       end.abort();
+    }
+  }
+
+  /** Tries a request once, and waits `silenceMs` for the beginning of a success or the end of an error. Throws `NetworkError`. */
+  async open(
+    request: RawRequest,
+    limits: { silenceMs: number | undefined; signal: AbortSignal | undefined },
+  ): Promise<OpenReply> {
+    const { silenceMs } = limits;
+    const silence = new AbortController();
+    // The signal must outlive this call, to end the response's body.
+    const signal = AbortSignal.any([silence.signal, ...(limits.signal ? [limits.signal] : [])]);
+    const cancel = silenceMs === undefined ? undefined : this.#parts.timers.after(silenceMs, () => silence.abort());
+    try {
+      const sent = await this.#request(request, signal);
+      const message = await this.#client.open(sent);
+      const { statusCode: status = 0, headers } = message;
+      const { address } = this;
+      return status < 400 ? { address, status, headers, message } : { address, ...(await readResponse(message, sent)) };
+    } catch (error) {
+      if (!silence.signal.aborted || !(error instanceof NetworkError)) throw error;
+      throw new NetworkError(`no response within ${Number(silenceMs) / 1000} s`, { unsent: error.unsent });
+    } finally {
+      cancel?.();
     }
   }
 
@@ -57,7 +88,7 @@ export class HttpChannel {
     const end = linkedController(signal);
     let cancel = timers.after(firstMs, () => end.abort());
     try {
-      const response = await client.open(this.#request(request, end.signal));
+      const response = await client.open(await this.#request(request, end.signal));
       for await (const line of linesOf(response)) {
         cancel();
         yield messageOf(line, response);
@@ -65,7 +96,7 @@ export class HttpChannel {
       }
       throw new NetworkError("the stream ended", { unsent: false });
     } catch (cause) {
-      if (cause instanceof ReplyError || cause instanceof NetworkError) throw cause;
+      if (cause instanceof ReplyError || cause instanceof StrongroomError) throw cause;
       throw new NetworkError(describeNetworkFailure(cause), { unsent: false, cause });
     } finally {
       cancel();
@@ -78,19 +109,27 @@ export class HttpChannel {
     this.#client.close();
   }
 
-  #request({ method, target, headers, body }: RawRequest, signal: AbortSignal): HttpRequest {
-    const { caCert, clientCert, clientKey, serverName, skipVerify } = this.#connection;
-    const [ca, cert, key] = [caCert, clientCert, clientKey].map((pem) => (typeof pem === "function" ? pem() : pem));
-    return {
-      method,
-      url: this.address + target,
-      headers,
-      body,
-      signal,
-      tls: { ca, cert, key, serverName, insecure: skipVerify },
-      followsRedirects: false,
-      maxResponseBytes: RESPONSE_BYTES_MAX,
-    };
+  async #request({ method, target, headers, body, upload }: RawRequest, signal: AbortSignal): Promise<HttpRequest> {
+    const url = this.#base + target;
+    const tls = await this.#tls(signal);
+    const connectMs = this.#connection.addresses.length > 1 ? CONNECT_MS : undefined;
+    const limits = { followsRedirects: false, maxResponseBytes: RESPONSE_BYTES_MAX, connectMs };
+    return { method, url, headers, body, upload, signal, tls, ...limits };
+  }
+
+  async #tls(signal: AbortSignal): Promise<HttpRequest["tls"]> {
+    const { caCert, clientCert, clientKey, serverName, skipVerify, tls } = this.#connection;
+    if (tls === undefined) {
+      const [ca, cert, key] = [caCert, clientCert, clientKey].map((pem) => (typeof pem === "function" ? pem() : pem));
+      return { ca, cert, key, serverName, insecure: skipVerify };
+    }
+    try {
+      return await tls(new URL(this.address), signal);
+    } catch (cause) {
+      throw cause instanceof StrongroomError
+        ? cause
+        : new NetworkError(describeNetworkFailure(cause), { unsent: true, cause });
+    }
   }
 }
 

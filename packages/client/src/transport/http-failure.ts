@@ -1,18 +1,20 @@
-/** Classifies the failure of one attempt over HTTP, where a response has a status and a text but no code. */
-import { NetworkError } from "@strongroom/network";
-import { fromUtf8 } from "@strongroom/runtime";
+/** Classifies the failure of one attempt over HTTP. */
+import { NetworkError, networkFailureOf } from "@strongroom/network";
 import { CallError, UnavailableError } from "../errors.ts";
-import type { JsonObject } from "../types.ts";
 import { type Failure, refusal } from "./failure.ts";
 import { status } from "./grpc-status.ts";
+import { refusalOf } from "./http-refusal.ts";
 import type { RawReply } from "./http-types.ts";
 
 /** A response with the status of an error. It is the `cause` of the `CallError`. */
 export class ReplyError extends Error {
+  /** Replaces the usual meaning of the response for the next attempt. */
+  readonly kind: Failure["kind"] | undefined;
   readonly #reply: RawReply;
 
-  constructor(reply: RawReply) {
+  constructor(reply: RawReply, kind?: Failure["kind"]) {
     super(`the response has the status ${reply.status}`);
+    this.kind = kind;
     this.#reply = reply;
   }
 
@@ -21,20 +23,17 @@ export class ReplyError extends Error {
   }
 }
 
-const BY_STATUS: Readonly<Record<number, readonly [code: string, grpcStatus: number]>> = {
-  400: ["invalid_request", status.INVALID_ARGUMENT],
-  403: ["permission_denied", status.PERMISSION_DENIED],
-  404: ["not_found", status.NOT_FOUND],
-  405: ["unsupported_operation", status.UNIMPLEMENTED],
-  429: ["overloaded", status.RESOURCE_EXHAUSTED],
-  500: ["internal", status.INTERNAL],
-  502: ["unavailable", status.UNAVAILABLE],
-  503: ["unavailable", status.UNAVAILABLE],
-  504: ["unavailable", status.UNAVAILABLE],
+const GRPC_STATUS: Readonly<Record<number, number>> = {
+  400: status.INVALID_ARGUMENT,
+  403: status.PERMISSION_DENIED,
+  404: status.NOT_FOUND,
+  405: status.UNIMPLEMENTED,
+  429: status.RESOURCE_EXHAUSTED,
+  500: status.INTERNAL,
+  502: status.UNAVAILABLE,
+  503: status.UNAVAILABLE,
+  504: status.UNAVAILABLE,
 };
-
-/** The server puts these codes in front of its message. */
-const NAMED = /^(not_committed|disk_full|outcome_unknown|data_damaged|audit_unavailable|idempotency_key_[a-z]{1,9}): /;
 const MESSAGE_LENGTH_MAX = 2000;
 
 export function readHttpFailure(thrown: Error, address: string): Failure {
@@ -45,6 +44,7 @@ export function readHttpFailure(thrown: Error, address: string): Failure {
   }
   const failure = { code: "unavailable", address, grpcStatus: status.UNAVAILABLE, cause: thrown };
   const error = new UnavailableError(`${address} cannot be reached: ${thrown.reason}`, failure);
+  if (thrown.unsent && networkFailureOf(thrown.cause) === "untrusted") return { error, kind: "sealed" };
   return { error, kind: thrown.unsent ? "clean" : "uncertain" };
 }
 
@@ -54,29 +54,15 @@ export function replyOf(error: unknown): RawReply | undefined {
   return error instanceof CallError ? replyOf(error.cause) : undefined;
 }
 
-/** Undefined unless the text is a JSON object. The parser's error is dropped, because it quotes the text. */
-export function parseObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** The messages in the body of an error response. */
-export function errorsOf({ body }: RawReply): readonly string[] {
-  const errors = parseObject(fromUtf8(body))?.["errors"];
-  return Array.isArray(errors) ? errors.filter((text) => typeof text === "string") : [];
-}
-
 function refused(cause: ReplyError, address: string): Failure {
-  const { reply } = cause;
-  const text = errorsOf(reply).join("; ").slice(0, MESSAGE_LENGTH_MAX);
-  const [usual, grpcStatus] = BY_STATUS[reply.status] ?? ["refused", status.UNKNOWN];
-  const code = text === "Vault is sealed" ? "sealed" : (NAMED.exec(text)?.[1] ?? usual);
-  const message = text || `${address} responded with the status ${reply.status}`;
-  const failure = refusal(message, { code, address, grpcStatus, cause });
+  const { status: http } = cause.reply;
+  const { errors, isFromApi, ...codes } = refusalOf(cause.reply);
+  const message = errors.join("; ").slice(0, MESSAGE_LENGTH_MAX) || `${address} responded with the status ${http}`;
+  const grpcStatus = GRPC_STATUS[http] ?? status.UNKNOWN;
+  const isTemporary = http === 429 || http === 503;
+  const { error, kind } = refusal(message, { ...codes, address, grpcStatus, isTemporary, cause });
+  if (cause.kind !== undefined) return { error, kind: cause.kind };
   // A gateway may have forwarded the request before it failed.
-  return reply.status === 502 || reply.status === 504 ? { ...failure, kind: "uncertain" } : failure;
+  if (http === 502 || http === 504 || (http === 503 && !isFromApi)) return { error, kind: "uncertain" };
+  return { error, kind: kind === "final" && isTemporary && error.code !== "disk_full" ? "clean" : kind };
 }

@@ -1,5 +1,7 @@
 /** The settings and messages of the HTTP transport. */
-import type { IncomingHttpHeaders } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { Readable } from "node:stream";
+import type { ClientTls } from "@strongroom/network/tls";
 
 /** The way to a cluster's HTTP API. Nothing is taken from the environment. */
 export interface HttpConnection {
@@ -14,12 +16,20 @@ export interface HttpConnection {
   /** The name that the server's certificate must have. Default: the host of the address. */
   readonly serverName?: string | undefined;
   readonly skipVerify?: boolean | undefined;
+  /** Replaces the TLS settings above. It is called for each attempt. */
+  readonly tls?: ((url: URL, signal: AbortSignal) => ClientTls | Promise<ClientTls>) | undefined;
   /** Headers for every request, such as those that a proxy needs. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** The time limit of a request, including its retries. Default: 10 s. */
   readonly deadlineMs?: number | undefined;
   /** The most attempts of a request, on all nodes together. Default: as many as fit into its time. */
   readonly maxTries?: number | undefined;
+  /** The limits of the first and of the longest pause after all nodes have failed. */
+  readonly backoff?: { readonly firstDelayMs: number; readonly maxDelayMs: number } | undefined;
+  /** Begins with the first address. By default each client has its own order, which spreads the load. */
+  readonly inOrder?: boolean | undefined;
+  /** A request fails rather than wait longer for a node that has sent `Retry-After`. */
+  readonly retryAfterMsMax?: number | undefined;
 }
 
 export interface RawRequest {
@@ -29,6 +39,8 @@ export interface RawRequest {
   /** The names are in lower case. The connection's namespace is added unless `x-vault-namespace` is given. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: Uint8Array | string | undefined;
+  /** Replaces `body` by a stream of any length, opened for each attempt. */
+  readonly upload?: (() => Readable) | undefined;
 }
 
 export interface RawReply {
@@ -36,3 +48,9 @@ export interface RawReply {
   readonly headers: Readonly<IncomingHttpHeaders>;
   readonly body: Uint8Array;
 }
+
+/** The body of an error is complete. That of a success is a stream, which the caller must read or destroy. */
+export type OpenReply = { readonly address: string } & (
+  | RawReply
+  | (Omit<RawReply, "body"> & { readonly message: IncomingMessage })
+);

@@ -12,9 +12,12 @@ import { StrongroomError } from "@strongroom/runtime";
 export class PermissionDeniedError extends StrongroomError {
   readonly code = "permission_denied";
   readonly fromState: boolean;
+  /** `invalid_token` for the error without a message of its own: a new login may help. */
+  readonly subcode: "invalid_token" | "hidden_mount" | undefined;
 
-  constructor(message = "permission denied", fromState = true) {
-    super(message);
+  constructor(message?: string, fromState = true, subcode?: "hidden_mount") {
+    super(message ?? "permission denied");
+    this.subcode = message === undefined ? "invalid_token" : subcode;
     this.fromState = fromState;
   }
 }

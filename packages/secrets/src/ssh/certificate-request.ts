@@ -137,7 +137,8 @@ function extensionsOf(
   if (requested.size > 0) {
     const allowed = new Set(listOf(role.allowed_extensions));
     const others = role.allowed_extensions === "*" ? [] : [...requested.keys()].filter((name) => !allowed.has(name));
-    if (others.length > 0) throw refused(`extensions [${others.join(" ")}] are not on allowed list`);
+    if (others.length > 0)
+      throw refused(`extensions [${others.join(" ")}] are not on allowed list`, "extension_not_allowed");
     return { extensions: requested, warnings: [] };
   }
   const extensions = new Map<string, string>();

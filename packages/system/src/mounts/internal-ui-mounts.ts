@@ -93,6 +93,8 @@ export function internalUiMountPath({ mounts, policies }: CoreServices): SystemP
           if (mount === undefined || !policies.aclOf(transaction, token, "read").reaches(mount.entry.path)) {
             throw new PermissionDeniedError(
               `preflight capability check returned 403, please ensure client's policies grant access to path "${wanted}"`,
+              true,
+              "hidden_mount",
             );
           }
           return { kind: "data", data: { ...mountBody(mounts.shown(mount.entry)), path: prefix + mount.entry.path } };

@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { type Ceremony, ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { askerText, ceremonyText, endText } from "../../output/ceremony-text.ts";
 import { unsealSummary } from "../../output/member-state.ts";
@@ -24,7 +25,7 @@ export const ceremonyJoin: Command = defineCommand({
     if (given !== undefined && given !== "-") {
       throw new LocalError("Leave the share out to be prompted for it, or give - to read it from standard input.");
     }
-    const connection = connectionFrom(context, flags);
+    const connection = await oneNode(connectionFrom(context, flags), context.terminal);
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const ceremony = await readCeremony(api, id);

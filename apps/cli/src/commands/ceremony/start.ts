@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { describeCluster, followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { FlagValues } from "../../input/flags.ts";
@@ -43,7 +44,11 @@ unseal begins with your own share. The others require a token with sudo. A new r
   flags: START_FLAGS,
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
-    const connection = connectionFrom(context, flags);
+    const connection = await oneNode(
+      connectionFrom(context, flags),
+      context.terminal,
+      positional[0] === "unseal" ? "sealed" : "unsealed",
+    );
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const { terminal } = context;

@@ -27,9 +27,8 @@ export async function readShare(context: Context, given: string | undefined, lab
 }
 
 const PROMPTS_MAX = 3;
-/** The server's reasons for refusing the share itself, as opposed to the request. */
-const BAD_SHARE =
-  /^\* (this is not (?:one of the|a key share)[^;\n]*|(?:the|a) share(?:'s)? (?:is|of this seal|last byte)[^\n]*)/m;
+/** The codes with which the server refuses the share itself, as opposed to the request. */
+const BAD_SHARE = ["wrong_share", "invalid_share"];
 
 /**
  * Reads a share like `readShare` and passes it to `send`. On a terminal, a share that the server refuses is prompted
@@ -44,8 +43,8 @@ export async function giveShare<T>(
     try {
       return await send(await readShare(context, given, label));
     } catch (error) {
-      const reason = error instanceof RemoteError ? BAD_SHARE.exec(error.message)?.[1] : undefined;
-      if (reason === undefined) throw error;
+      if (!(error instanceof RemoteError && BAD_SHARE.includes(error.refusal?.code ?? ""))) throw error;
+      const reason = error.refusal?.errors[0]?.split(";")[0];
       const refusal = `The share was refused: ${reason}. Shares that were given before still count.`;
       if (given !== undefined || !context.terminal.interactive || prompts === PROMPTS_MAX)
         throw new RemoteError(refusal, 400, { cause: error });

@@ -53,7 +53,7 @@ export function serverSettings({ environment }: Context, flags: FlagValues<Serve
     (flag ?? fromEnvironment(environment, variable)) || undefined;
   const address = fromEnvironment(environment, "ADDR");
   return {
-    addresses: flags.address.length === 0 && address ? [address] : flags.address,
+    addresses: (flags.address.length === 0 && address ? [address] : flags.address).flatMap((list) => list.split(",")),
     namespace: given(flags["vault-namespace"], "NAMESPACE"),
     caPath: given(flags["ca-cert"], "CACERT"),
     clientCertFile: given(flags["client-cert"], "CLIENT_CERT"),

@@ -1,6 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom, parseAddress } from "../../http/connection.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { policyFor, RequestPreview } from "../../http/request-preview.ts";
 import { ServerApi } from "../../http/server-api.ts";
@@ -33,14 +33,12 @@ export const kvWatch: Command = defineCommand({
     const path = fullPath(positional[0] ?? "", flags.mount);
     const connection = connectionFrom(context, flags);
     if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), path);
-    const fallbacks = flags["fallback-address"].map(parseAddress);
-    const output = new StreamOutput(context.terminal, 1 + fallbacks.length);
+    const output = new StreamOutput(context.terminal);
     const { after, values } = flags;
     const messages = watchSecrets(connection, {
       path,
       after,
       values,
-      fallbacks,
       ...output.progress,
     });
     let isFirst = true;

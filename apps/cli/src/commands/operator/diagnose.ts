@@ -3,7 +3,8 @@ import { clusterFindings } from "../../diagnose/cluster.ts";
 import type { Finding } from "../../diagnose/finding.ts";
 import { serverFindings } from "../../diagnose/server.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
@@ -36,7 +37,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     const isLocal = flags.config.length > 0;
     const machine = isLocal ? await examine(flags.config, context.environment) : { findings: [] };
     const isAddressGiven = (flags.address ?? fromEnvironment(context.environment, "ADDR")) !== undefined;
-    const connection = isAddressGiven ? given : toNode(given, machine.node);
+    const connection = isAddressGiven ? await oneNode(given, context.terminal) : toNode(given, machine.node);
     const server =
       isLocal && machine.node === undefined && !isAddressGiven
         ? { findings: [], serves: false }
@@ -73,8 +74,7 @@ function toNode(connection: Connection, node: Examined | undefined): Connection 
   const { caPem } = node;
   const isTrustGiven = connection.caCertificates.length > 0 || connection.caFingerprint !== undefined;
   return {
-    ...connection,
-    address: new URL(node.apiAddress),
+    ...atNode(connection, new URL(node.apiAddress)),
     ...(isTrustGiven || caPem === undefined ? {} : { caCertificates: [caPem] }),
   };
 }

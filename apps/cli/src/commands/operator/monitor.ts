@@ -3,6 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { reconnectingLines } from "../../http/live-stream.ts";
+import { oneNode } from "../../http/one-node.ts";
 import type { ApiRequest } from "../../http/server-api.ts";
 import { StreamOutput } from "../../output/stream-output.ts";
 
@@ -33,7 +34,10 @@ export const operatorMonitor: Command = defineCommand({
     const output = new StreamOutput(context.terminal);
     const query = { log_level: flags["log-level"] ?? "info", log_format: flags["log-format"] ?? "standard" };
     const request = (): ApiRequest => ({ method: "GET", path: "sys/monitor", query });
-    const lines = reconnectingLines(connectionFrom(context, flags), request, { ...output.progress, mayBeSilent: true });
+    const lines = reconnectingLines(await oneNode(connectionFrom(context, flags), context.terminal), request, {
+      ...output.progress,
+      mayBeSilent: true,
+    });
     for await (const line of lines) await output.line(line);
     return EXIT.ok;
   },

@@ -2,6 +2,7 @@ import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 
 interface Server {
@@ -18,12 +19,13 @@ export const operatorSeal: Command = defineCommand({
   flags: { ...CONNECTION_FLAGS, cluster: { kind: "switch", help: "Seal every member of the cluster." } },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const connection = connectionFrom(context, flags);
+    const given = connectionFrom(context, flags);
     if (!flags.cluster) {
-      await seal(connection);
+      await seal(given);
       context.terminal.out("Success! The node is sealed.\n");
       return EXIT.ok;
     }
+    const connection = await oneNode(given, context.terminal);
     // This node is sealed last, because it is reachable and knows the addresses of the others.
     const others = (await members(connection)).filter(({ address }) => address.origin !== connection.address.origin);
     let failures = 0;

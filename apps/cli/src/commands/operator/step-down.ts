@@ -11,8 +11,11 @@ export const operatorStepDown: Command = defineCommand({
   flags: CONNECTION_FLAGS,
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const { address } = connectionFrom(context, flags);
-    await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path: "sys/step-down" });
+    const connection = connectionFrom(context, flags);
+    const { address = connection.address } = await new ServerApi(connection).call({
+      method: "PUT",
+      path: "sys/step-down",
+    });
     context.terminal.out(`Success! Stepped down: ${address.origin}\n`);
     return EXIT.ok;
   },

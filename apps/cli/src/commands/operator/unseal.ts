@@ -1,5 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
+import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { unsealSummary } from "../../output/member-state.ts";
@@ -24,7 +25,7 @@ export const operatorUnseal: Command = defineCommand({
   },
   positional: { min: 0, max: 1 },
   async run(context, { flags, positional }) {
-    const connection = connectionFrom(context, flags);
+    const connection = await oneNode(connectionFrom(context, flags), context.terminal, "sealed");
     refuseUnverified(connection);
     let body = '{"reset":true}';
     if (!flags.reset) {

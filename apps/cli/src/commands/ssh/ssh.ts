@@ -155,7 +155,7 @@ async function withCertificate(
 async function sign(api: ServerApi, path: string, request: object): Promise<ApiBody> {
   const call = (more: object) => api.call({ method: "PUT", path, body: JSON.stringify({ ...request, ...more }) });
   const response = await call({ extensions: EXTENSIONS }).catch((error: unknown) => {
-    if (error instanceof RemoteError && error.message.includes("on allowed list")) return call({});
+    if (error instanceof RemoteError && error.refusal?.subcode === "extension_not_allowed") return call({});
     throw error;
   });
   return response.json ?? {};

@@ -1,6 +1,6 @@
 import { type ReactNode, useRef, useState } from "react";
 import { useAction } from "../../api/queries.ts";
-import { hasStatus } from "../../api/request.ts";
+import { hasCode, hasStatus } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Checkbox, Form, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
@@ -30,7 +30,7 @@ export function ShareForm(props: ShareFormProps): ReactNode {
     await give(share);
   });
   const { error } = action;
-  const isWrong = hasStatus(error, 400) && /this is not (?:one of|a key share)/.test(error.message);
+  const isWrong = hasCode(error, ["wrong_share", "invalid_share"], /this is not (?:one of|a key share)/);
   return (
     <Form className="stack share-form" onSubmit={() => text.trim() !== "" && action.mutate()}>
       {!isSecureContext && (

@@ -2,7 +2,7 @@
 import { isObject, type JsonObject } from "../../api/json.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { hasStatus, orMissing, read, write } from "../../api/request.ts";
+import { hasCode, hasStatus, orMissing, read, write } from "../../api/request.ts";
 
 /** A secret or a folder. */
 export interface Entry {
@@ -95,7 +95,7 @@ export async function writeIfUnchanged(entry: Entry, base: Snapshot, data: JsonO
     });
     return undefined;
   } catch (error) {
-    if (hasStatus(error, 400) && error.message.includes("did not match")) return readSecret(entry);
+    if (hasCode(error, ["check_and_set_mismatch"], /did not match/)) return readSecret(entry);
     throw error;
   }
 }

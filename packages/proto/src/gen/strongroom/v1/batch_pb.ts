@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file strongroom/v1/batch.proto.
  */
 export const file_strongroom_v1_batch: GenFile = /*@__PURE__*/
-  fileDesc("ChlzdHJvbmdyb29tL3YxL2JhdGNoLnByb3RvEg1zdHJvbmdyb29tLnYxIkcKClJ1blJlcXVlc3QSKQoFY2FsbHMYASADKAsyGi5zdHJvbmdyb29tLnYxLkJhdGNoZWRDYWxsEg4KBmNhbmNlbBgCIAMoDSJOCgtCYXRjaGVkQ2FsbBIKCgJpZBgBIAEoDRIOCgZtZXRob2QYAiABKAkSDwoHcmVxdWVzdBgDIAEoDBISCgp0aW1lb3V0X21zGAQgASgNIk0KC1J1blJlc3BvbnNlEi0KB3Jlc3VsdHMYASADKAsyHC5zdHJvbmdyb29tLnYxLkJhdGNoZWRSZXN1bHQSDwoHY2xvc2luZxgCIAEoCCJtCg1CYXRjaGVkUmVzdWx0EgoKAmlkGAEgASgNEhAKCHJlc3BvbnNlGAIgASgMEhIKCnJlcXVlc3RfaWQYAyABKAkSKgoFZXJyb3IYBCABKAsyGy5zdHJvbmdyb29tLnYxLkJhdGNoZWRFcnJvciI9CgxCYXRjaGVkRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg4KBnN0YXR1cxgDIAEoDTJQCgxCYXRjaFNlcnZpY2USQAoDUnVuEhkuc3Ryb25ncm9vbS52MS5SdW5SZXF1ZXN0Ghouc3Ryb25ncm9vbS52MS5SdW5SZXNwb25zZSgBMAFiBnByb3RvMw");
+  fileDesc("ChlzdHJvbmdyb29tL3YxL2JhdGNoLnByb3RvEg1zdHJvbmdyb29tLnYxIkcKClJ1blJlcXVlc3QSKQoFY2FsbHMYASADKAsyGi5zdHJvbmdyb29tLnYxLkJhdGNoZWRDYWxsEg4KBmNhbmNlbBgCIAMoDSJOCgtCYXRjaGVkQ2FsbBIKCgJpZBgBIAEoDRIOCgZtZXRob2QYAiABKAkSDwoHcmVxdWVzdBgDIAEoDBISCgp0aW1lb3V0X21zGAQgASgNIk0KC1J1blJlc3BvbnNlEi0KB3Jlc3VsdHMYASADKAsyHC5zdHJvbmdyb29tLnYxLkJhdGNoZWRSZXN1bHQSDwoHY2xvc2luZxgCIAEoCCJtCg1CYXRjaGVkUmVzdWx0EgoKAmlkGAEgASgNEhAKCHJlc3BvbnNlGAIgASgMEhIKCnJlcXVlc3RfaWQYAyABKAkSKgoFZXJyb3IYBCABKAsyGy5zdHJvbmdyb29tLnYxLkJhdGNoZWRFcnJvciJOCgxCYXRjaGVkRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg4KBnN0YXR1cxgDIAEoDRIPCgdzdWJjb2RlGAQgASgJMlAKDEJhdGNoU2VydmljZRJACgNSdW4SGS5zdHJvbmdyb29tLnYxLlJ1blJlcXVlc3QaGi5zdHJvbmdyb29tLnYxLlJ1blJlc3BvbnNlKAEwAWIGcHJvdG8z");
 
 /**
  * At most 64 KiB. A stream may have 512 calls whose results were not sent yet. Beyond either limit the stream fails.
@@ -162,6 +162,13 @@ export type BatchedError = Message<"strongroom.v1.BatchedError"> & {
    * @generated from field: uint32 status = 3;
    */
   status: number;
+
+  /**
+   * Tells apart errors with one code, such as "invalid_token". May be empty.
+   *
+   * @generated from field: string subcode = 4;
+   */
+  subcode: string;
 };
 
 /**

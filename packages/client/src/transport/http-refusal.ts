@@ -1,0 +1,75 @@
+/** Reads what a response with the status of an error says. Only this file knows the texts of servers. */
+import { fromUtf8 } from "@strongroom/runtime";
+import type { JsonObject } from "../types.ts";
+import type { RawReply } from "./http-types.ts";
+
+export interface Refusal {
+  /** The stable code, as over gRPC. */
+  readonly code: string;
+  readonly subcode: string | undefined;
+  readonly errors: readonly string[];
+  /** False if the body is not the API's, such as the error page of a gateway. */
+  readonly isFromApi: boolean;
+  readonly retryAfterMs: number | undefined;
+}
+
+const BY_STATUS: Readonly<Record<number, string>> = {
+  400: "invalid_request",
+  403: "permission_denied",
+  404: "not_found",
+  405: "unsupported_operation",
+  429: "overloaded",
+  500: "internal",
+  502: "unavailable",
+  503: "unavailable",
+  504: "unavailable",
+};
+
+/** Vault, OpenBao and releases before 0.4.0 send no code. These are their texts. */
+const OLDER: readonly (readonly [status: number, text: RegExp, code: string, subcode?: string])[] = [
+  [400, /^this is not one of the/, "wrong_share"],
+  [400, /^(?:this is not a key share|(?:the|a) share(?:'s)? (?:is|of this seal|last byte))/, "invalid_share"],
+  [400, /on allowed list/, "invalid_request", "extension_not_allowed"],
+  [403, /^permission denied$/, "permission_denied", "invalid_token"],
+  [403, /^preflight/, "permission_denied", "hidden_mount"],
+  [404, /^namespace not found$/, "namespace_not_found"],
+  [503, /^Vault is sealed$/, "sealed"],
+  [503, /namespace.{0,300}sealed/i, "namespace_sealed"],
+];
+/** Releases before 0.4.0 put these codes in front of the message. */
+const NAMED =
+  /^(not_committed|disk_full|(?:audit_)?outcome_unknown|data_damaged|audit_unavailable|idempotency_key_[a-z]{1,9}): /;
+
+export function refusalOf({ status, headers, body }: RawReply): Refusal {
+  const json = parseObject(fromUtf8(body));
+  const listed = json?.["errors"];
+  const errors = Array.isArray(listed) ? listed.filter((text) => typeof text === "string") : [];
+  const known = { errors, isFromApi: Array.isArray(listed), retryAfterMs: retryAfterMsOf(headers) };
+  // The last message of a stream has its codes in the body.
+  const isMessage = json?.["type"] === "error";
+  const [code, subcode] = ["code", "subcode"].map((name) => (isMessage ? json[name] : headers[`strongroom-${name}`]));
+  if (typeof code === "string") return { ...known, code, subcode: typeof subcode === "string" ? subcode : undefined };
+  const [first = ""] = errors;
+  const older = OLDER.find((row) => row[0] === status && row[1].test(first));
+  return {
+    ...known,
+    code: older?.[2] ?? NAMED.exec(first)?.[1] ?? BY_STATUS[status] ?? "refused",
+    subcode: older?.[3],
+  };
+}
+
+/** Undefined unless the text is a JSON object. The parser's error is dropped, because it quotes the text. */
+export function parseObject(text: string): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as JsonObject) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A date is compared with the response's own, because the local clock may be wrong (RFC 9110 §10.2.3). */
+function retryAfterMsOf({ "retry-after": given = "", date = "" }: RawReply["headers"]): number | undefined {
+  const delayMs = /^\d{1,9}$/.test(given) ? Number(given) * 1000 : Date.parse(given) - Date.parse(date);
+  return delayMs >= 0 ? delayMs : undefined;
+}
