@@ -89,7 +89,7 @@ class Walk {
       return (await this.#table.send(operation, path, route.sample, token)).status === 403;
     // No policy applies to a path such as a login. Its quotas and leases get the same resolved path as this question.
     const { data } = await this.#table.send("update", "sys/capabilities", { token, path });
-    return JSON.stringify(data).includes('"capabilities":["deny"]');
+    return JSON.stringify(data).includes('"capabilities":[') && !JSON.stringify(data).includes('"sudo"');
   }
 
   async #outcome({ route, operation, capture }: Probe, name: string): Promise<string> {

@@ -6,7 +6,12 @@ import { type ClientTls, clientIdentity } from "@strongroom/network/tls";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
 export const CONNECTION_FIELDS = {
-  url: { type: "string", default: "ldap://127.0.0.1", description: "Servers to try in order, separated by commas." },
+  url: {
+    type: "string",
+    meaning: "comma-separated",
+    default: "ldap://127.0.0.1",
+    description: "Servers to try in order, separated by commas.",
+  },
   starttls: { type: "bool", default: false, description: "Upgrade ldap:// connections to TLS." },
   insecure_tls: { type: "bool", default: false, description: "Accept any certificate of the server." },
   certificate: {

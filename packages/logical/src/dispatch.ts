@@ -6,11 +6,13 @@
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
 import { type FieldInput, fieldValue, valueOfNull } from "./coerce.ts";
 import { LogicalError } from "./errors.ts";
-import { type FieldSchema, type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
+import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./field.ts";
+import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
 import { JsonNode } from "./json/document.ts";
 import { type Normalizer, normalizerOf } from "./names.ts";
 import type { Operation } from "./operation.ts";
+import { impossiblePolicyNames } from "./policy-name.ts";
 import type { LogicalRequest, RequestContext } from "./request.ts";
 import { type LogicalResponse, withWarnings } from "./response.ts";
 import type { RouteMatch } from "./router.ts";
@@ -112,6 +114,7 @@ function collectFields(
   const nulls = new Set<string>();
   const unrecognized: string[] = [];
   const replaced: string[] = [];
+  const warnings: string[] = [];
   for (const [name, input] of inputs(request)) {
     if (name === "scan" && isScan(request)) continue;
     const schema = schemaOf(route.fields, name);
@@ -124,10 +127,12 @@ function collectFields(
       nulls.add(name);
       const empty = request.operation === "patch" ? undefined : valueOfNull(schema.type);
       if (empty !== undefined) values.set(name, empty);
-    } else if ((route.emptyIsAbsent === true || route.emptyIsAbsent === schema.type) && isEmptyText(input)) continue;
-    else values.set(name, fieldValue(schema, name, input));
+    } else if (route.emptyIsAbsent === undefined || !countsAsAbsent(route, schema, input)) {
+      const value = fieldValue(schema, name, input);
+      values.set(name, value);
+      if (schema.namesPolicies) warnings.push(...policyWarnings(name, value as readonly string[]));
+    }
   }
-  const warnings: string[] = [];
   if (unrecognized.length > 0 && route.takesArbitraryInput !== true) {
     warnings.push(`Endpoint ignored these unrecognized parameters: ${nameList(unrecognized)}`);
   }
@@ -144,8 +149,20 @@ function isSameName(normalize: Normalizer | undefined, given: unknown, captured:
   return given === captured || (typeof given === "string" && normalize?.(given) === captured);
 }
 
-function isEmptyText(input: FieldInput): boolean {
-  return textOf(input) === "";
+/** True for an empty text that the route does not pass to its handler. */
+export function countsAsAbsent(
+  { emptyIsAbsent }: Pick<PathDefinition, "emptyIsAbsent">,
+  { type }: FieldSchema,
+  input: FieldInput,
+): boolean {
+  return (emptyIsAbsent === true || emptyIsAbsent === type) && textOf(input) === "";
+}
+
+function policyWarnings(field: string, names: readonly string[]): readonly string[] {
+  const impossible = impossiblePolicyNames(names).map((name) => JSON.stringify(name));
+  if (impossible.length === 0) return [];
+  const advice = names.some((name) => name.includes(",")) ? "; give each name as an element of its own" : "";
+  return [`${field} has names that no policy can have, so they have no effect: ${nameList(impossible)}${advice}`];
 }
 
 function textOf(input: FieldInput): unknown {
@@ -167,9 +184,4 @@ function inputs({ operation, body, query }: LogicalRequest): Iterable<readonly [
   const members: (readonly [string, FieldInput])[] = [];
   for (const { key, value } of body?.members() ?? []) members.push([key, value]);
   return members;
-}
-
-/** The names come from the client: `constructor` must not match an inherited property. */
-function schemaOf(schemas: FieldSchemas, name: string): FieldSchema | undefined {
-  return Object.hasOwn(schemas, name) ? schemas[name] : undefined;
 }

@@ -49,7 +49,40 @@ export interface FieldSchema {
   readonly description: string;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
+  /** Other names of the same setting. A policy's rule for one name applies to all. */
+  readonly aliases?: readonly string[];
+  /** What the handler makes of the text, or of each text in a list. Policies compare the result. */
+  readonly meaning?: Meaning;
+  /** The `meaning` holds only for some objects or settings, so rules deny by it, but do not allow by it. */
+  readonly meaningVaries?: true;
+  /** The list holds names of policies. They are compared in canonical form, and an impossible one causes a warning. */
+  readonly namesPolicies?: true;
+  /** For an object, the members that its handler converts. */
+  readonly members?: FieldSchemas;
+  /** The value is a list of objects, each of which takes the place of the request's other fields. */
+  readonly isBatch?: true;
 }
+
+/**
+ * `loose-name`: as a directory compares names. `folder`: a path whose outer slashes do not count. `seconds`: a duration, 0 if empty. `time`: a timestamp. `address`: an IP
+ * address. `document`: JSON, or a text that holds it. A function accepts any text, and keeps a `*` at either end.
+ */
+export type Meaning =
+  | "trimmed"
+  | "lower-case"
+  | "upper-case"
+  | "trimmed-lower-case"
+  | "loose-name"
+  | "comma-separated"
+  | "folder"
+  | "seconds"
+  | "time"
+  | "address"
+  | "document"
+  | ((text: string) => FieldElement | readonly FieldElement[]);
+
+/** A scalar's value, or a part of a list or a map. */
+export type FieldElement = string | number | boolean;
 
 export type FieldSchemas = Readonly<Record<string, FieldSchema>>;
 
@@ -63,19 +96,19 @@ export type FieldValue<S extends FieldSchema> = S extends { readonly default: st
  * counts as absent, except for `isNull`.
  */
 export class Fields<S extends FieldSchemas = FieldSchemas> {
-  readonly #schemas: S;
+  readonly schemas: S;
   readonly #values: ReadonlyMap<string, FieldTypes[FieldType]>;
   readonly #nulls: ReadonlySet<string>;
 
   constructor(schemas: S, values: ReadonlyMap<string, FieldTypes[FieldType]>, nulls: ReadonlySet<string>) {
-    this.#schemas = schemas;
+    this.schemas = schemas;
     this.#values = values;
     this.#nulls = nulls;
   }
 
   /** The given value, else the schema's default, else `undefined`. */
   get<K extends keyof S & string>(name: K): FieldValue<S[K]> {
-    return (this.#values.get(name) ?? this.#schemas[name]?.default) as FieldValue<S[K]>;
+    return (this.#values.get(name) ?? this.schemas[name]?.default) as FieldValue<S[K]>;
   }
 
   has(name: keyof S & string): boolean {

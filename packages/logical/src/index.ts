@@ -23,15 +23,22 @@ export { coerceField } from "./coerce.ts";
 export type { DelegatingToken, Delegation, DelegationOrigin, Mandate, StandingOwner } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
-export { callOf, dispatch, resolveOperation, runCall } from "./dispatch.ts";
+export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./dispatch.ts";
 export { formatDuration, parseDuration } from "./duration.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
 export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";
 export { invalid, invalidField, LOGICAL_ERROR_STATUS, LogicalError, refused, refusedField } from "./errors.ts";
 export type { Authority } from "./expiring.ts";
-export type { FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue } from "./field.ts";
+export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";
 export { Fields } from "./field.ts";
+export {
+  commaSeparated,
+  elementsOf,
+  isCollection,
+  namesOfSetting,
+  schemaOf,
+} from "./field-meaning.ts";
 export { checkChoice, defaultSettings, type SettingsOf, updatedSettings } from "./field-settings.ts";
 export { maxTextLength } from "./field-size.ts";
 export { checkMatchCost, matchesGlob } from "./glob.ts";
@@ -51,13 +58,13 @@ export { JsonScanner, parseJson, scanJson } from "./json/scanner.ts";
 export type { JsonValue } from "./json/value.ts";
 export { RawJson } from "./json/value.ts";
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
-export { BySpelling, lowerCase, respelled, spellingBelow } from "./names.ts";
+export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
 export { nextTurn } from "./next-turn.ts";
 export { objectFields } from "./object-fields.ts";
 export type { Operation } from "./operation.ts";
 export { OPERATIONS } from "./operation.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
-export { canonicalPolicyName } from "./policy-name.ts";
+export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { PreparedStaleError } from "./prepare.ts";
 export type {

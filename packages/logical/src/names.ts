@@ -10,6 +10,12 @@ export type Normalizer = (name: string) => string;
 
 export const lowerCase: Normalizer = (name) => name.toLowerCase();
 
+/** Removes what directories ignore in a name besides case: invisible characters, variants and extra blanks. */
+export function withoutIgnored(name: string): string {
+  const visible = name.replace(/[\p{DI}\p{Cf}\u1806\ufffc]/gu, "");
+  return visible.normalize("NFKC").replace(/\s+/g, " ").trim();
+}
+
 /** The part of a path's definition that describes its names. */
 export interface NamedPath {
   readonly pattern: string;

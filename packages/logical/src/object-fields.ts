@@ -1,6 +1,8 @@
 /** Converts the declared fields of an object inside a body, such as the `config` of a mount. */
+
 import { fieldValue, valueOfNull } from "./coerce.ts";
 import { type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
+import { schemaOf } from "./field-meaning.ts";
 import type { JsonNode } from "./json/document.ts";
 
 /** `unknown` lists the names of undeclared members. Throws `LogicalError` invalid_field. */
@@ -12,7 +14,7 @@ export function objectFields<const S extends FieldSchemas>(
   const nulls = new Set<string>();
   const unknown: string[] = [];
   for (const { key, value } of object?.members() ?? []) {
-    const schema = Object.hasOwn(schemas, key) ? schemas[key] : undefined;
+    const schema = schemaOf(schemas, key);
     if (schema === undefined) unknown.push(key);
     else if (value.isNull()) {
       nulls.add(key);

@@ -1,11 +1,11 @@
 /** Known ways around other servers' policies, one test each: none may work here. */
+import { policyNameOf } from "@strongroom/logical";
 import { describe, expect, it } from "vitest";
 import { type CompiledAcl, compileAcl } from "./acl.ts";
 import { BUILT_IN_POLICIES, isImmutablePolicy } from "./built-in-policies.ts";
 import type { AclOperation } from "./decision.ts";
 import { PolicyParseError } from "./errors.ts";
 import { parsePolicy } from "./parse-policy.ts";
-import { policyNameOf } from "./policy-name.ts";
 import { NO_IDENTITY, type TemplateAlias, type TemplateContext } from "./template-context.ts";
 
 const ALL: readonly AclOperation[] = ["read", "list", "create", "update", "patch", "delete", "scan"];

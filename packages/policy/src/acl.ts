@@ -99,12 +99,12 @@ export class CompiledAcl implements Acl {
       if (!rule.restrictsParameters) return granted;
       return query.parameters === undefined
         ? { ...granted, outcome: "parameters", reason: { type: "parameters-unread" } }
-        : withParameters(rule, granted, query.parameters);
+        : withParameters(rule, granted, query, query.parameters);
     });
   }
 
   checkParameters(query: AclQuery, parameters: RequestParameters | undefined): Decision {
-    return this.#decide(query, (rule, granted) => withParameters(rule, granted, parameters));
+    return this.#decide(query, (rule, granted) => withParameters(rule, granted, query, parameters));
   }
 
   capabilities(path: string, canonicalPath: string = path, spelling?: Spelling): readonly string[] {
@@ -238,9 +238,14 @@ function denied(decision: Decision, reason: DecisionReason): Decision {
   return { ...decision, outcome: "denied", reason, grantingPolicies: [] };
 }
 
-function withParameters(rule: MergedRule, granted: Decision, parameters: RequestParameters | undefined): Decision {
+function withParameters(
+  rule: MergedRule,
+  granted: Decision,
+  { route }: AclQuery,
+  parameters: RequestParameters | undefined,
+): Decision {
   if (!rule.restrictsParameters) return granted;
-  const refusal = refuseParameters(rule.parameters, parameters);
+  const refusal = refuseParameters(rule.parameters, parameters, route);
   return refusal === undefined ? granted : denied(granted, refusal);
 }
 

@@ -1,5 +1,5 @@
 /** The ACL's input and its decision with the reason, for the request path, audit and `explain`. */
-import type { JsonObject, Operation, Spelling } from "@strongroom/logical";
+import type { JsonObject, Operation, PathDefinition, Spelling } from "@strongroom/logical";
 import type { Capability, RuleOrigin } from "./policy.ts";
 
 /** `help` is always allowed; renewals, revocations and rollbacks count as `update`. */
@@ -20,7 +20,11 @@ export interface AclQuery {
   readonly wrapTtlSeconds?: number;
   /** The request's parameters, if they are already known; see `Decision` "parameters". */
   readonly parameters?: RequestParameters;
+  /** The endpoint's fields. Without them, parameters are compared only as they were written. */
+  readonly route?: DeclaredFields | undefined;
 }
+
+export type DeclaredFields = Pick<PathDefinition, "fields" | "emptyIsAbsent">;
 
 /** The body of a create, update or patch (`undefined` if it has none), or the query of a read. */
 export type RequestParameters = JsonObject | ReadonlyMap<string, readonly string[]>;

@@ -18,7 +18,7 @@ export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
 export { matchesPattern } from "./path-pattern.ts";
 export type { Capability, ParameterValue, ParameterValues, PathRule, Policy, RuleOrigin } from "./policy.ts";
-export { isPlainPolicyName, policyNameOf, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
+export { isPlainPolicyName, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
 export type { TemplateSelector } from "./template.ts";
 export { parseTemplate, renderLiterally, renderTemplate, resolveSelector } from "./template.ts";
 export type { TemplateAlias, TemplateContext, TemplateEntity, TemplateGroup } from "./template-context.ts";

@@ -1,11 +1,13 @@
 /**
  * The second stage of a decision: compares a rule's required, denied and allowed parameters with those of the request.
- * Only the top level of a body counts, or the query of a read. Names are compared in ASCII lower case, as in Vault.
+ * They are the members of a body, or the query of a read. Names are compared in ASCII lower case, as in Vault. A line for
+ * one name of a setting also applies to its other names.
  */
-import type { JsonNode } from "@strongroom/logical";
+import { countsAsAbsent, isCollection, JsonNode, namesOfSetting, schemaOf } from "@strongroom/logical";
 import { asciiLowerCase } from "./ascii.ts";
-import type { DecisionReason, RequestParameters } from "./decision.ts";
-import type { ParameterValue, ParameterValues } from "./policy.ts";
+import type { DecisionReason, DeclaredFields, RequestParameters } from "./decision.ts";
+import { ANY, ComparedValue, type Given } from "./parameter-values.ts";
+import type { ParameterValues } from "./policy.ts";
 
 export interface ParameterRules {
   readonly allowed: ParameterValues | undefined;
@@ -13,110 +15,112 @@ export interface ParameterRules {
   readonly required: readonly string[];
 }
 
-const ANY = "*";
-/** The most characters that the patterns of the form `*text*` may search in one request. */
+/** The most characters that the patterns may read in one request. */
 const MAX_SEARCHED = 32 * 1024 * 1024;
 
 /** The reason for a refusal, or undefined. A request without parameters fails only on required ones. */
 export function refuseParameters(
   rules: ParameterRules,
   parameters: RequestParameters | undefined,
+  route: DeclaredFields = { fields: {} },
 ): DecisionReason | undefined {
-  const given = parameters === undefined ? [] : givenOf(parameters);
-  for (const parameter of rules.required) {
-    // The name must match in lower case, as written: an endpoint would not accept another case either.
-    if (!given.some(({ name }) => name === parameter)) return { type: "parameter-missing", parameter };
-  }
-  let searched = 0;
-  for (const parameter of given) {
-    const name = asciiLowerCase(parameter.name);
-    const values = [rules.allowed?.get(name) ?? [], rules.denied?.get(name) ?? []];
-    // A value that no rule names may be a payload of many megabytes.
-    const value = values.some(({ length }) => length > 0) ? decoded(parameter.value) : undefined;
-    if (typeof value === "string") for (const list of values) searched += value.length * list.filter(searches).length;
-    const refusal = searched > MAX_SEARCHED ? "parameter-not-allowed" : refuseOne(rules, name, value);
-    if (refusal !== undefined) return { type: refusal, parameter: parameter.name };
+  const given = givenOf(parameters);
+  const check = new ParameterCheck(rules, route);
+  // The name must match in lower case, as written: an endpoint would not accept another case either.
+  const missing = rules.required.find((name) => !check.isSet(name, given));
+  if (missing !== undefined) return { type: "parameter-missing", parameter: missing };
+  for (const [parameter, value] of given) {
+    const type = check.refuse(parameter, value, given) ?? check.refuseItems(parameter, value);
+    if (type !== undefined) return { type, parameter };
   }
   return undefined;
 }
 
-function refuseOne(
-  { allowed, denied }: ParameterRules,
-  name: string,
-  value: Decoded,
-): "parameter-denied" | "parameter-not-allowed" | undefined {
-  if (denied !== undefined) {
-    const values = denied.get(name);
-    if (denied.has(ANY) || (values !== undefined && isAmong(value, values))) return "parameter-denied";
+type Parameters = ReadonlyMap<string, Given>;
+type Refusal = "parameter-denied" | "parameter-not-allowed";
+
+function givenOf(parameters: RequestParameters | JsonNode | undefined): Parameters {
+  if (parameters instanceof JsonNode) return new Map(parameters.members().map(({ key, value }) => [key, value]));
+  return new Map([...(parameters ?? [])].map(([name, all]) => [name, all.length === 1 ? (all[0] as string) : all]));
+}
+
+class ParameterCheck {
+  readonly #rules: ParameterRules;
+  readonly #route: DeclaredFields;
+  readonly #names = new Map<string, readonly string[]>();
+  #searched = 0;
+
+  constructor(rules: ParameterRules, route: DeclaredFields) {
+    this.#rules = rules;
+    this.#route = route;
   }
-  if (allowed === undefined) return undefined;
-  const values = allowed.get(name);
-  // `*` allows every parameter without a line of its own.
-  const passes = values === undefined ? allowed.has(ANY) : isAmong(value, values);
-  return passes ? undefined : "parameter-not-allowed";
-}
 
-type GivenValue = JsonNode | string | readonly string[];
-
-function givenOf(parameters: RequestParameters): readonly { readonly name: string; readonly value: GivenValue }[] {
-  if (!(parameters instanceof Map)) {
-    return (parameters as JsonNode).members().map(({ key, value }) => ({ name: key, value }));
+  /** True if the handler gets a value for the setting `name`. */
+  isSet(name: string, given: Parameters): boolean {
+    return this.#namesOf(name).some((each) => {
+      const value = given.get(each);
+      return value !== undefined && !this.#isIgnored(each, value, given);
+    });
   }
-  return [...(parameters as ReadonlyMap<string, readonly string[]>)].map(([name, values]) => ({
-    name,
-    value: values.length === 1 ? (values[0] as string) : values,
-  }));
-}
 
-/** A given value in the form of a policy's values. Undefined stands for `null`, which equals none of them. */
-type Decoded = string | number | boolean | undefined | readonly Decoded[] | ReadonlyMap<string, Decoded>;
+  refuse(parameter: string, given: Given, all: Parameters): Refusal | undefined {
+    const { allowed, denied } = this.#rules;
+    const own = asciiLowerCase(parameter);
+    const schema = this.#isIgnored(parameter, given, all) ? undefined : schemaOf(this.#route.fields, parameter);
+    const names = schema === undefined ? [own] : this.#namesOf(parameter);
+    const linesOf = (values: ParameterValues | undefined, of: readonly string[]) =>
+      of.map((name) => values?.get(name)).filter((line) => line !== undefined);
+    const denying = linesOf(denied, names);
+    const allowing = linesOf(allowed, allowed?.has(own) === true ? [own] : names);
+    if (denied?.has(ANY) === true || denying.some(({ length }) => length === 0)) return "parameter-denied";
+    // An empty line allows any value.
+    const restricting = allowing.filter(({ length }) => length > 0);
+    // A value that no line lists values for may be a payload of many megabytes.
+    if (denying.length + restricting.length > 0) {
+      const value = new ComparedValue(given, schema);
+      const certain = schema?.meaningVaries
+        ? new ComparedValue(given, { type: schema.type, size: "body", description: "" })
+        : value;
+      for (const line of [...denying, ...restricting]) this.#searched += value.cost(line);
+      if (this.#searched > MAX_SEARCHED) return "parameter-not-allowed";
+      if (denying.some((line) => value.isDeniedBy(line))) return "parameter-denied";
+      if (!restricting.every((line) => certain.isAllowedBy(line))) return "parameter-not-allowed";
+    }
+    // `*` allows every parameter without a line of its own.
+    return allowed === undefined || allowing.length > 0 || allowed.has(ANY) ? undefined : "parameter-not-allowed";
+  }
 
-function decoded(given: GivenValue): Decoded {
-  if (typeof given === "string" || !("asString" in given)) return given;
-  switch (given.kind) {
-    case "null":
-      return undefined;
-    case "string":
-      return given.asString();
-    case "boolean":
-      return given.asBoolean();
-    case "number":
-      return Number(given.asNumberText());
-    case "array":
-      return given.elements().map(decoded);
-    case "object":
-      return new Map(given.members().map(({ key, value }) => [key, decoded(value)]));
+  /** The items of a batch have the route's own fields, so the lines for those fields apply to each item. */
+  refuseItems(parameter: string, batch: Given): Refusal | undefined {
+    if (schemaOf(this.#route.fields, parameter)?.isBatch !== true) return undefined;
+    if (!(batch instanceof JsonNode) || batch.kind !== "array") return undefined;
+    const { allowed, denied } = this.#rules;
+    for (const item of batch.elements().filter((element) => element.isObject())) {
+      const members = givenOf(item);
+      for (const [name, value] of members) {
+        const hasLine = allowed?.has(name) === true || denied?.has(name) === true;
+        const refusal = hasLine && !isNull(value) ? this.refuse(name, value, members) : undefined;
+        if (refusal !== undefined) return refusal;
+      }
+    }
+    return undefined;
+  }
+
+  /** Clients send `null` for the name of a setting that they do not use. Alone, it empties a list or a map. */
+  #isIgnored(name: string, value: Given, all: Parameters): boolean {
+    const schema = schemaOf(this.#route.fields, name);
+    if (schema === undefined) return false;
+    if (!isNull(value)) return countsAsAbsent(this.#route, schema, value);
+    return !isCollection(schema.type) || this.#namesOf(name).some((other) => all.has(other) && !isNull(all.get(other)));
+  }
+
+  #namesOf(name: string): readonly string[] {
+    const names = this.#names.get(name) ?? namesOfSetting(this.#route.fields, name);
+    this.#names.set(name, names);
+    return names;
   }
 }
 
-/** An empty list means any value. */
-function isAmong(value: Decoded, values: readonly ParameterValue[]): boolean {
-  const matches = (wanted: ParameterValue): boolean =>
-    typeof wanted === "string" && typeof value === "string" ? matchesGlob(wanted, value) : equals(wanted, value);
-  return values.length === 0 || values.some(matches);
-}
-
-function searches(wanted: ParameterValue): boolean {
-  return typeof wanted === "string" && wanted.length > 2 && wanted.startsWith(ANY) && wanted.endsWith(ANY);
-}
-
-/** A `*` at either end matches anything; elsewhere it is an ordinary character. */
-function matchesGlob(glob: string, text: string): boolean {
-  if (glob === ANY) return true;
-  const open = glob.startsWith(ANY);
-  const ends = glob.endsWith(ANY);
-  const middle = glob.slice(open ? 1 : 0, ends ? -1 : undefined);
-  if (open) return ends ? text.includes(middle) : text.endsWith(middle);
-  return ends ? text.startsWith(middle) : text === glob;
-}
-
-/** Deep equality. A number equals all its other notations, but never a string. */
-function equals(wanted: ParameterValue | undefined, given: Decoded): boolean {
-  if (Array.isArray(wanted) && Array.isArray(given)) {
-    return wanted.length === given.length && wanted.every((element, i) => equals(element, given[i]));
-  }
-  if (wanted instanceof Map && given instanceof Map) {
-    return wanted.size === given.size && [...wanted].every(([key, member]) => equals(member, given.get(key)));
-  }
-  return wanted !== undefined && wanted === given;
+function isNull(value: Given | undefined): boolean {
+  return value instanceof JsonNode && value.isNull();
 }

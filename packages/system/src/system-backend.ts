@@ -225,14 +225,12 @@ const NAMESPACE_PATHS = [
   namespacePath,
   namespaceSealPaths,
   namespacesPath,
-  policiesAclNamePath,
   policiesAclPath,
   policiesDetailedPaths,
   policiesPasswordGeneratePath,
   policiesPasswordNamePath,
   policiesPasswordPath,
   policiesValidatePath,
-  policyNamePath,
   policyPath,
   randomByLengthPath,
   randomBySourcePath,
@@ -252,16 +250,18 @@ const NAMESPACE_PATHS = [
   websocketTicketPath,
 ];
 
-/** Endpoints that describe all paths, these included. */
+/** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
   capabilitiesPath,
   capabilitiesAccessorPath,
   capabilitiesSelfPath,
   expiringPath,
   openApiPath,
+  policiesAclNamePath,
   policiesDiffPath,
   policiesExplainPath,
   policiesWhoCanPath,
+  policyNamePath,
 ];
 
 const TOKEN_PATHS = [

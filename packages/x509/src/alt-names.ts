@@ -100,6 +100,11 @@ export function asciiName(name: string): string {
   return domain === "" ? name : name.slice(0, start) + domain;
 }
 
+/** The form in which host names and email addresses are compared. */
+export function canonicalName(name: string): string {
+  return asciiName(name).toLowerCase();
+}
+
 /** RFC 1123 §2.1, with at most one wildcard, in the first label (RFC 6125 §6.4.3). */
 export function isHostname(name: string): boolean {
   return name.length <= 253 && HOSTNAME.test(name.includes("*") ? name.replace(/^([^.*]*)\*/, "$1x") : name);

@@ -2,6 +2,7 @@
 export {
   type AltNames,
   asciiName,
+  canonicalName,
   exactAddressBytes,
   isHostname,
   NO_NAMES,

@@ -23,6 +23,7 @@ const FIELDS = {
   role_name: ROLE_NAME,
   metadata: {
     type: "string",
+    meaning: metadataEntries,
     size: "large",
     description: 'Metadata of the tokens: a JSON object of strings as text, or "a=b,c=d"; either may be in base64.',
   },
@@ -152,6 +153,15 @@ function metadataOf(given: string | undefined): { readonly [key: string]: string
   if (metadata.length > MAX_METADATA)
     throw new LogicalError("invalid_field", `metadata has at most ${MAX_METADATA} members`);
   return Object.fromEntries(metadata);
+}
+
+/** The metadata as rules compare it: `key=value` for each entry, or the text itself if it is invalid. */
+function metadataEntries(text: string): readonly string[] {
+  try {
+    return Object.entries(metadataOf(text)).map(([key, value]) => `${key.replaceAll("=", "\\=")}=${value}`);
+  } catch {
+    return [text];
+  }
 }
 
 /** Decodes text as base64 if the result is an object or pairs; returns other text unchanged. */

@@ -28,8 +28,16 @@ export const ROLE_FIELDS: RoleFieldSchemas = {
   role_name: ROLE_NAME,
   role_id: { type: "string", description: "The role ID (default: random)." },
   bind_secret_id: { type: "bool", description: "Require a secret ID to log in." },
-  secret_id_bound_cidrs: { type: "comma-string-slice", description: "Networks that secret IDs can be used from." },
-  bound_cidr_list: { type: "comma-string-slice", description: "Older name of secret_id_bound_cidrs." },
+  secret_id_bound_cidrs: {
+    type: "comma-string-slice",
+    aliases: ["bound_cidr_list"],
+    description: "Networks that secret IDs can be used from.",
+  },
+  bound_cidr_list: {
+    type: "comma-string-slice",
+    aliases: ["secret_id_bound_cidrs"],
+    description: "Older name of secret_id_bound_cidrs.",
+  },
   secret_id_num_uses: { type: "int", description: "Number of logins that a secret ID can be used for (0: unlimited)." },
   secret_id_ttl: { type: "duration", description: "Lifetime of a secret ID (0: unlimited)." },
   local_secret_ids: {

@@ -24,7 +24,7 @@ const FIELDS = {
   name: { type: "string", description: "The role's name; case-insensitive." },
   ...ROLE_FIELDS,
   ...TOKEN_FIELDS,
-  lease: { type: "duration", description: "Older name of token_ttl." },
+  lease: { type: "duration", aliases: ["token_ttl", "ttl"], description: "Older name of token_ttl." },
 } as const;
 
 export const pathCerts: PathDefinition = definePath({

@@ -1,5 +1,5 @@
 /** Names of users and groups that another system defines. They may contain any printable character. */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, withoutIgnored } from "@strongroom/logical";
 
 const MAX_LENGTH = 256;
 
@@ -14,11 +14,6 @@ export function normalUsername(given: string | undefined): string {
 /** The one spelling of a login's name for quotas and lease ids. Directories ignore case whatever the mount's settings are. */
 export function canonicalUsername(given: string): string {
   return withoutIgnored(given).toLowerCase();
-}
-
-function withoutIgnored(name: string): string {
-  const visible = name.replace(/[\p{DI}\p{Cf}\u1806\ufffc]/gu, "");
-  return visible.normalize("NFKC").replace(/\s+/g, " ").trim();
 }
 
 /** Returns the name of a user or group of another system. Throws `LogicalError` for a missing or invalid one. */

@@ -31,10 +31,15 @@ interface Mapping {
 
 const FIELDS = {
   name: { type: "string", description: "The name in the other system." },
-  policies: { type: "comma-string-slice", description: "Policies of the tokens." },
+  policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of the tokens." },
 } as const;
 
-const GROUPS_FIELD = { type: "comma-string-slice", description: "Further groups of the user." } as const;
+const GROUPS_FIELD = {
+  type: "comma-string-slice",
+  meaning: "lower-case",
+  meaningVaries: true,
+  description: "Further groups of the user.",
+} as const;
 
 type Schemas = typeof FIELDS & { readonly groups: typeof GROUPS_FIELD };
 

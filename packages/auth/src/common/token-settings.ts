@@ -4,6 +4,7 @@
  */
 import {
   canonicalPolicyName,
+  type FieldSchema,
   type Fields,
   type FieldType,
   type Internal,
@@ -56,7 +57,7 @@ export const DEFAULT_TOKEN_SETTINGS: TokenSettings = {
 };
 
 /** A field of that type, without a default. */
-export type FieldOf<T extends FieldType> = { readonly type: T; readonly description: string };
+export type FieldOf<T extends FieldType> = Omit<FieldSchema, "type" | "default"> & { readonly type: T };
 
 export type TokenFieldSchemas = {
   readonly token_policies: FieldOf<"comma-string-slice">;
@@ -78,13 +79,34 @@ export type TokenFieldSchemas = {
 };
 
 export const TOKEN_FIELDS: TokenFieldSchemas = {
-  token_policies: { type: "comma-string-slice", description: "Policies of the tokens." },
-  token_ttl: { type: "duration", description: "TTL of the tokens." },
-  token_max_ttl: { type: "duration", description: "Maximum lifetime of the tokens, including renewals." },
+  token_policies: {
+    type: "comma-string-slice",
+    namesPolicies: true,
+    aliases: ["policies"],
+    description: "Policies of the tokens.",
+  },
+  token_ttl: { type: "duration", aliases: ["ttl"], description: "TTL of the tokens." },
+  token_max_ttl: {
+    type: "duration",
+    aliases: ["max_ttl"],
+    description: "Maximum lifetime of the tokens, including renewals.",
+  },
   token_explicit_max_ttl: { type: "duration", description: "Maximum lifetime that also applies to periodic tokens." },
-  token_period: { type: "duration", description: "Period of tokens that can be renewed indefinitely." },
-  token_num_uses: { type: "int", description: "Number of requests that a token can be used for (0: unlimited)." },
-  token_bound_cidrs: { type: "comma-string-slice", description: "Networks that tokens can be used from." },
+  token_period: {
+    type: "duration",
+    aliases: ["period"],
+    description: "Period of tokens that can be renewed indefinitely.",
+  },
+  token_num_uses: {
+    type: "int",
+    aliases: ["num_uses"],
+    description: "Number of requests that a token can be used for (0: unlimited).",
+  },
+  token_bound_cidrs: {
+    type: "comma-string-slice",
+    aliases: ["bound_cidrs"],
+    description: "Networks that tokens can be used from.",
+  },
   token_type: {
     type: "string",
     description: "The type of the tokens: service, batch, default, default-service or default-batch.",
@@ -94,7 +116,7 @@ export const TOKEN_FIELDS: TokenFieldSchemas = {
     type: "bool",
     description: "Bind each token to the address that logged in. Cannot be combined with token_bound_cidrs.",
   },
-  policies: { type: "comma-string-slice", description: "Older name of token_policies." },
+  policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
   ttl: { type: "duration", description: "Older name of token_ttl." },
   max_ttl: { type: "duration", description: "Older name of token_max_ttl." },
   period: { type: "duration", description: "Older name of token_period." },

@@ -32,7 +32,7 @@ export const CONFIG_FIELDS = {
   },
   jwt_supported_algs: { type: "comma-string-slice", description: "Algorithms (default: all asymmetric ones)." },
   bound_issuer: { type: "string", description: "Required iss claim (default: the provider's issuer, if any)." },
-  default_role: { type: "string", description: "The role of logins that name none." },
+  default_role: { type: "string", meaning: "lower-case", description: "The role of logins that name none." },
   provider_config: {
     type: "object",
     description: "An object with provider: azure, ibmisam, kubernetes or secureauth.",

@@ -10,9 +10,15 @@ const SEARCH_FIELDS = {
   bindpass: { type: "string", default: "", description: "The password of binddn." },
   discoverdn: { type: "bool", default: false, description: "Search for users anonymously." },
   userdn: { type: "string", default: "", description: "The entry that contains the users." },
-  userattr: { type: "string", default: "cn", description: "The attribute with a user's unique name." },
+  userattr: {
+    type: "string",
+    meaning: "lower-case",
+    default: "cn",
+    description: "The attribute with a user's unique name.",
+  },
   userfilter: {
     type: "string",
+    meaning: "trimmed",
     size: "medium",
     default: "({{.UserAttr}}={{.Username}})",
     description: "The filter that finds a user, with {{.UserAttr}} and {{.Username}}.",
@@ -27,6 +33,7 @@ const SEARCH_FIELDS = {
   groupattr: { type: "string", default: "cn", description: "The attribute with the names of groups." },
   groupfilter: {
     type: "string",
+    meaning: "trimmed",
     size: "medium",
     default: "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))",
     description: "The filter that finds a user's groups, with {{.UserDN}} and {{.Username}}.",

@@ -16,7 +16,11 @@ import { CONFIG, RADIUS_FIELDS, type RadiusSettings } from "./rows.ts";
 
 const FIELDS = {
   ...RADIUS_FIELDS,
-  unregistered_user_policies: { type: "comma-string-slice", description: "Policies of users that are not in users/." },
+  unregistered_user_policies: {
+    type: "comma-string-slice",
+    namesPolicies: true,
+    description: "Policies of users that are not in users/.",
+  },
   ...TOKEN_FIELDS,
 } as const;
 

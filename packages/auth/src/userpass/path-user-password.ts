@@ -50,8 +50,13 @@ export const pathUserPassword: PathDefinition = definePath({
 
 const POLICY_FIELDS = {
   username: USERNAME,
-  token_policies: { type: "comma-string-slice", description: "Policies of the user's tokens." },
-  policies: { type: "comma-string-slice", description: "Older name of token_policies." },
+  token_policies: {
+    type: "comma-string-slice",
+    aliases: ["policies"],
+    namesPolicies: true,
+    description: "Policies of the user's tokens.",
+  },
+  policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
 } as const satisfies FieldSchemas;
 
 export const pathUserPolicies: PathDefinition = definePath({

@@ -60,9 +60,10 @@ export const DEFAULT_CONNECTION: AwsConnection = {
 export const CONNECTION_FIELDS = {
   access_key: {
     type: "string",
+    meaning: "trimmed",
     description: "The ID of an access key (default in the root namespace: the node's credentials).",
   },
-  secret_key: { type: "string", description: "The secret of the access key. It is never shown." },
+  secret_key: { type: "string", meaning: "trimmed", description: "The secret of the access key. It is never shown." },
   region: { type: "string", description: "The region (default: AWS_REGION of the node, or us-east-1)." },
   iam_endpoint: { type: "string", description: "The address of IAM, if it is not the public one." },
   sts_endpoint: { type: "string", description: "The address of STS, if it is not the public one." },

@@ -26,6 +26,8 @@ interface SystemAccess {
    * token. `policy`: a token whose policies grant the path. `sudo`: the same, with the sudo capability.
    */
   readonly access: "open" | "login" | "authenticated" | "policy" | "sudo";
+  /** The handler itself requires the rules for this other path, which therefore answer questions about access. */
+  readonly checkedAs?: string;
   /** Operations that are `open`, whatever `access` requires for the others. */
   readonly open?: readonly Operation[];
   /** The endpoint starts or cancels this ceremony. With `listenerMayOpen`, a listener can serve it without a token. */

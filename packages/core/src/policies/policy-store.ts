@@ -4,7 +4,7 @@
  * epoch, which outdates the sets that name it on every node. No entry expires by time.
  */
 import type { BarrierView } from "@strongroom/barrier";
-import { JsonRow, LogicalError } from "@strongroom/logical";
+import { JsonRow, LogicalError, policyNameOf } from "@strongroom/logical";
 import {
   BUILT_IN_POLICIES,
   type CompiledAcl,
@@ -15,7 +15,6 @@ import {
   NO_IDENTITY,
   type Policy,
   parsePolicy,
-  policyNameOf,
   type TemplateContext,
   type TemplateSelector,
 } from "@strongroom/policy";

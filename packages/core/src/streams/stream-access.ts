@@ -1,4 +1,5 @@
 /** The questions that streams ask of a token's policies. */
+import type { FieldSchemas } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import { deniedByPolicy } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
@@ -12,7 +13,8 @@ export function mayRead(acl: CompiledAcl, path: string): boolean {
 export function requireRequest(
   acl: CompiledAcl,
   { path, query }: CoreRequest,
-  { sudo }: { readonly sudo: boolean },
+  { sudo, fields }: { readonly sudo: boolean; readonly fields: FieldSchemas },
 ): void {
-  if (acl.checkParameters({ path, operation: "read", sudo }, query).outcome !== "allowed") throw deniedByPolicy();
+  const asked = { path, operation: "read", sudo, route: { fields } } as const;
+  if (acl.checkParameters(asked, query).outcome !== "allowed") throw deniedByPolicy();
 }

@@ -22,7 +22,11 @@ const FIELDS = {
   role_arn: { type: "string", description: "The IAM role to assume, if the role allows several." },
   role_session_name: { type: "string", description: "The name of the session of an assumed role." },
   ttl: { type: "duration", description: "The lifetime of credentials of STS, at least 15m." },
-  mfa_code: { type: "string", description: "The code of the role's MFA device, for a session token." },
+  mfa_code: {
+    type: "string",
+    meaning: "trimmed",
+    description: "The code of the role's MFA device, for a session token.",
+  },
 } as const satisfies FieldSchemas;
 
 const DEFAULT_STS_SECONDS = 3600;

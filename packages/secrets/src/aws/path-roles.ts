@@ -19,7 +19,12 @@ const FIELDS = {
   },
   role_arns: { type: "comma-string-slice", description: "The IAM roles that clients may assume." },
   policy_arns: { type: "comma-string-slice", description: "Managed policies of users, or limits of sessions." },
-  policy_document: { type: "json", size: "large", description: "An inline policy of users, or a limit of sessions." },
+  policy_document: {
+    type: "json",
+    meaning: "document",
+    size: "large",
+    description: "An inline policy of users, or a limit of sessions.",
+  },
   iam_groups: { type: "comma-string-slice", description: "Groups that users join, or whose policies limit sessions." },
   iam_tags: { type: "kv-pairs", description: "The tags of users." },
   session_tags: { type: "kv-pairs", description: "The tags of the sessions of an assumed role." },

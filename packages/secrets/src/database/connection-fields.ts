@@ -7,6 +7,7 @@ import { DRIVERS } from "./drivers/index.ts";
 const COMMON = {
   connection_url: {
     type: "string",
+    meaning: "trimmed",
     size: "medium",
     description: "The connection string of the database, with {{username}} and {{password}} in place of their values.",
   },

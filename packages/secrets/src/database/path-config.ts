@@ -45,7 +45,11 @@ const FIELDS = {
     size: "large",
     description: "The statements that change the password of username.",
   },
-  password_policy: { type: "string", description: "The password policy for new passwords." },
+  password_policy: {
+    type: "string",
+    meaning: "trimmed-lower-case",
+    description: "The password policy for new passwords.",
+  },
   password: { type: "string", size: "medium", description: "The password of username. It is never shown." },
 } as const satisfies FieldSchemas;
 

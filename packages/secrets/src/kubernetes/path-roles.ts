@@ -17,7 +17,11 @@ import { ROLES, type RoleRow } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role; case-insensitive." },
-  allowed_kubernetes_namespaces: { type: "comma-string-slice", description: "The namespaces of tokens; * for all." },
+  allowed_kubernetes_namespaces: {
+    type: "comma-string-slice",
+    meaning: "lower-case",
+    description: "The namespaces of tokens; * for all.",
+  },
   allowed_kubernetes_namespace_selector: {
     type: "string",
     size: "medium",
@@ -30,7 +34,7 @@ const FIELDS = {
     size: "large",
     description: "The rules of a new role for a new account, in YAML or JSON.",
   },
-  kubernetes_role_type: { type: "string", description: "Role (default) or ClusterRole." },
+  kubernetes_role_type: { type: "string", meaning: "lower-case", description: "Role (default) or ClusterRole." },
   name_template: { type: "string", description: "The template for the names of new objects." },
   extra_labels: { type: "kv-pairs", description: "The labels of new objects." },
   extra_annotations: { type: "kv-pairs", size: "large", description: "The annotations of new objects." },

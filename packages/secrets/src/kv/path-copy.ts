@@ -20,6 +20,7 @@ import { checkKey, PATH_FIELD } from "./secret-key.ts";
 const OPTIONS = {
   destination: {
     type: "string",
+    meaning: "folder",
     description: 'The new path with its mount, such as "secret/new/app". It must be free.',
   },
   recursive: {

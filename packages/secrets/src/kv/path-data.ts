@@ -25,6 +25,7 @@ const fields = {
   version: VERSION_FIELD,
   options: {
     type: "object",
+    members: { cas: { type: "int", description: "The version that the write replaces." } },
     description:
       'Options of the write. Set "cas" to the number of the current version, or to 0 to write only a new secret.',
   },

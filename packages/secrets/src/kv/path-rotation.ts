@@ -33,6 +33,7 @@ const fields = {
   },
   password_policy: {
     type: "string",
+    meaning: "trimmed-lower-case",
     description: "The policy for new values (default: 20 letters, digits and hyphens).",
   },
   webhook_url: {

@@ -12,7 +12,12 @@ const ENGINE_FIELDS = {
     description: "The attribute with an account's name; by default the schema's.",
   },
   schema: { type: "string", default: "openldap", description: "How passwords are set: openldap or ad." },
-  password_policy: { type: "string", default: "", description: "The policy for new passwords." },
+  password_policy: {
+    type: "string",
+    meaning: "trimmed-lower-case",
+    default: "",
+    description: "The policy for new passwords.",
+  },
   length: { type: "int", default: 0, description: "The length of new passwords without a policy (0: 64)." },
   skip_static_role_import_rotation: {
     type: "bool",

@@ -27,7 +27,12 @@ const FIELDS = {
     description: "Whether the settings are stored only if they work.",
     default: true,
   },
-  password_policy: { type: "string", description: "The password policy for new users.", default: "" },
+  password_policy: {
+    type: "string",
+    meaning: "trimmed-lower-case",
+    description: "The password policy for new users.",
+    default: "",
+  },
   username_template: { type: "string", description: "The template for the names of new users.", default: "" },
   tls_ca: {
     type: "string",

@@ -15,14 +15,20 @@ import { ROLES } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role." },
-  tags: { type: "string", description: "The tags of users, separated by commas, such as monitoring." },
+  tags: {
+    type: "string",
+    meaning: "comma-separated",
+    description: "The tags of users, separated by commas, such as monitoring.",
+  },
   vhosts: {
     type: "json",
+    meaning: "document",
     size: "large",
     description: 'Permissions by virtual host: {"/": {"configure": ".*", "write": ".*", "read": ".*"}}.',
   },
   vhost_topics: {
     type: "json",
+    meaning: "document",
     size: "large",
     description: 'Permissions by virtual host and topic exchange: {"/": {"amq.topic": {"write": ".*", "read": ".*"}}}.',
   },

@@ -1,11 +1,17 @@
 /** What a client requests for a certificate, checked against the role: shared by `sign/` and `issue/`. */
 
 import { createHash } from "node:crypto";
-import { type Fields, type JsonNode, type LogicalRequest, type RequestContext, refused } from "@strongroom/logical";
+import {
+  commaSeparated,
+  type Fields,
+  type JsonNode,
+  type LogicalRequest,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
 import { checkKey } from "./allowed-keys.ts";
 import { type Certificate, type RsaAlgorithm, signCertificate } from "./certificate.ts";
 import { requireIssuer, signingKeyOf } from "./issuer-rows.ts";
-import { listOf } from "./lists.ts";
 import { principalsOf, rendered } from "./principals.ts";
 import type { SshPublicKey } from "./public-key.ts";
 import type { CaRole } from "./role-row.ts";
@@ -13,6 +19,7 @@ import type { CaRole } from "./role-row.ts";
 interface FieldOf<Type> {
   readonly type: Type;
   readonly size?: "medium";
+  readonly meaning?: "comma-separated";
   readonly description: string;
 }
 
@@ -31,6 +38,7 @@ export const REQUEST_FIELDS: {
   ttl: { type: "duration", description: "The lifetime (default: the role's, else the mount's)." },
   valid_principals: {
     type: "string",
+    meaning: "comma-separated",
     size: "medium",
     description: "The users or hosts that the certificate is for, separated by commas (default: the role's user).",
   },
@@ -122,7 +130,7 @@ function criticalOptionsOf(role: CaRole, given: JsonNode | undefined): ReadonlyM
   const requested = optionsOf(given, "critical_options");
   if (requested.size === 0) return new Map(Object.entries(role.default_critical_options));
   if (role.allowed_critical_options === "") return requested;
-  const allowed = new Set(listOf(role.allowed_critical_options));
+  const allowed = new Set(commaSeparated(role.allowed_critical_options));
   const others = [...requested.keys()].filter((name) => !allowed.has(name));
   if (others.length > 0) throw refused(`critical options not on allowed list: [${others.join(" ")}]`);
   return requested;
@@ -135,7 +143,7 @@ function extensionsOf(
 ): { readonly extensions: ReadonlyMap<string, string>; readonly warnings: readonly string[] } {
   const requested = optionsOf(given, "extensions");
   if (requested.size > 0) {
-    const allowed = new Set(listOf(role.allowed_extensions));
+    const allowed = new Set(commaSeparated(role.allowed_extensions));
     const others = role.allowed_extensions === "*" ? [] : [...requested.keys()].filter((name) => !allowed.has(name));
     if (others.length > 0)
       throw refused(`extensions [${others.join(" ")}] are not on allowed list`, "extension_not_allowed");

@@ -1,8 +1,7 @@
 /** The hosts for which a role issues one-time passwords. */
 import { isIP } from "node:net";
-import { LogicalError, type RowReader } from "@strongroom/logical";
+import { commaSeparated, LogicalError, type RowReader } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
-import { listOf } from "./lists.ts";
 import type { OtpRole } from "./role-row.ts";
 import { readZeroAddressRoles } from "./zero-address-row.ts";
 
@@ -19,6 +18,6 @@ export function servesAddress(storage: RowReader, name: string, role: OtpRole, i
 }
 
 function isIn(list: string, ip: string): boolean {
-  const networks = listOf(list);
+  const networks = commaSeparated(list);
   return networks.length > 0 && Networks.parse(networks)?.admit(ip) === true;
 }

@@ -1,8 +1,7 @@
 /** `creds/:role`: a one-time password for a host. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { commaSeparated, definePath, type PathDefinition, refused } from "@strongroom/logical";
 import { ROLE } from "./certificate-request.ts";
 import { checkAddress, servesAddress } from "./host-address.ts";
-import { listOf } from "./lists.ts";
 import { hashOf, type LeasedOtp, newPassword, writeOtp } from "./otp-row.ts";
 import { type OtpRole, requireRole } from "./role-row.ts";
 
@@ -10,7 +9,7 @@ export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:role",
   fields: {
     role: ROLE,
-    ip: { type: "string", description: "The address of the host.", default: "" },
+    ip: { type: "string", meaning: "address", description: "The address of the host.", default: "" },
     username: { type: "string", description: "The user on the host (default: the role's).", default: "" },
   },
   operations: {
@@ -39,7 +38,7 @@ export const pathCreds: PathDefinition = definePath({
 
 function userOf(role: OtpRole, given: string): string {
   if (given === "" || given === role.default_user) return role.default_user;
-  const allowed = listOf(role.allowed_users);
+  const allowed = commaSeparated(role.allowed_users);
   if (role.allowed_users === "*" || allowed.includes(given)) return given;
   throw refused(
     allowed.length === 0

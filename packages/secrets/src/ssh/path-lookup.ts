@@ -6,7 +6,7 @@ import { ROLES } from "./role-row.ts";
 
 export const pathLookup: PathDefinition = definePath({
   pattern: "lookup",
-  fields: { ip: { type: "string", description: "The address of the host.", default: "" } },
+  fields: { ip: { type: "string", meaning: "address", description: "The address of the host.", default: "" } },
   operations: {
     update: {
       summary: "List the roles for a host.",

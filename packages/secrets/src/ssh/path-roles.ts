@@ -1,10 +1,16 @@
 /** `roles` and `roles/:role`: what may be signed, and for whom one-time passwords are issued. */
-import { definePath, type FieldSchemas, type Fields, invalid, type PathDefinition } from "@strongroom/logical";
+import {
+  commaSeparated,
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  invalid,
+  type PathDefinition,
+} from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { keyLengthsOf } from "./allowed-keys.ts";
 import { optionsOf, ROLE } from "./certificate-request.ts";
 import { DEFAULT_REF } from "./issuer-rows.ts";
-import { listOf } from "./lists.ts";
 import { type CaRole, type OtpRole, ROLES, type Role } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
 
@@ -14,7 +20,7 @@ const SSH_PORT = 22;
 const NAME = /^\w(?:[\w.@-]*\w)?$/;
 
 const text = (description: string) => ({ type: "string", description, default: "" }) as const;
-const list = (description: string) => ({ ...text(description), size: "large" }) as const;
+const list = (description: string) => ({ ...text(description), size: "large", meaning: "comma-separated" }) as const;
 const flag = (description: string) => ({ type: "bool", description, default: false }) as const;
 const templated = (field: string) => flag(`If true, ${field} can contain templates such as {{identity.entity.name}}.`);
 
@@ -23,7 +29,7 @@ const OBSOLETE = text("Ignored: a setting of dynamic keys, which Vault has remov
 
 const FIELDS = {
   role: ROLE,
-  key_type: text("ca for certificates, or otp for one-time passwords."),
+  key_type: { ...text("ca for certificates, or otp for one-time passwords."), meaning: "lower-case" },
   default_user: list("The user of a request that names none."),
   default_user_template: templated("default_user"),
   allowed_users: list("The users that may be requested, separated by commas; * for all."),
@@ -194,7 +200,7 @@ function otpRole(given: Given): OtpRole {
   if (role.default_user === "") throw invalid("missing default user");
   if (role.port < 0 || role.port > PORT_MAX) throw invalid(`a port is from 1 to ${PORT_MAX}`);
   for (const field of ["cidr_list", "exclude_cidr_list"] as const) {
-    const wrong = listOf(role[field]).find((entry) => Networks.parse([entry]) === undefined);
+    const wrong = commaSeparated(role[field]).find((entry) => Networks.parse([entry]) === undefined);
     if (wrong === undefined) continue;
     const subject = field === "cidr_list" ? field : `${field} entry`;
     throw invalid(`failed to validate ${subject}: invalid CIDR address: ${wrong.slice(0, 64)}`);

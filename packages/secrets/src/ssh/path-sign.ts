@@ -9,7 +9,12 @@ export const pathSign: PathDefinition = definePath({
   emptyIsAbsent: true,
   fields: {
     ...REQUEST_FIELDS,
-    public_key: { type: "string", size: "medium", description: "The public key, as in a .pub file." },
+    public_key: {
+      type: "string",
+      meaning: "trimmed",
+      size: "medium",
+      description: "The public key, as in a .pub file.",
+    },
   },
   operations: {
     update: {

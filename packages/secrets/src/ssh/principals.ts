@@ -1,8 +1,7 @@
 /** The users or hosts for which a certificate is valid. */
 
-import { type RequestContext, refused } from "@strongroom/logical";
+import { commaSeparated, type RequestContext, refused } from "@strongroom/logical";
 import { Domains } from "../common/domains.ts";
-import { listOf } from "./lists.ts";
 import type { CaRole } from "./role-row.ts";
 
 /** Returns the principals of a certificate. Throws `LogicalError` if the role does not allow them. */
@@ -11,7 +10,7 @@ export function principalsOf(
   role: CaRole,
   { kind, given }: { readonly kind: "host" | "user"; readonly given: string | undefined },
 ): readonly string[] {
-  const principals = [...new Set(given === undefined ? defaultsOf(context, role, kind) : listOf(given))];
+  const principals = [...new Set(given === undefined ? defaultsOf(context, role, kind) : commaSeparated(given))];
   if (principals.length === 0) {
     if (role.allow_empty_principals) return [];
     // Such a certificate may be valid for every user.
@@ -22,11 +21,11 @@ export function principalsOf(
       ? [role.allowed_users, role.allowed_users_template]
       : [role.allowed_domains, role.allowed_domains_template];
   if (list === "*") return principals;
-  const allowed = templated ? renderedList(context, list) : listOf(list);
+  const allowed = templated ? renderedList(context, list) : commaSeparated(list);
   if (allowed.length === 0) {
     const field = kind === "user" ? "allowed_users" : "allowed_domains";
     const reason =
-      listOf(list).length === 0 ? `set its ${field}` : `the templates of ${field} have no value for this token`;
+      commaSeparated(list).length === 0 ? `set its ${field}` : `the templates of ${field} have no value for this token`;
     throw refused(`role is not configured to allow any principals: ${reason}`);
   }
   const fits = kind === "user" ? userTest(allowed) : hostTest(role, allowed);
@@ -47,12 +46,12 @@ export function rendered({ renderIdentity }: RequestContext, text: string): stri
 
 /** The items of a list whose templates have a value. Each is rendered on its own. */
 function renderedList(context: RequestContext, list: string): readonly string[] {
-  return listOf(list).flatMap((item) => rendered(context, item) ?? []);
+  return commaSeparated(list).flatMap((item) => rendered(context, item) ?? []);
 }
 
 function defaultsOf(context: RequestContext, role: CaRole, kind: "host" | "user"): readonly string[] {
   if (kind === "host") return [];
-  return role.default_user_template ? renderedList(context, role.default_user) : listOf(role.default_user);
+  return role.default_user_template ? renderedList(context, role.default_user) : commaSeparated(role.default_user);
 }
 
 function hostTest(role: CaRole, allowed: readonly string[]): (name: string) => boolean {

@@ -26,11 +26,15 @@ const FIELDS = {
   },
   key_size: { type: "int", description: "The length of a new key in bytes.", default: 20 },
   key: { type: "string", description: "The key of another service, in base32." },
-  url: { type: "string", description: "The otpauth:// URL of another service, in place of the key and its settings." },
+  url: {
+    type: "string",
+    meaning: "trimmed",
+    description: "The otpauth:// URL of another service, in place of the key and its settings.",
+  },
   issuer: { type: "string", description: "The name of the service." },
   account_name: { type: "string", description: "The name of the user at the service." },
   period: { type: "duration", description: "How long a code is valid (default 30s)." },
-  algorithm: { type: "string", description: "SHA1 (default), SHA256 or SHA512." },
+  algorithm: { type: "string", meaning: "upper-case", description: "SHA1 (default), SHA256 or SHA512." },
   digits: { type: "int", description: "The length of a code: 6 (default) or 8." },
   skew: {
     type: "int",

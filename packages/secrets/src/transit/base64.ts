@@ -20,6 +20,11 @@ export function decodeBase64(text: string): Buffer | undefined {
   return joined.length < text.length ? decodeBase64(joined) : undefined;
 }
 
+/** The one spelling of the same bytes; any other text is returned unchanged. */
+export function canonicalBase64(text: string): string {
+  return decodeBase64(text)?.toString("base64") ?? text;
+}
+
 function illegalAt(text: string): number {
   const at = text.search(/[^A-Za-z0-9+/\r\n]/);
   return at === -1 ? text.length - (text.length % 4) : at;

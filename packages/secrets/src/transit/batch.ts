@@ -36,6 +36,7 @@ export interface Items {
 
 export const BATCH_INPUT = {
   type: "json",
+  isBatch: true,
   size: "body",
   description: "A list of items to process in one request. With it, the fields of single items are ignored.",
 } as const;

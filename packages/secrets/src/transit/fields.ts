@@ -1,10 +1,15 @@
 /** Fields that several endpoints declare. */
+
+import type { Meaning } from "@strongroom/logical";
+import { canonicalBase64 } from "./base64.ts";
+
 export { checkName, nameOf } from "../common/name-field.ts";
 
 export const NAME = { type: "string", description: "The name of the key." } as const;
 
 export const CONTEXT = {
   type: "string",
+  meaning: canonicalBase64 as Meaning,
   size: "body",
   description: "The context in base64. Required for a key with derivation, where each context has a key of its own.",
 } as const;

@@ -27,6 +27,7 @@ export function auditSearchPath(services: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "audit-search",
     access: "authenticated",
+    checkedAs: "sys/audit-tail",
     run: "effect",
     reply: "envelope",
     fields: {

@@ -21,10 +21,19 @@ export const SCHEDULE_FIELDS = {
   aws_s3_endpoint: { type: "string", description: "The address of the store, if it is not AWS." },
   aws_s3_disable_tls: { type: "bool", description: "Use HTTP for an endpoint without a scheme." },
   aws_s3_force_path_style: { type: "bool", description: "Name the bucket in the path, not in the host name." },
-  aws_access_key_id: { type: "string", description: "The ID of an access key (default: the node's credentials)." },
-  aws_secret_access_key: { type: "string", description: "The secret of the access key. It is never shown." },
+  aws_access_key_id: {
+    type: "string",
+    meaning: "trimmed",
+    description: "The ID of an access key (default: the node's credentials).",
+  },
+  aws_secret_access_key: {
+    type: "string",
+    meaning: "trimmed",
+    description: "The secret of the access key. It is never shown.",
+  },
   aws_session_token: {
     type: "string",
+    meaning: "trimmed",
     size: "medium",
     description: "The token of a temporary key. It is never shown.",
   },

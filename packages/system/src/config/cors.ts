@@ -32,8 +32,16 @@ export function corsPath({ dependencies: { barrier } }: CoreServices): SystemPat
     run: "transaction",
     reply: "top-level",
     fields: {
-      allowed_origins: { type: "comma-string-slice", description: "Origins such as https://app.example.com, or *." },
-      allowed_headers: { type: "comma-string-slice", description: "Request headers besides those of the API." },
+      allowed_origins: {
+        type: "comma-string-slice",
+        meaning: originOf,
+        description: "Origins such as https://app.example.com, or *.",
+      },
+      allowed_headers: {
+        type: "comma-string-slice",
+        meaning: "lower-case",
+        description: "Request headers besides those of the API.",
+      },
       allow_credentials: {
         type: "bool",
         description: "Let scripts send client certificates and Kerberos tickets.",
@@ -94,7 +102,7 @@ function checkedOrigins(given: readonly string[]): readonly string[] {
     if (given.length > 1) throw invalidField("to allow all origins the '*' must be the only value for allowed_origins");
     return given;
   }
-  const origins = given.map((origin) => origin.toLowerCase().replace(/\/$/, ""));
+  const origins = given.map(originOf);
   if (origins.every((origin) => ORIGIN.test(origin))) return origins;
   throw invalidField("an origin has a scheme and a host but no path or wildcard, such as https://app.example.com");
 }
@@ -104,4 +112,8 @@ function withApiHeaders(given: readonly string[]): readonly string[] {
   const added = new Map(given.map((name) => [canonicalHeaderName(name), name]));
   for (const name of VAULT_HEADERS) added.delete(canonicalHeaderName(name));
   return [...API_HEADERS, ...added.values()];
+}
+
+function originOf(given: string): string {
+  return given.toLowerCase().replace(/\/$/, "");
 }

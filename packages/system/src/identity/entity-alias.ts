@@ -12,10 +12,16 @@ import { LIST_FIELDS, listPage, metadataOf, requireIdentityVersion } from "./ide
 import { aliasNameAt } from "./mount-alias.ts";
 
 const SETTINGS = {
-  name: { type: "string", description: "The user's name in the auth method.", default: "" },
+  name: {
+    type: "string",
+    meaning: "loose-name",
+    meaningVaries: true,
+    description: "The user's name in the auth method.",
+    default: "",
+  },
   mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
   canonical_id: { type: "string", description: "The entity (default: a new one).", default: "" },
-  entity_id: { type: "string", description: "Older name of canonical_id.", default: "" },
+  entity_id: { type: "string", aliases: ["canonical_id"], description: "Older name of canonical_id.", default: "" },
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
 } as const satisfies FieldSchemas;
 

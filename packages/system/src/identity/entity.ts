@@ -11,11 +11,11 @@ import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion }
 
 const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
-  policies: { type: "comma-string-slice", description: "Policies of all tokens of the entity." },
+  policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all tokens of the entity." },
   disabled: { type: "bool", description: "Refuse all tokens of the entity." },
 } as const satisfies FieldSchemas;
 
-const NAME = { type: "string", description: "The entity's name (default: random)." } as const;
+const NAME = { type: "string", meaning: "lower-case", description: "The entity's name (default: random)." } as const;
 const ID = { type: "string", description: "The entity's id." } as const;
 
 type Settings = Fields<typeof SETTINGS>;

@@ -12,7 +12,13 @@ import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields
 import { aliasNameAt } from "./mount-alias.ts";
 
 const SETTINGS = {
-  name: { type: "string", description: "The group's name in the auth method.", default: "" },
+  name: {
+    type: "string",
+    meaning: "loose-name",
+    meaningVaries: true,
+    description: "The group's name in the auth method.",
+    default: "",
+  },
   mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
   canonical_id: { type: "string", description: "The external group (default: a new one).", default: "" },
 } as const satisfies FieldSchemas;

@@ -17,12 +17,12 @@ const SETTINGS = {
     default: "",
   },
   metadata: { type: "kv-pairs", description: "Facts about the group, which templates in policies can use." },
-  policies: { type: "comma-string-slice", description: "Policies of all members." },
+  policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all members." },
   member_group_ids: { type: "comma-string-slice", description: "The groups that are members." },
   member_entity_ids: { type: "comma-string-slice", description: "The entities that are members of an internal group." },
 } as const satisfies FieldSchemas;
 
-const NAME = { type: "string", description: "The group's name (default: random)." } as const;
+const NAME = { type: "string", meaning: "lower-case", description: "The group's name (default: random)." } as const;
 
 type Settings = Fields<typeof SETTINGS>;
 

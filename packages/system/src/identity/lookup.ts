@@ -7,10 +7,16 @@ import { entityBody, groupBody } from "./identity-body.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
 const FIELDS = {
-  name: { type: "string", description: "The name of the entity or group.", default: "" },
+  name: { type: "string", meaning: "lower-case", description: "The name of the entity or group.", default: "" },
   id: { type: "string", description: "The id of the entity or group.", default: "" },
   alias_id: { type: "string", description: "The id of an alias.", default: "" },
-  alias_name: { type: "string", description: "The name of an alias. Requires alias_mount_accessor.", default: "" },
+  alias_name: {
+    type: "string",
+    meaning: "loose-name",
+    meaningVaries: true,
+    description: "The name of an alias. Requires alias_mount_accessor.",
+    default: "",
+  },
   alias_mount_accessor: { type: "string", description: "The alias's auth method. Requires alias_name.", default: "" },
 } as const satisfies FieldSchemas;
 

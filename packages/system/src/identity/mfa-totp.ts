@@ -20,7 +20,11 @@ const SETTINGS = {
   period: { type: "duration", description: "Seconds for which a code is valid (default: 30)." },
   key_size: { type: "int", description: "Bytes of the secrets (default: 20)." },
   qr_size: { type: "int", description: "Width of QR codes in pixels; 0 for none (default: 200)." },
-  algorithm: { type: "string", description: `${ONE_TIME_CODE_ALGORITHMS.join(", ")} (default: SHA1).` },
+  algorithm: {
+    type: "string",
+    meaning: "upper-case",
+    description: `${ONE_TIME_CODE_ALGORITHMS.join(", ")} (default: SHA1).`,
+  },
   digits: { type: "int", description: "6 (default) or 8." },
   skew: { type: "int", description: "0 or 1 (default): accept the codes before and after the current one." },
   max_validation_attempts: { type: "int", description: "Wrong codes in a row before a pause (default: 5)." },

@@ -17,7 +17,7 @@ export function leasesLookupPath(services: CoreServices): SystemPath {
     follows: "lease",
     run: "transaction",
     reply: "envelope",
-    fields: { lease_id: { type: "string", size: "medium", description: "The ID of the lease." } },
+    fields: { lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The ID of the lease." } },
     operations: {
       update: {
         summary: "Show one lease.",

@@ -11,8 +11,8 @@ import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";
 
 const FIELDS = {
-  url_lease_id: { type: "string", description: "The ID of the lease." },
-  lease_id: { type: "string", size: "medium", description: "The lease, if it is not in the path." },
+  url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
+  lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The lease, if it is not in the path." },
   increment: {
     type: "duration",
     description: "New lifetime from now (default: the original one).",

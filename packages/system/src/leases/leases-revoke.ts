@@ -10,8 +10,8 @@ import type { FieldSchemas } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
 const FIELDS = {
-  url_lease_id: { type: "string", description: "The ID of the lease." },
-  lease_id: { type: "string", size: "medium", description: "The lease, if it is not in the path." },
+  url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
+  lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The lease, if it is not in the path." },
   sync: { type: "bool", description: "Wait until the revocation is complete.", default: true },
 } as const satisfies FieldSchemas;
 

@@ -3,22 +3,44 @@
 import { isAuthMount, type MountEntry, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import type { JsonNode } from "@strongroom/logical";
 import {
+  type FieldElement,
   type FieldSchemas,
   type Fields,
   LogicalError,
+  type Meaning,
   objectFields,
   parseDuration,
   type UserLockout,
 } from "@strongroom/logical";
 
+const LOCKOUT_FIELDS = {
+  lockout_threshold: { type: "int", description: "Failed logins until a user or role is locked out." },
+  lockout_duration: { type: "duration", description: "Duration of a lockout." },
+  lockout_counter_reset: {
+    type: "duration",
+    aliases: ["lockout_counter_reset_duration"],
+    description: "Time without a failed login after which the count is reset.",
+  },
+  lockout_counter_reset_duration: {
+    type: "duration",
+    description: "The same, with the name that Vault's clients send.",
+  },
+  lockout_disable: { type: "bool", description: "Disable lockouts." },
+} as const satisfies FieldSchemas;
+
+/** "system" is 0, and the empty text changes nothing. */
+const leaseSeconds = (text: string): FieldElement => (text === "system" ? 0 : (parseDuration(text) ?? text));
+
 /** Tuning reads these from the body itself, mounting from its member `config`. */
 export const CONFIG_FIELDS = {
   default_lease_ttl: {
     type: "json",
+    meaning: leaseSeconds as Meaning,
     description: 'Default TTL of leases; "system" resets it to the system\'s, "" does not change it.',
   },
   max_lease_ttl: {
     type: "json",
+    meaning: leaseSeconds as Meaning,
     description: 'Maximum TTL of leases; "system" resets it to the system\'s, "" does not change it.',
   },
   force_no_cache: {
@@ -31,9 +53,14 @@ export const CONFIG_FIELDS = {
   },
   passthrough_request_headers: {
     type: "comma-string-slice",
+    meaning: "lower-case",
     description: "Request headers that are passed to the engine; tokens never are.",
   },
-  allowed_response_headers: { type: "comma-string-slice", description: "Response headers that the engine can set." },
+  allowed_response_headers: {
+    type: "comma-string-slice",
+    meaning: "lower-case",
+    description: "Response headers that the engine can set.",
+  },
   audit_non_hmac_request_keys: {
     type: "comma-string-slice",
     description: "Request fields that are audited in clear text.",
@@ -48,24 +75,11 @@ export const CONFIG_FIELDS = {
   },
   user_lockout_config: {
     type: "object",
+    members: LOCKOUT_FIELDS as FieldSchemas,
     description:
       "The lockout settings of an auth method: lockout_threshold, lockout_duration, lockout_counter_reset (or lockout_counter_reset_duration), lockout_disable.",
   },
 } as const;
-
-const LOCKOUT_FIELDS = {
-  lockout_threshold: { type: "int", description: "Failed logins until a user or role is locked out." },
-  lockout_duration: { type: "duration", description: "Duration of a lockout." },
-  lockout_counter_reset: {
-    type: "duration",
-    description: "Time without a failed login after which the count is reset.",
-  },
-  lockout_counter_reset_duration: {
-    type: "duration",
-    description: "The same, with the name that Vault's clients send.",
-  },
-  lockout_disable: { type: "bool", description: "Disable lockouts." },
-} as const satisfies FieldSchemas;
 
 const VISIBILITIES: readonly MountEntry["listingVisibility"][] = ["", "hidden", "unauth"];
 const TOKEN_TYPES: readonly MountEntry["tokenType"][] = ["default-service", "default-batch", "service", "batch"];

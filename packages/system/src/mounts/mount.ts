@@ -20,13 +20,13 @@ import type { Transaction } from "@strongroom/storage";
 import { disableMount } from "./disable-mount.ts";
 import { mountBody } from "./mount-body.ts";
 import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
-import { configOf, withConfig } from "./mount-config.ts";
+import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
   type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
   description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
-  config: { type: "object", description: "The settings of sys/mounts/:path/tune." },
+  config: { type: "object", members: CONFIG_FIELDS, description: "The settings of sys/mounts/:path/tune." },
   options: { type: "kv-pairs", description: 'Options of the engine, such as version "2".' },
   local: {
     type: "bool",
@@ -43,7 +43,7 @@ const FIELDS = {
     description: "This setting is stored and returned, but has no effect: there is only one source.",
     default: false,
   },
-  plugin_name: { type: "string", description: "The type of the mount, if `type` is missing." },
+  plugin_name: { type: "string", aliases: ["type"], description: "The type of the mount, if `type` is missing." },
   plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
 } as const satisfies FieldSchemas;
 
@@ -58,6 +58,11 @@ export function authMountPath(services: CoreServices): SystemPath {
 function pathOf(services: CoreServices, category: MountCategory): SystemPath {
   const { mounts, namespaces, dependencies } = services;
   const auth = category === "auth";
+  // A rule that denies kv also stops kv-v2, while one that allows kv-v2 does not allow kv.
+  const typesOf = (name: string): readonly string[] => [
+    name,
+    ...dependencies.backends.filter(({ aliases }) => aliases?.has(name)).map(({ type }) => type),
+  ];
   return defineSystemPath({
     pattern: auth ? "auth/*path" : "mounts/*path",
     names: { path: withoutTrailingSlash },
@@ -65,7 +70,11 @@ function pathOf(services: CoreServices, category: MountCategory): SystemPath {
     access: auth ? "sudo" : "policy",
     run: "transaction",
     reply: "top-level",
-    fields: FIELDS,
+    fields: {
+      ...FIELDS,
+      type: { ...FIELDS.type, meaning: typesOf },
+      plugin_name: { ...FIELDS.plugin_name, meaning: typesOf },
+    },
     operations: {
       read: {
         summary: "Show one mount.",

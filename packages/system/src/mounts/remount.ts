@@ -25,8 +25,16 @@ export function remountPath({ mounts, namespaces }: CoreServices): SystemPath {
     run: "transaction",
     reply: "top-level",
     fields: {
-      from: { type: "string", description: 'The current path, such as "secret" or "auth/userpass".' },
-      to: { type: "string", description: "The new path; an auth method stays below auth/." },
+      from: {
+        type: "string",
+        meaning: "folder",
+        description: 'The current path, such as "secret" or "auth/userpass".',
+      },
+      to: {
+        type: "string",
+        meaning: "folder",
+        description: "The new path; an auth method stays below auth/.",
+      },
     },
     operations: {
       update: {

@@ -20,7 +20,12 @@ import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 const KEY_LENGTH = 24;
 
 const PATH_FIELD = {
-  path: { type: "string", description: "A descendant (default: the namespace of the request).", default: "" },
+  path: {
+    type: "string",
+    meaning: "folder",
+    description: "A descendant (default: the namespace of the request).",
+    default: "",
+  },
 } as const satisfies FieldSchemas;
 
 export function namespaceLockPaths(services: CoreServices): readonly SystemPath[] {

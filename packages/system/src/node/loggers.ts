@@ -22,7 +22,12 @@ export function loggersPaths({ dependencies: { logs } }: CoreServices): SystemPa
       reply: "envelope",
       fields: {
         name: { type: "string", description: "One logger: core, raft or server." },
-        level: { type: "string", description: "The log level: debug, info, warn or error.", default: "" },
+        level: {
+          type: "string",
+          meaning: "trimmed-lower-case",
+          description: "The log level: debug, info, warn or error.",
+          default: "",
+        },
       },
       operations: {
         read: {

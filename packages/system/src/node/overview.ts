@@ -23,7 +23,8 @@ export function overviewPath({ dependencies, streams }: CoreServices): SystemPat
           if (!fields.get("follow")) return { kind: "data", data: await overviewOf(dependencies) };
           const withAccess = streams.admit(context);
           return streams.respond({
-            authorize: () => withAccess((acl) => requireRequest(acl, context.request, { sudo: false })),
+            authorize: () =>
+              withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => overviews(dependencies, signal),
           });
         },

@@ -5,6 +5,7 @@ import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongro
 import type { TokenEntry } from "@strongroom/core/token";
 import { type DataResponse, nextTurn } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { withOpenOperations } from "./open-paths.ts";
 import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
 const PATHS_IN_A_TURN = 8;
@@ -103,8 +104,8 @@ async function capabilitiesOf(
   for (const path of paths) {
     // A path can take milliseconds against thousands of overlapping rules.
     if (byPath.length % PATHS_IN_A_TURN === PATHS_IN_A_TURN - 1) await nextTurn(services.dependencies);
-    const { acl, asked } = policyCheckOf(services, systems, transaction, { token, path });
-    byPath.push([path, acl.capabilities(asked.path, asked.canonicalPath, asked.spelling)]);
+    const { acl, asked, target } = policyCheckOf(services, systems, transaction, { token, path });
+    byPath.push([path, withOpenOperations(acl.capabilities(asked.path, asked.canonicalPath, asked.spelling), target)]);
   }
   // Creates own members, whatever the paths are called.
   const data = Object.fromEntries(byPath.length === 1 ? [["capabilities", byPath[0]?.[1] ?? []], ...byPath] : byPath);

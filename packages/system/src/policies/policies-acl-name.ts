@@ -1,7 +1,7 @@
 /** `sys/policies/acl/:name`, and `sys/policy/:name` for older clients, which call a policy's text `rules`. */
 
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, type LogicalResponse, listResponse, refused, withWarnings } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
 import { policiesBelow } from "./policies-acl.ts";
@@ -19,7 +19,7 @@ const FIELDS = {
   ...UNENFORCED_FIELDS,
 } as const satisfies FieldSchemas;
 
-export function policiesAclNamePath(services: CoreServices): SystemPath {
+export function policiesAclNamePath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
     access: "policy",
@@ -36,7 +36,7 @@ export function policiesAclNamePath(services: CoreServices): SystemPath {
       update: {
         summary: "Write a policy.",
         handler: (context, fields) =>
-          putPolicy(services, context.transaction, fields, policyTextOf(fields.get("policy"))),
+          putPolicy(services, systems(), context.transaction, { fields, text: policyTextOf(fields.get("policy")) }),
       },
       patch: {
         summary: "Change an existing policy.",
@@ -44,7 +44,8 @@ export function policiesAclNamePath(services: CoreServices): SystemPath {
           const before = services.policies.get(transaction, requirePolicyName(fields.get("name") ?? ""));
           if (before === undefined) throw refused("policy not found");
           const isGiven = fields.has("policy") || fields.isNull("policy");
-          return putPolicy(services, transaction, fields, isGiven ? policyTextOf(fields.get("policy")) : before.text);
+          const text = isGiven ? policyTextOf(fields.get("policy")) : before.text;
+          return putPolicy(services, systems(), transaction, { fields, text });
         },
       },
       list: {
@@ -63,7 +64,7 @@ export function policiesAclNamePath(services: CoreServices): SystemPath {
   });
 }
 
-export function policyNamePath(services: CoreServices): SystemPath {
+export function policyNamePath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policy/*name",
     access: "policy",
@@ -71,7 +72,10 @@ export function policyNamePath(services: CoreServices): SystemPath {
     reply: "top-level",
     caseless: true,
     keepsSpelling: true,
-    fields: { ...FIELDS, rules: { type: "string", size: "body", description: "Older name of policy.", default: "" } },
+    fields: {
+      ...FIELDS,
+      rules: { type: "string", aliases: ["policy"], size: "body", description: "Older name of policy.", default: "" },
+    },
     operations: {
       read: {
         summary: "Show a policy's text.",
@@ -82,7 +86,7 @@ export function policyNamePath(services: CoreServices): SystemPath {
         handler: async (context, fields) => {
           const old = fields.get("policy") === "" && fields.get("rules") !== "";
           const text = policyTextOf(old ? fields.get("rules") : fields.get("policy"));
-          const written = await putPolicy(services, context.transaction, fields, text);
+          const written = await putPolicy(services, systems(), context.transaction, { fields, text });
           return withWarnings(written, old ? ["'rules' is deprecated, please use 'policy' instead"] : []);
         },
       },

@@ -30,7 +30,12 @@ export function policiesDiffPath(services: CoreServices, systems: () => readonly
     reply: "envelope",
     omitsAuditedData: true,
     fields: {
-      name: { type: "string", description: "The name of the policy, which need not exist.", default: "" },
+      name: {
+        type: "string",
+        meaning: "trimmed-lower-case",
+        description: "The name of the policy, which need not exist.",
+        default: "",
+      },
       policy: { type: "string", size: "body", description: "The proposed text, plain or in base64.", default: "" },
     },
     operations: {

@@ -6,6 +6,7 @@ import { defineSystemPath, type SystemBackend, type SystemPath, takesPolicy } fr
 import { type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
+import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
 export function policiesExplainPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
@@ -82,7 +83,8 @@ export function policiesExplainPath(services: CoreServices, systems: () => reado
                 names.every((name) => mayRead(reader, name)),
               )
             : explainOpen(asker, query);
-          return { kind: "data", data: explanationBody(query, explanation, names) };
+          const granted = withOpenOperations(explanation.granted, target);
+          return { kind: "data", data: explanationBody(query, { ...explanation, granted }, names) };
         },
       },
     },

@@ -27,13 +27,10 @@ export function policyTextOf(raw: string): string {
 }
 
 /** The paths in question. */
-export const PATHS_FIELDS: {
-  readonly paths: { readonly type: "comma-string-slice"; readonly size: "medium"; readonly description: string };
-  readonly path: { readonly type: "comma-string-slice"; readonly size: "medium"; readonly description: string };
-} = {
+export const PATHS_FIELDS = {
   paths: { type: "comma-string-slice", size: "medium", description: "Paths, as in policies." },
-  path: { type: "comma-string-slice", size: "medium", description: "Older name of paths." },
-};
+  path: { type: "comma-string-slice", aliases: ["paths"], size: "medium", description: "Older name of paths." },
+} as const;
 
 const MAX_PATHS = 1_000;
 const MAX_PATH_LENGTH = 4_096;
@@ -98,6 +95,8 @@ export function policyCheckOf(
 
 interface LocatedPath extends Pick<PolicyCheck, "target"> {
   readonly namespace: Namespace;
+  /** The endpoint that serves the path. It differs from `target` if it is checked as another one. */
+  readonly served: Target | undefined;
   /** Returns the path as the policies of `home` name it, which encloses its namespace. */
   readonly askedFrom: (home: Namespace) => PolicyCheck["asked"];
 }
@@ -109,12 +108,16 @@ export function locatePath(
   tx: Transaction,
   path: string,
 ): LocatedPath {
-  const { namespace, path: below } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), path);
-  const target = targetOf(systems, mounts.all(tx, "read").of(namespace.id), below);
+  const { namespace, path: written } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), path);
+  const table = mounts.all(tx, "read").of(namespace.id);
+  const served = targetOf(systems, table, written);
+  const below = (served?.kind === "system" ? served.declared?.checkedAs : undefined) ?? written;
+  const target = below === written ? served : targetOf(systems, table, below);
   const storageOf = (mount: Mount): LogicalStorage => inNamespace(tx, namespace, () => mounts.storage(tx, mount));
-  const { canonicalPath = below, spelling, sudo = false } = aclPathOf(target, below, storageOf);
+  const { canonicalPath = below, spelling, sudo = false, route } = aclPathOf(target, below, storageOf);
   return {
     namespace,
+    served,
     target,
     askedFrom: (home) => {
       const prefix = namespace.path.slice(home.path.length);
@@ -123,6 +126,7 @@ export function locatePath(
         canonicalPath: prefix + canonicalPath,
         spelling: spelling && spellingBelow(prefix, spelling),
         sudo,
+        route,
       };
     },
   };

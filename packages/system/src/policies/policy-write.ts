@@ -1,10 +1,12 @@
 /** Writes an ACL policy, for both paths that do so. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
+import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { ANY_POLICY_NAME, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type Fields, LogicalError, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY, requirePolicyName } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
+import { openRuleWarnings } from "./open-paths.ts";
+import { locatePath } from "./policy-body.ts";
 
 /**
  * OpenBao's restrictions for a policy or its changes. This server does not enforce them, so it rejects them: without
@@ -26,11 +28,12 @@ type PolicyFields = Fields<typeof UNENFORCED_FIELDS> & { get(name: "name"): stri
 
 /** Stores a policy. Throws `PolicyParseError` for invalid text, and `LogicalError` for an unsupported name or field. */
 export async function putPolicy(
-  { policies, dependencies }: CoreServices,
+  services: CoreServices,
+  systems: readonly SystemBackend[],
   transaction: Transaction,
-  fields: PolicyFields,
-  text: string,
+  { fields, text }: { readonly fields: PolicyFields; readonly text: string },
 ): Promise<LogicalResponse> {
+  const { policies, dependencies } = services;
   refuseUnenforced(fields);
   const name = requirePolicyName(fields.get("name") ?? "");
   const requireVersion = async (version: number, feature: string, alternative: string): Promise<void> => {
@@ -47,7 +50,8 @@ export async function putPolicy(
     await requireVersion(CHANGE_FEED, "subscribe_event_types", "leave it out");
   if (policy.rules.some((rule) => rule.listFilter !== undefined))
     await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
-  return withWarnings({ kind: "empty" }, deadRuleWarnings(policy));
+  const open = openRuleWarnings(policy, (path) => locatePath(services, systems, transaction, path).served);
+  return withWarnings({ kind: "empty" }, [...deadRuleWarnings(policy), ...open]);
 }
 
 function refuseUnenforced(fields: PolicyFields): void {

@@ -12,9 +12,15 @@ export const SCOPE_FIELDS = {
   name: { type: "string", description: "The quota's name.", default: "" },
   path: {
     type: "string",
+    meaning: "folder",
     description: "A namespace, a mount, or a path with an optional * at its end (default: all).",
   },
-  role: { type: "string", description: "Limit only logins with this role of the auth method at path." },
+  role: {
+    type: "string",
+    meaning: "lower-case",
+    meaningVaries: true,
+    description: "Limit only logins with this role of the auth method at path.",
+  },
   inheritable: { type: "bool", description: "Cover the namespace's descendants too (default: only without a path)." },
   type: { type: "string", description: "This parameter is ignored." },
 } as const;

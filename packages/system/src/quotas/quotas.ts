@@ -81,7 +81,11 @@ export function rateLimitPath(services: CoreServices): SystemPath {
     reply: "envelope",
     fields: {
       ...SCOPE_FIELDS,
-      rate: { type: "json", description: "Requests of a client address in an interval." },
+      rate: {
+        type: "json",
+        meaning: (text) => Number(text) || text.trim(),
+        description: "Requests of a client address in an interval.",
+      },
       interval: { type: "duration", description: "The interval (default: 1s)." },
       block_interval: { type: "duration", description: "Refuse a client for this time after it exceeded the rate." },
     },

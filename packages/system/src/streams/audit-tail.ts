@@ -67,7 +67,8 @@ export function auditTailPath({ streams, namespaces, dependencies }: CoreService
           };
           const [after, last, follow] = [fields.get("after"), fields.get("last"), fields.get("follow")];
           const withAccess = streams.admit(context);
-          const authorize = (): void => withAccess((acl) => requireRequest(acl, context.request, { sudo: true }));
+          const authorize = (): void =>
+            withAccess((acl) => requireRequest(acl, context.request, { sudo: true, fields: fields.schemas }));
           if (fields.get("cluster")) {
             const options = { from: startOf(after, last, parseClusterCursor, "1/000001-9f2c41d0:120"), follow, filter };
             return streams.respond({

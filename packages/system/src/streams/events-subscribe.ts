@@ -73,7 +73,8 @@ export function eventsSubscribePath(services: CoreServices): SystemPath {
           };
           const events = await feed.subscribe({ subject: ALL_MOUNTS, after: fields.get("after"), selects: () => true });
           return streams.respond({
-            authorize: () => withAccess((acl) => requireRequest(acl, context.request, { sudo: false })),
+            authorize: () =>
+              withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => messages(events(signal), describe, resync),
           });
         },

@@ -16,8 +16,16 @@ export function monitorPath({ streams, dependencies }: CoreServices): SystemPath
     run: "effect",
     reply: "envelope",
     fields: {
-      log_level: { type: "string", description: "The log level: debug, info (default), warn or error." },
-      log_format: { type: "string", description: "The format of the lines: standard (default) or json." },
+      log_level: {
+        type: "string",
+        meaning: "trimmed-lower-case",
+        description: "The log level: debug, info (default), warn or error.",
+      },
+      log_format: {
+        type: "string",
+        meaning: "lower-case",
+        description: "The format of the lines: standard (default) or json.",
+      },
     },
     operations: {
       read: {
@@ -30,7 +38,8 @@ export function monitorPath({ streams, dependencies }: CoreServices): SystemPath
             throw new LogicalError("invalid_request", "unknown log format");
           const withAccess = streams.admit(context);
           return streams.respond({
-            authorize: () => withAccess((acl) => requireRequest(acl, context.request, { sudo: false })),
+            authorize: () =>
+              withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => logLines(dependencies, { level, json: format === "json" }, signal),
             contentType: "text/plain; charset=utf-8",
             // The log explains why there is no leader.

@@ -14,7 +14,11 @@ import { durationField } from "./duration-field.ts";
 const FIELDS = {
   id: { type: "string", description: "The token ID (default: random). Needs sudo.", default: "" },
   role_name: { type: "string", description: "Ignored: the role is in the path." },
-  policies: { type: "comma-string-slice", description: "Policies (default: those of the parent)." },
+  policies: {
+    type: "comma-string-slice",
+    namesPolicies: true,
+    description: "Policies (default: those of the parent).",
+  },
   meta: { type: "kv-pairs", size: "medium", description: "Metadata that is shown in logs and to operators." },
   no_parent: {
     type: "bool",
@@ -23,19 +27,24 @@ const FIELDS = {
   },
   no_default_policy: { type: "bool", description: 'Omit the policy "default".', default: false },
   renewable: { type: "bool", description: "Allow renewals.", default: true },
-  ttl: { type: "json", description: "TTL, such as 90 or 1h." },
-  lease: { type: "json", description: "Older name of ttl." },
+  ttl: { type: "json", meaning: "seconds", aliases: ["lease"], description: "TTL, such as 90 or 1h." },
+  lease: { type: "json", meaning: "seconds", description: "Older name of ttl." },
   type: { type: "string", description: "The type of the token: service or batch.", default: "" },
-  explicit_max_ttl: { type: "json", description: "Maximum lifetime, including renewals." },
+  explicit_max_ttl: { type: "json", meaning: "seconds", description: "Maximum lifetime, including renewals." },
   display_name: { type: "string", description: "A name that is shown in logs and to operators.", default: "" },
   num_uses: {
     type: "int",
     description: "Number of requests that the token can be used for (0: unlimited).",
     default: 0,
   },
-  period: { type: "json", description: "Period of a token that can be renewed indefinitely. Needs sudo." },
+  period: {
+    type: "json",
+    meaning: "seconds",
+    description: "Period of a token that can be renewed indefinitely. Needs sudo.",
+  },
   entity_alias: {
     type: "string",
+    meaning: "trimmed-lower-case",
     description: "The entity of the token, by an alias that the role allows.",
     default: "",
   },

@@ -11,15 +11,22 @@ const FIELDS = {
   role_name: { type: "string", description: "The name of the role." },
   allowed_policies: {
     type: "comma-string-slice",
+    namesPolicies: true,
     description: "Policies that clients can request; the default if they request none.",
   },
-  disallowed_policies: { type: "comma-string-slice", description: "Policies that clients cannot request." },
+  disallowed_policies: {
+    type: "comma-string-slice",
+    namesPolicies: true,
+    description: "Policies that clients cannot request.",
+  },
   allowed_policies_glob: {
     type: "comma-string-slice",
+    namesPolicies: true,
     description: "Patterns of the policies that tokens may have, with * as a wildcard.",
   },
   disallowed_policies_glob: {
     type: "comma-string-slice",
+    namesPolicies: true,
     description: "Patterns of the policies that tokens must not have, with * as a wildcard.",
   },
   orphan: { type: "bool", description: "Create tokens without a parent." },
@@ -27,11 +34,26 @@ const FIELDS = {
   path_suffix: { type: "string", description: "Text that is appended to the creation path of tokens." },
   allowed_entity_aliases: {
     type: "comma-string-slice",
+    meaning: "trimmed-lower-case",
     description: "The names that entity_alias may have when a token is created, with * as a wildcard.",
   },
-  token_period: { type: "json", description: "Period of tokens that can be renewed indefinitely." },
-  token_explicit_max_ttl: { type: "json", description: "Maximum lifetime of tokens, including renewals." },
-  token_bound_cidrs: { type: "comma-string-slice", description: "Networks that tokens can be used from." },
+  token_period: {
+    type: "json",
+    meaning: "seconds",
+    aliases: ["period"],
+    description: "Period of tokens that can be renewed indefinitely.",
+  },
+  token_explicit_max_ttl: {
+    type: "json",
+    meaning: "seconds",
+    aliases: ["explicit_max_ttl"],
+    description: "Maximum lifetime of tokens, including renewals.",
+  },
+  token_bound_cidrs: {
+    type: "comma-string-slice",
+    aliases: ["bound_cidrs"],
+    description: "Networks that tokens can be used from.",
+  },
   token_no_default_policy: { type: "bool", description: 'Omit the policy "default".' },
   token_num_uses: { type: "int", description: "Number of requests that a token can be used for (0: unlimited)." },
   token_strictly_bind_ip: {
@@ -42,8 +64,8 @@ const FIELDS = {
     type: "string",
     description: "The type of the tokens: service, batch, default-service or default-batch.",
   },
-  period: { type: "json", description: "Older name of token_period." },
-  explicit_max_ttl: { type: "json", description: "Older name of token_explicit_max_ttl." },
+  period: { type: "json", meaning: "seconds", description: "Older name of token_period." },
+  explicit_max_ttl: { type: "json", meaning: "seconds", description: "Older name of token_explicit_max_ttl." },
   bound_cidrs: { type: "comma-string-slice", description: "Older name of token_bound_cidrs." },
 } as const satisfies FieldSchemas;
 

@@ -4,18 +4,29 @@ import { SettingsRow } from "../settings.ts";
 import { durationMs } from "../times.ts";
 
 const FIELDS = {
-  expiry: { type: "string", description: "The lifetime of a CRL.", default: "72h" },
+  expiry: { type: "string", meaning: "seconds", description: "The lifetime of a CRL.", default: "72h" },
   disable: { type: "bool", description: "Serve empty CRLs. Revocations are still recorded." },
   ocsp_disable: { type: "bool", description: "Refuse OCSP requests." },
-  ocsp_expiry: { type: "string", description: "How long an OCSP response may be cached.", default: "12h" },
+  ocsp_expiry: {
+    type: "string",
+    meaning: "seconds",
+    description: "How long an OCSP response may be cached.",
+    default: "12h",
+  },
   auto_rebuild: { type: "bool", description: "Publish CRLs on a schedule, and not with each revocation." },
   auto_rebuild_grace_period: {
     type: "string",
+    meaning: "seconds",
     description: "How long before its expiry a CRL is replaced.",
     default: "12h",
   },
   enable_delta: { type: "bool", description: "Publish delta CRLs. Requires auto_rebuild." },
-  delta_rebuild_interval: { type: "string", description: "The time between delta CRLs.", default: "15m" },
+  delta_rebuild_interval: {
+    type: "string",
+    meaning: "seconds",
+    description: "The time between delta CRLs.",
+    default: "15m",
+  },
   allow_expired_cert_revocation: { type: "bool", description: "Allow revoking certificates that have expired." },
 } as const;
 

@@ -1,19 +1,27 @@
 /** The names and the lifetime that a client requests. */
-import { defaultSettings, invalid, type SettingsOf } from "@strongroom/logical";
-import { type AltNames, asciiName, isHostname, parseOtherName } from "@strongroom/x509";
+import { defaultSettings, invalid, type Meaning, type SettingsOf } from "@strongroom/logical";
+import { type AltNames, asciiName, canonicalName, isHostname, parseOtherName } from "@strongroom/x509";
 
 export const REQUEST_FIELDS = {
-  common_name: { type: "string", description: "The subject's common name (CN)." },
-  alt_names: { type: "comma-string-slice", description: "Further host names and email addresses." },
-  ip_sans: { type: "comma-string-slice", description: "The IP addresses to include as alternative names." },
+  common_name: { type: "string", meaning: canonicalName as Meaning, description: "The subject's common name (CN)." },
+  alt_names: {
+    type: "comma-string-slice",
+    meaning: canonicalName as Meaning,
+    description: "Further host names and email addresses.",
+  },
+  ip_sans: {
+    type: "comma-string-slice",
+    meaning: "address",
+    description: "The IP addresses to include as alternative names.",
+  },
   uri_sans: { type: "comma-string-slice", description: "The URIs to include as alternative names." },
   other_sans: { type: "comma-string-slice", description: "Other names, as <oid>;UTF8:<value>." },
   exclude_cn_from_sans: { type: "bool", description: "Do not repeat the common name as an alternative name." },
   serial_number: { type: "string", description: "The subject's serial number, not the certificate's." },
   user_ids: { type: "comma-string-slice", description: "The subject's user ids (UID)." },
   ttl: { type: "duration", description: "The lifetime; by default the role's or the mount's." },
-  not_before: { type: "string", description: "The start of validity (RFC 3339)." },
-  not_after: { type: "string", description: "The end of validity (RFC 3339), in place of ttl." },
+  not_before: { type: "string", meaning: "time", description: "The start of validity (RFC 3339)." },
+  not_after: { type: "string", meaning: "time", description: "The end of validity (RFC 3339), in place of ttl." },
 } as const;
 
 export const CSR_FIELD = {

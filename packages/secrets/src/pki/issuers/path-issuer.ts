@@ -45,6 +45,7 @@ const FIELDS = {
   },
   revocation_signature_algorithm: {
     type: "string",
+    meaning: (text: string) => text.toLowerCase().replace(/^pure/, ""),
     description: "The signature algorithm of CRLs and OCSP, such as SHA384WithRSA.",
   },
   ...URL_FIELDS,

@@ -10,7 +10,14 @@ import {
   refused,
   withWarnings,
 } from "@strongroom/logical";
-import { isPrivateKeyOf, parseCertificate, privateKeyOf, requireSerial } from "@strongroom/x509";
+import {
+  isPrivateKeyOf,
+  parseCertificate,
+  parseSerial,
+  privateKeyOf,
+  requireSerial,
+  withColons,
+} from "@strongroom/x509";
 import { readCertificate } from "../certificates/certificate-row.ts";
 import { ISSUERS } from "../issuers/directory.ts";
 import { allIssuers, canSign, ISSUER_REF, requireIssuer, writeIssuer } from "../issuers/issuer-row.ts";
@@ -21,7 +28,11 @@ import { recordRevocation, revocationTimes } from "./revocation-row.ts";
 import { revoke, revokeCertificate } from "./revoke.ts";
 
 const FIELDS = {
-  serial_number: { type: "string", description: "The serial number of a stored certificate, with colons or hyphens." },
+  serial_number: {
+    type: "string",
+    meaning: canonicalSerial,
+    description: "The serial number of a stored certificate, with colons or hyphens.",
+  },
   certificate: { type: "string", size: "large", description: "The certificate in PEM, in place of serial_number." },
 } as const;
 
@@ -104,4 +115,9 @@ async function revokeNamed(
   if (revocation === undefined)
     return { kind: "empty", warnings: ["certificate already expired; refusing to add to CRL"] };
   return { kind: "data", data: { ...revocationTimes(revocation.revokedMs), state: "revoked" } };
+}
+
+function canonicalSerial(text: string): string {
+  const serial = parseSerial(text);
+  return serial === undefined ? text : withColons(serial);
 }

@@ -35,7 +35,12 @@ const FIELDS = {
   crl_number: { type: "int", description: "The number of the new CRL.", default: 0 },
   delta_crl_base_number: { type: "int", description: "For a delta CRL, the complete CRL's number.", default: -1 },
   next_update: { type: "duration", description: "The lifetime of the new CRL.", default: 259_200 },
-  format: { type: "string", description: "The encoding of the result: pem, or der in base64.", default: "pem" },
+  format: {
+    type: "string",
+    meaning: "lower-case",
+    description: "The encoding of the result: pem, or der in base64.",
+    default: "pem",
+  },
 } as const;
 
 const EXTENSIONS = {

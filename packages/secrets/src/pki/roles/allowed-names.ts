@@ -1,7 +1,8 @@
 /** Decides which names a role allows. Names from a request's fields and from a CSR pass the same checks. */
+
 import { checkMatchCost, matchesGlob, type RequestContext, refused } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
-import { type AltNames, asciiName, isHostname, type OtherName, parseOtherName } from "@strongroom/x509";
+import { type AltNames, canonicalName, isHostname, type OtherName, parseOtherName } from "@strongroom/x509";
 import { Domains } from "../../common/domains.ts";
 import type { Role } from "./role-row.ts";
 
@@ -78,7 +79,7 @@ export function checkAltNames(role: Role, { dns, emails, ips, uris, others }: Al
 
 /** Returns whether the role allows a host name, a wildcard or an email address. */
 export function allowsName(role: Role, given: string): boolean {
-  const name = canonical(given);
+  const name = canonicalName(given);
   const host = name.slice(name.indexOf("@") + 1);
   if (host.includes("@") || name.startsWith("@")) return false;
   if (host.includes("*") && !(role.allow_wildcard_certificates && /^[^.*@]*\*[^*@]*$/.test(name))) return false;
@@ -94,7 +95,7 @@ export function allowsName(role: Role, given: string): boolean {
 function domainsOf(role: Role): AllowedDomains {
   let allowed = DOMAINS_BY_ROLE.get(role);
   if (allowed === undefined) {
-    const names = role.allowed_domains.map(canonical).filter((name) => name !== "");
+    const names = role.allowed_domains.map(canonicalName).filter((name) => name !== "");
     const globs = role.allow_glob_domains ? names.filter((name) => name.includes("*")) : [];
     allowed = { domains: new Domains(names), globs };
     DOMAINS_BY_ROLE.set(role, allowed);
@@ -134,10 +135,6 @@ function checkNames(noun: string, names: readonly string[], role: Role, allows: 
 function checkEach(noun: string, names: readonly string[], isAllowed: (name: string) => boolean): void {
   const forbidden = names.find((name) => !isAllowed(name));
   if (forbidden !== undefined) throw refused(`${noun} ${forbidden} not allowed by this role`);
-}
-
-function canonical(name: string): string {
-  return asciiName(name).toLowerCase();
 }
 
 function matchesAny(globs: readonly string[], text: string): boolean {

@@ -6,8 +6,8 @@ const OWN_FIELDS = {
   ttl: { type: "duration", description: "The default lifetime; 0 for the mount's." },
   max_ttl: { type: "duration", description: "The maximum lifetime; 0 for the mount's." },
   not_before_duration: { type: "duration", description: "How far the start of validity is backdated.", default: 30 },
-  not_before: { type: "string", description: "A fixed start of validity (RFC 3339)." },
-  not_after: { type: "string", description: "A fixed end of validity (RFC 3339)." },
+  not_before: { type: "string", meaning: "time", description: "A fixed start of validity (RFC 3339)." },
+  not_after: { type: "string", meaning: "time", description: "A fixed end of validity (RFC 3339)." },
   not_before_bound: {
     type: "string",
     description: "The rule for a request's not_before: permit, duration or forbid.",
@@ -19,7 +19,11 @@ const OWN_FIELDS = {
     default: "permit",
   },
 
-  allowed_domains: { type: "comma-string-slice", description: "The domains of host names and email addresses." },
+  allowed_domains: {
+    type: "comma-string-slice",
+    meaning: "lower-case",
+    description: "The domains of host names and email addresses.",
+  },
   allowed_domains_template: { type: "bool", description: "allowed_domains may contain identity templates." },
   allow_bare_domains: { type: "bool", description: "Allow the domains themselves." },
   allow_subdomains: { type: "bool", description: "Allow names below the domains, at any depth." },
@@ -31,6 +35,7 @@ const OWN_FIELDS = {
   require_cn: { type: "bool", description: "Require a common name.", default: true },
   cn_validations: {
     type: "comma-string-slice",
+    meaning: "lower-case",
     description: "The kinds of common name: email and hostname (the default), or disabled for any text.",
   },
   allow_ip_sans: { type: "bool", description: "Allow IP addresses.", default: true },
@@ -51,6 +56,7 @@ const OWN_FIELDS = {
   email_protection_flag: { type: "bool", description: "Certificates are for email protection." },
   policy_identifiers: {
     type: "string-slice",
+    meaning: "comma-separated",
     size: "medium",
     description: "Policy OIDs, or a JSON list with oid, cps and notice.",
   },

@@ -7,7 +7,11 @@ import { SettingsRow } from "../settings.ts";
 export const TIDY_FIELDS = {
   tidy_cert_store: { type: "bool", description: "Delete expired certificates." },
   tidy_revoked_certs: { type: "bool", description: "Remove expired certificates from the CRL." },
-  tidy_revocation_list: { type: "bool", description: "The former name of tidy_revoked_certs." },
+  tidy_revocation_list: {
+    type: "bool",
+    aliases: ["tidy_revoked_certs"],
+    description: "The former name of tidy_revoked_certs.",
+  },
   tidy_revoked_cert_issuer_associations: { type: "bool", description: "Count revocations whose issuer is missing." },
   tidy_expired_issuers: { type: "bool", description: "Delete expired issuers other than the default." },
   tidy_acme: { type: "bool", description: "Delete unused ACME accounts." },
@@ -21,7 +25,12 @@ export const TIDY_FIELDS = {
     description: "How long unused ACME accounts are kept.",
     default: 2_592_000,
   },
-  pause_duration: { type: "string", description: "A pause for each certificate, taken between pages.", default: "0s" },
+  pause_duration: {
+    type: "string",
+    meaning: "seconds",
+    description: "A pause for each certificate, taken between pages.",
+    default: "0s",
+  },
   page_size: { type: "int", description: "Certificates in one step; at most 256 are used.", default: 1000 },
 } as const;
 

@@ -17,9 +17,14 @@ export const SIGNATURE_FIELDS = {
 } as const;
 
 export const USAGE_FIELDS = {
-  key_usage: { type: "comma-string-slice", description: "Key usages, such as DigitalSignature and KeyEncipherment." },
+  key_usage: {
+    type: "comma-string-slice",
+    meaning: "lower-case",
+    description: "Key usages, such as DigitalSignature and KeyEncipherment.",
+  },
   ext_key_usage: {
     type: "comma-string-slice",
+    meaning: "lower-case",
     description: "Extended key usages, such as ServerAuth and CodeSigning.",
   },
   ext_key_usage_oids: { type: "comma-string-slice", description: "Extended key usages as object identifiers." },

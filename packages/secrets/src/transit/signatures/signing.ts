@@ -19,7 +19,7 @@ export const SIGNATURE_FIELDS = {
     description:
       "The hash function: sha2-256 (default), another of the sha2 and sha3 family, sha1 or none. Ed25519 and ML-DSA ignore it.",
   },
-  algorithm: { type: "string", description: "Older name of hash_algorithm." },
+  algorithm: { type: "string", aliases: ["hash_algorithm"], description: "Older name of hash_algorithm." },
   prehashed: {
     type: "bool",
     description: "Whether the input is a hash already. Ed25519 and ML-DSA ignore it.",

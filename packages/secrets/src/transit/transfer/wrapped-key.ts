@@ -28,6 +28,7 @@ const HASHES: ReadonlyMap<string, string> = new Map([
 
 export const OAEP_HASH = {
   type: "string",
+  meaning: "upper-case",
   description: "The hash function of RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512.",
   default: "SHA256",
 } as const;
