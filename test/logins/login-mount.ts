@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { certFactory, jwtFactory, oidcFactory } from "@strongroom/auth";
+import { certFactory, jwtFactory, kubernetesAuthFactory, oidcFactory } from "@strongroom/auth";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { authOf, bodyOf, type CallOptions, TokenWorld } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
@@ -10,9 +10,9 @@ import { onTestFinished } from "vitest";
 export type Data = Readonly<Record<string, string>>;
 
 /** `time` starts at the real time, which other programs put into tokens and certificates. */
-export async function openMount(type: "jwt" | "oidc" | "cert") {
+export async function openMount(type: "jwt" | "oidc" | "cert" | "kubernetes") {
   const time = new VirtualTime(Date.now());
-  const world = await TokenWorld.open([jwtFactory, oidcFactory, certFactory], "leader", time);
+  const world = await TokenWorld.open([jwtFactory, oidcFactory, certFactory, kubernetesAuthFactory], "leader", time);
   for (const { cluster } of world.nodes) cluster.summary = { ...cluster.summary, clusterVersion: 6 };
   await world.call("update", "sys/auth/it", { body: { type } });
   const send = (operation: "read" | "update", path: string, options: CallOptions) =>

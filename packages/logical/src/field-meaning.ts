@@ -112,7 +112,9 @@ function canonicalJson(node: JsonNode): string {
     }
     case "number":
       return String(Number(node.asNumberText()));
-    default:
+    case "string":
+    case "boolean":
+    case "null":
       return JSON.stringify(node.asString() ?? node.asBoolean() ?? null);
   }
 }

@@ -142,7 +142,7 @@ server:
     create: true
     name: ""           # default: the release's name
     annotations: {}
-  # Let the service account review tokens and read namespaces, for the kubernetes auth method.
+  # Let the service account review tokens and read namespaces and service accounts, for the kubernetes auth method.
   authDelegator:
     enabled: false
   # Admit other pods only to the ports for clients.

@@ -63,6 +63,18 @@ describe("a login with IAM", () => {
     expect(await api.send("POST auth/token/renew", { token })).toMatchObject(refusal(400, "does not belong"));
   });
 
+  it("cannot be renewed once IAM has no user with the caller's unique ID", async () => {
+    const keys = await moto.createUser("Leaver");
+    await bind("leaver", `${ACCOUNT}:user/Leaver`);
+    const token = (await logIn("leaver", keys)).auth.client_token;
+    const renew = () => api.send("POST auth/token/renew", { token });
+    expect(await renew()).toMatchObject({ status: 200 });
+    await moto.iam((iam) => iam.updateUser({ UserName: "Leaver", NewUserName: "Left" }));
+    expect(await renew()).toMatchObject(refusal(400, "no longer exists"));
+    await moto.iam((iam) => iam.createUser({ UserName: "Leaver" }));
+    expect(await renew()).toMatchObject(refusal(400, "no longer exists"));
+  });
+
   it.each([
     ["role/apps/web", true, 200],
     ["role/web", false, 200],

@@ -141,9 +141,22 @@ describe("a login with a service account", () => {
     await label("other");
     expect(await renew(selected)).toMatchObject(refusal(403, "namespace not authorized"));
     await label("lab");
-    await configure({ token_reviewer_jwt: "" });
-    expect(await renew(selected)).toMatchObject(refusal(403, "without token_reviewer_jwt"));
-    expect(await renew(listed)).toMatchObject({ status: 200 });
+    expect([await renew(selected), await renew(listed)]).toMatchObject([{ status: 200 }, { status: 200 }]);
+  });
+
+  it("is renewed only while its account exists, also where its own token is not reviewed", async () => {
+    const accounts = "api/v1/namespaces/shop/serviceaccounts";
+    await kube(`POST ${accounts}`, { metadata: { name: "web-renewed" } });
+    const jwt = await tokenOf("shop/web-renewed");
+    const [reviewed, checked] = [await logIn(jwt), await logIn(jwt)];
+    const renew = ({ auth }: typeof checked) => api.send("POST auth/token/renew", { token: auth?.client_token });
+    // Under another address, the server does not get the account's token.
+    await configure({ kubernetes_host: `https://localhost:${cluster.port}` });
+    expect(await renew(checked)).toMatchObject({ status: 200 });
+    await configure();
+    await kube(`DELETE ${accounts}/web-renewed`);
+    expect(await renew(checked)).toMatchObject(refusal(403, "no longer exists"));
+    await expect.poll(() => renew(reviewed), SOON).toMatchObject(refusal(403, "does not accept the jwt"));
   });
 
   it("uses the client's own token for the review if no other is configured", async () => {

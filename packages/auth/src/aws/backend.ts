@@ -12,7 +12,7 @@ import { CONNECTION_ROWS } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
 import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
-import { pathLogin, renewLogin } from "./path-login.ts";
+import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleLists } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
@@ -30,6 +30,7 @@ const aws: Backend = defineBackend({
     pathLogin,
   ],
   ...roleHooks(ROLES, "role/", roleNameOf),
+  prepareRenewal,
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
   jobs: [rotationRecovery(CONNECTION_ROWS, "config/client")],

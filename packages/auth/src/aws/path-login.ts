@@ -20,7 +20,7 @@ import { dependsOnPath, isBound } from "./binding.ts";
 import { type Caller, identifyCaller } from "./caller-identity.ts";
 import { CLIENT, type ClientRow, DEFAULT_CLIENT } from "./client-row.ts";
 import { readIdentity } from "./identity-row.ts";
-import { lookUpPrincipal } from "./principal.ts";
+import { findPrincipal, lookUpPrincipal } from "./principal.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { rebuildRequest, SIGNED_REQUEST_FIELDS } from "./signed-request.ts";
 
@@ -62,6 +62,19 @@ export const pathLogin: PathDefinition = definePath({
   description: "The client signs a request for its own identity, and STS verifies it.",
 });
 
+/**
+ * Asks IAM whether a principal that the role binds by its unique ID still exists. For other bindings the method may have no
+ * access to the caller's account.
+ */
+export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<void> {
+  const login = internal as Login;
+  const { caller } = login;
+  if (!admittingRole(context.storage, login).uniqueIds.includes(caller.uniqueId)) return;
+  const found = await findPrincipal(context, caller, boundedWait(context.signal).signal);
+  if (found?.uniqueId !== caller.uniqueId)
+    throw refused(`IAM Principal "${caller.arn}" no longer exists, not renewing`);
+}
+
 export function renewLogin({ storage }: RequestContext, { internal, policies }: HeldLogin): TokenGrant {
   const login = internal as Login;
   const role = admittingRole(storage, login);
@@ -93,7 +106,7 @@ function requireRole(storage: PrepareContext["storage"], name: string): RoleRow 
   return role;
 }
 
-function admittingRole(storage: LogicalStorage, { roleName, caller, fullArn }: Login): RoleRow {
+function admittingRole(storage: PrepareContext["storage"], { roleName, caller, fullArn }: Login): RoleRow {
   const role = requireRole(storage, roleName);
   if (!isBound(role, caller, fullArn))
     throw refused(`IAM Principal "${caller.arn}" does not belong to the role "${roleName}"`);

@@ -1,5 +1,5 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
-import { type AwsConnection, connectionFor, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
+import { type AwsConnection, connectionFor, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
 import { LogicalError, type PrepareContext } from "@strongroom/logical";
 import { ACCOUNTS, type AccountRow, CONNECTION_ROWS } from "./client-row.ts";
 
@@ -21,19 +21,41 @@ export function parsePrincipal(arn: string): Principal | undefined {
   return { accountId, type, name, canonicalArn: `arn:${partition}:iam::${accountId}:${type}/${name}` };
 }
 
-/** The unique ID, and the ARN with its path. Throws `LogicalError`. */
+interface KnownPrincipal {
+  readonly uniqueId: string;
+  /** With its path. */
+  readonly fullArn: string;
+}
+
+/** Throws `LogicalError`, also if IAM has no such principal. */
 export async function lookUpPrincipal(
+  context: PrepareContext,
+  principal: Principal,
+  signal: AbortSignal,
+): Promise<KnownPrincipal> {
+  const found = await findPrincipal(context, principal, signal);
+  if (found === undefined)
+    throw new LogicalError("invalid_request", `IAM has no such ${principal.type} (NoSuchEntity)`);
+  return found;
+}
+
+/** Undefined if IAM has no such principal. Throws `LogicalError`. */
+export async function findPrincipal(
   { storage, mount }: PrepareContext,
   { accountId, type, name }: Principal,
   signal: AbortSignal,
-): Promise<{ readonly uniqueId: string; readonly fullArn: string }> {
+): Promise<KnownPrincipal | undefined> {
   const [own, account] = [connectionFor(mount, CONNECTION_ROWS.read(storage)), ACCOUNTS.read(storage, accountId)];
   const connection = account === undefined ? own : await assumeRole(own, account, signal);
-  const [uniqueId, fullArn = ""] = await withIam(connection, signal, async (iam) =>
-    type === "user"
-      ? iam.getUser({ UserName: name }).then(({ User }) => [User?.UserId, User?.Arn])
-      : iam.getRole({ RoleName: name }).then(({ Role }) => [Role?.RoleId, Role?.Arn]),
+  const found = await withIam(connection, signal, (iam) =>
+    ignoreMissing(
+      type === "user"
+        ? iam.getUser({ UserName: name }).then(({ User }) => [User?.UserId, User?.Arn])
+        : iam.getRole({ RoleName: name }).then(({ Role }) => [Role?.RoleId, Role?.Arn]),
+    ),
   );
+  if (found === undefined) return undefined;
+  const [uniqueId, fullArn = ""] = found;
   // IAM looks the name up in the account of the credentials, where it may belong to another principal.
   if (uniqueId && parsePrincipal(fullArn)?.accountId === accountId) return { uniqueId, fullArn };
   throw new LogicalError(

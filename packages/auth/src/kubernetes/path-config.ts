@@ -1,6 +1,6 @@
 /** `config`: the API server that reviews tokens. */
 
-import { checkedCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
+import { checkCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
 import {
   definePath,
   type FieldSchemas,
@@ -8,6 +8,7 @@ import {
   type PathDefinition,
   type SettingsOf,
   updatedSettings,
+  withWarnings,
 } from "@strongroom/logical";
 import { arePublicKeys } from "../common/public-keys.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
@@ -17,12 +18,12 @@ const FIELDS = {
   kubernetes_ca_cert: {
     type: "string",
     size: "large",
-    pem: ["certificate"],
     description: "The API server's CA in PEM (default: that of the node's pod).",
     default: "",
   },
   token_reviewer_jwt: {
     type: "string",
+    meaning: "trimmed",
     size: "medium",
     description:
       "A token that may review tokens (default: the pod's in the root namespace, else the client's). It is never shown.",
@@ -49,8 +50,9 @@ export const pathConfig: PathDefinition = definePath({
     update: {
       summary: "Configure the connection to the API server.",
       handler: ({ storage }, _request, fields) => {
+        const warnings = checkCaCert(fields.get("kubernetes_ca_cert"));
         CONFIG.write(storage, configOf(updatedSettings(FIELDS, undefined, fields)));
-        return { kind: "empty" };
+        return withWarnings({ kind: "empty" }, warnings);
       },
     },
     patch: {
@@ -64,8 +66,9 @@ export const pathConfig: PathDefinition = definePath({
         if (isMoved && kept.token_reviewer_jwt !== "" && !fields.has("token_reviewer_jwt")) {
           throw new LogicalError("invalid_field", "another kubernetes_host needs token_reviewer_jwt again");
         }
+        const warnings = checkCaCert(config.connection.caCert);
         CONFIG.write(storage, config);
-        return { kind: "empty" };
+        return withWarnings({ kind: "empty" }, warnings);
       },
     },
     read: {
@@ -99,7 +102,7 @@ function settingsOf(config: ConfigRow): Omit<SettingsOf<typeof FIELDS>, "token_r
 function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
   const connection = {
     host: settings.kubernetes_host,
-    caCert: checkedCaCert(settings.kubernetes_ca_cert),
+    caCert: settings.kubernetes_ca_cert,
     token: settings.token_reviewer_jwt.trim(),
     ignoresPod: settings.disable_local_ca_jwt,
   };

@@ -19,13 +19,19 @@ import { nameOf } from "../common/names.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
 import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
+import { checkAccountExists } from "./account-check.ts";
 import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { reviewToken } from "./token-review.ts";
 
 /** Stored with the token. */
-type Login = { readonly roleName: string; readonly account: ServiceAccount };
+type Login = {
+  readonly roleName: string;
+  readonly account: ServiceAccount;
+  /** The account's token and the server that reviewed it. Absent once it has expired, and in logins before 0.4.0. */
+  readonly reviewed?: { readonly jwt: string; readonly host: string };
+};
 
 /** The rows that a login is checked against. */
 interface Rules {
@@ -68,32 +74,33 @@ export const pathLogin: PathDefinition = definePath({
     },
   },
   synopsis: "Log in with the token of a service account.",
-  description: "The API server reviews the token at each login.",
+  description: "The API server reviews the token at each login. A renewal asks it again.",
 });
 
 /**
- * Asks the API server whether the selector still admits the account's namespace, unless the role lists it. Returns the rules
- * that were checked.
+ * Repeats the review of the login's token while that is valid, which also notices a deleted pod. Afterwards it asks for the
+ * account itself.
  */
-export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Rules> {
-  const { roleName, account } = internal as Login;
+export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Reviewed> {
+  const { roleName, account, reviewed } = internal as Login;
   const rules = readRules(context.storage, roleName);
   const { config, role } = rules;
   checkBinding(role, account);
-  if (isListed(role.namespaces, account.namespace)) return rules;
-  const server = await apiServerOf(context.mount, config.connection);
-  if (server.token === "") {
-    throw denied("the namespace's labels cannot be checked without token_reviewer_jwt: log in again");
+  // The client gave its token to this server only, whatever the mount's administrator has configured since.
+  const token = reviewed?.host === config.connection.host ? parseAccountToken(reviewed.jwt) : undefined;
+  if (token !== undefined && context.nowMs + CLOCK_LEEWAY_MS < token.expiryMs) {
+    return review(context, { roleName, jwt: token.jwt });
   }
-  await checkSelector(server, { role, account }, boundedWait(context.signal).signal);
-  return rules;
+  const { signal } = boundedWait(context.signal);
+  const server = await apiServerOf(context.mount, config.connection);
+  await checkAccountExists(server, account, signal);
+  if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
+  return { login: { roleName, account }, rules };
 }
 
-/** The account's token is not stored, so only the role is checked again. */
-export function renewLogin({ storage, prepared }: RequestContext, { internal, policies }: HeldLogin): TokenGrant {
-  const login = internal as Login;
-  const rules = readRules(storage, login.roleName);
-  if (!isDeepStrictEqual(rules, prepared)) throw new PreparedStaleError();
+export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant {
+  const { login, rules } = prepared as Reviewed;
+  if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) throw new PreparedStaleError();
   if (!hasPolicies(policies, rules.role.token)) throw refused("policies have changed, not renewing");
   return grantFor(rules.role, login);
 }
@@ -119,7 +126,7 @@ async function review(
   await reviewToken(server, role.audience === "" ? token : { ...token, audiences: [role.audience] }, signal);
   const { account } = token;
   if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
-  return { login: { roleName, account }, rules };
+  return { login: { roleName, account, reviewed: { jwt, host: config.connection.host } }, rules };
 }
 
 async function checkSelector(

@@ -1,7 +1,7 @@
 /** Requests to the API server of Kubernetes. */
 
 import { X509Certificate } from "node:crypto";
-import { type JsonNode, LogicalError, parseJson } from "@strongroom/logical";
+import { type JsonNode, LogicalError, parseJson, readPemField } from "@strongroom/logical";
 import { type HttpClientTls, type HttpRequest, sendHttp } from "@strongroom/logical/http";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 import { serverUrl } from "../server-url.ts";
@@ -49,11 +49,21 @@ export function hostUrl(host: string): URL {
   return serverUrl(host, { field: "kubernetes_host" });
 }
 
-/** Returns `pem` if it is empty or has a certificate. Throws `LogicalError`. */
-export function checkedCaCert(pem: string): string {
+/** The frame of a certificate around too little to be the remains of one, such as dots. */
+const PLACEHOLDER = /^-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----$/;
+
+/**
+ * Accepts an empty text, certificates, or a placeholder, and returns the warnings. A placeholder still replaces the system's
+ * authorities, so no server is trusted. Throws `LogicalError`.
+ */
+export function checkCaCert(pem: string): readonly string[] {
+  if (PLACEHOLDER.test(pem.trim())) {
+    return ["kubernetes_ca_cert holds no certificate: connections over HTTPS fail until it is replaced"];
+  }
+  readPemField("kubernetes_ca_cert", pem, ["certificate"]);
   try {
     if (pem !== "") void new X509Certificate(plainPem(usablePem(pem, ["certificate"])));
-    return pem;
+    return [];
   } catch {
     throw new LogicalError(
       "invalid_field",

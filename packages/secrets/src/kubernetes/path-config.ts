@@ -1,6 +1,6 @@
 /** `config` and `check`. */
-import { checkedCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
-import { definePath, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { checkCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
+import { definePath, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 
 export const pathConfig: PathDefinition = definePath({
@@ -13,11 +13,11 @@ export const pathConfig: PathDefinition = definePath({
     kubernetes_ca_cert: {
       type: "string",
       size: "large",
-      pem: ["certificate"],
       description: "The authority of the API server in PEM (default: the pod's).",
     },
     service_account_jwt: {
       type: "string",
+      meaning: "trimmed",
       size: "medium",
       description: "The engine's token (default in the root namespace: the pod's). It is never shown.",
     },
@@ -31,14 +31,17 @@ export const pathConfig: PathDefinition = definePath({
         const before = CONFIG.read(storage);
         const host = fields.get("kubernetes_host") ?? before?.host ?? "";
         if (host !== "") hostUrl(host);
-        checkedCaCert(fields.get("kubernetes_ca_cert") ?? "");
+        const warnings = checkCaCert(fields.get("kubernetes_ca_cert") ?? "");
         const row = {
           host,
           caCert: fields.get("kubernetes_ca_cert") ?? before?.caCert ?? "",
           token: fields.get("service_account_jwt")?.trim() ?? before?.token ?? "",
           ignoresPod: fields.get("disable_local_ca_jwt") ?? before?.ignoresPod ?? false,
         };
-        return RETIRED.replace(context, () => CONFIG.write(storage, row));
+        return withWarnings(
+          RETIRED.replace(context, () => CONFIG.write(storage, row)),
+          warnings,
+        );
       },
     },
     read: {

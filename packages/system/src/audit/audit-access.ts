@@ -1,12 +1,18 @@
 /** The right to search the audit trail: read and sudo on `sys/audit-tail`. */
+
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { requireRequest } from "@strongroom/core/streams";
+import type { FieldSchemas } from "@strongroom/logical";
 
 /** Throws unless the request's token may search the audit trail. Returns a function that checks this again. */
-export function requireAuditAccess({ streams }: CoreServices, context: Omit<SystemContext, "transaction">): () => void {
+export function requireAuditAccess(
+  { streams }: CoreServices,
+  context: Omit<SystemContext, "transaction">,
+  fields: FieldSchemas,
+): () => void {
   const withAccess = streams.admit(context);
   const authorize = (): void =>
-    withAccess((acl) => requireRequest(acl, { ...context.request, path: "sys/audit-tail" }, { sudo: true }));
+    withAccess((acl) => requireRequest(acl, { ...context.request, path: "sys/audit-tail" }, { sudo: true, fields }));
   authorize();
   return authorize;
 }

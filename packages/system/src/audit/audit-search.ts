@@ -50,7 +50,7 @@ export function auditSearchPath(services: CoreServices): SystemPath {
       read: {
         summary: "Search the audit records of the whole cluster.",
         handler: async (context, fields) => {
-          const authorize = requireAuditAccess(services, context);
+          const authorize = requireAuditAccess(services, context, fields.schemas);
           const limit = fields.get("limit");
           if (limit < 1 || limit > LIMIT_MAX) throw invalid(`"limit" must be between 1 and ${LIMIT_MAX}`);
           const given = {

@@ -14,7 +14,8 @@ subjects:
     name: {{ include "strongroom.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
 ---
-# A role with a namespace selector reads the labels of the client's namespace.
+# A role with a namespace selector reads the labels of the client's namespace. A renewal checks that the client's
+# service account still exists.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -22,7 +23,7 @@ metadata:
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 rules:
   - apiGroups: [""]
-    resources: [namespaces]
+    resources: [namespaces, serviceaccounts]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
