@@ -37,6 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "client", "cloud"],
+  transfer: ["runtime", "logical", "policy", "client"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit", "backup"],
   system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
@@ -44,6 +45,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   console: [],
   kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [
+    "transfer",
     "leaks",
     "kubernetes",
     "runtime",
@@ -104,7 +106,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "duties",
     "offline",
   ],
-  "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "session", "services"],
+  "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "commands", "session", "services"],
   "packages/leaks": ["errors.ts", "finding.ts", "search", "sources", "reports"],
   "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [
@@ -157,7 +159,6 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "http",
     "output",
     "login",
-    "transfer",
     "run",
     "pki",
     "demo",

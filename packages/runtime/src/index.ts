@@ -27,6 +27,7 @@ export { type DerElement, element, elementIn, elementsOf } from "./der-elements.
 export { parseDurationMs, parseNanoseconds } from "./duration.ts";
 export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
+export { canonicalJson, exactSource, parseExactly } from "./exact-json.ts";
 export type { LogLevel } from "./log-level.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";
 export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from "./log-line.ts";
@@ -41,6 +42,7 @@ export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
 export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { SecretBytes } from "./redacted.ts";
+export { shellQuoted } from "./shell-quote.ts";
 export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";
 export { Slots } from "./slots.ts";

@@ -1,9 +1,12 @@
 /** The options of `export` and `import`, and `kv copy` and `kv move`, between the namespaces of one server. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AUTH_METHODS, ENGINES, newAgeKeys, type RunOptions, run, startHarness } from "@strongroom/cli/testing";
+import { type RunOptions, run, startHarness } from "@strongroom/cli/testing";
 import { BACKENDS } from "@strongroom/server/testing";
+import { AUTH_METHODS, ENGINES } from "@strongroom/transfer";
+import { newAgeKeys } from "@strongroom/transfer/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { DevServer } from "../dev-process.ts";
 

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { parseObject } from "@strongroom/client/http";
 import type { JsonObject } from "@strongroom/delivery";
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, parseExactly } from "@strongroom/runtime";
 import type { Forwarded } from "./upstream.ts";
 
 export interface ApiCall {
@@ -47,10 +47,7 @@ export function memberOf(object: unknown, name: string): unknown {
 
 /** Changes the JSON of a response, and keeps the digits of all its numbers. */
 export function editJson(text: string, edit: (response: Record<string, unknown>) => void): string {
-  const { rawJSON } = JSON as unknown as { rawJSON: (digits: string) => unknown };
-  const response = JSON.parse(text, (_key, value: unknown, context?: { source: string }) =>
-    typeof value === "number" && context !== undefined ? rawJSON(context.source) : value,
-  ) as Record<string, unknown>;
+  const response = parseExactly(text) as Record<string, unknown>;
   edit(response);
   return `${JSON.stringify(response)}\n`;
 }

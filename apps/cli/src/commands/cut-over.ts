@@ -1,15 +1,12 @@
 /** `cut-over`: ends the pause of the static roles that `import` has brought. */
+
+import { Failures, inventoryOf, listed, put, reasonLines, Selection, UNAVAILABLE } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
-import { Failures } from "../transfer/failures.ts";
-import { inventoryOf, UNAVAILABLE } from "../transfer/move/inventory.ts";
-import { put } from "../transfer/move/kind.ts";
-import { PacedApi } from "../transfer/paced-api.ts";
-import { listed, reasonLines } from "../transfer/report.ts";
-import { Selection } from "../transfer/selection.ts";
+import { transferApi } from "./common/transfer-api.ts";
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",
@@ -29,7 +26,7 @@ Stop the old server, or delete its static roles, before this command: two server
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
-    const api = new PacedApi(connectionFrom(context, flags), 0);
+    const api = transferApi(connectionFrom(context, flags), 0);
     const selection = new Selection(flags.only);
     const { items, unread } = await inventoryOf(api, selection, ({ pauses }) => pauses === true);
     selection.requireMatches();

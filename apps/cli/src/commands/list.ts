@@ -1,11 +1,11 @@
 import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { RANGE_FLAGS } from "../http/scan.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printDetailedKeys, printKeys } from "../output/output.ts";
+import { RANGE_FLAGS } from "./common/range-flags.ts";
 import { SNAPSHOT_FLAG, snapshotQuery } from "./common/snapshot-flag.ts";
 
 export const list: Command = defineCommand({

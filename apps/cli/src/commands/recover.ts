@@ -1,8 +1,8 @@
+import { scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
-import { scan } from "../http/scan.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";

@@ -1,11 +1,12 @@
+import { scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../command.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
-import { RANGE_FLAGS, scan } from "../http/scan.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { listNotFound } from "../output/not-found.ts";
 import { printKeys } from "../output/output.ts";
+import { RANGE_FLAGS } from "./common/range-flags.ts";
 
 export const scanPath: Command = defineCommand({
   usage: "[options] PATH",

@@ -1,4 +1,24 @@
 /** The commands `import` and `export`, which differ in the direction. */
+
+import {
+  ExportFileSource,
+  ExportFileTarget,
+  type FileKeys,
+  isComplete,
+  move,
+  movePlanReport,
+  moveReport,
+  outcomeReport,
+  planMove,
+  planReport,
+  planTransfer,
+  Selection,
+  ServerSource,
+  ServerTarget,
+  type Source,
+  type Target,
+  transfer,
+} from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { type Advice, DEFAULT_ADVICE } from "../http/advice.ts";
@@ -8,17 +28,9 @@ import { fromEnvironment } from "../input/environment.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { readPem, readText } from "../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
-import { print } from "../output/output.ts";
-import { ExportFileSource, ExportFileTarget, type FileKeys } from "../transfer/export-file.ts";
-import type { Source, Target } from "../transfer/items.ts";
-import { move, planMove } from "../transfer/move/move.ts";
-import { movePlanReport, moveReport } from "../transfer/move/move-report.ts";
-import { PacedApi } from "../transfer/paced-api.ts";
-import { outcomeReport, planReport } from "../transfer/report.ts";
-import { Selection } from "../transfer/selection.ts";
-import { ServerSource } from "../transfer/server-source.ts";
-import { ServerTarget } from "../transfer/server-target.ts";
-import { isComplete, planTransfer, transfer } from "../transfer/transfer.ts";
+import { print, table } from "../output/output.ts";
+import { ProgressBar } from "../output/progress-bar.ts";
+import { transferApi } from "./common/transfer-api.ts";
 
 const DEFAULT_RATE = 200;
 
@@ -101,15 +113,16 @@ export function transferCommand(kind: Kind): Command {
       const format = formatFrom(context, flags.format);
       const { rate = DEFAULT_RATE } = flags;
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
-      const own = new PacedApi({ ...connectionFrom(context, flags), advice: OWN_ADVICE }, rate);
+      const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
+      const own = transferApi({ ...connectionFrom(context, flags), advice: OWN_ADVICE }, rate);
       const remote = /^https?:\/\//.test(place)
-        ? new PacedApi(await remoteConnection(context, flags, place), rate)
+        ? transferApi(await remoteConnection(context, flags, place), rate)
         : undefined;
       if (imports && remote !== undefined) {
         const plan = await planMove({ source: remote, target: own, replace: flags.replace }, new Selection(flags.only));
-        if (flags.plan) return print(context, format, movePlanReport(plan));
-        if (format === "table") context.terminal.out(`${movePlanReport(plan).preview()}\n`);
-        const { report, complete, gained } = moveReport(plan, await move(plan, context.terminal));
+        if (flags.plan) return print(context, format, movePlanReport(plan, table));
+        if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
+        const { report, complete, gained } = moveReport(plan, await move(plan, progress));
         await print(context, format, report);
         return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
       }
@@ -123,10 +136,10 @@ export function transferCommand(kind: Kind): Command {
           ? new ExportFileTarget(place, keys)
           : new ServerTarget(remote);
       const plan = await planTransfer(source, target, new Selection(flags.only));
-      const planned = planReport(plan);
+      const planned = planReport(plan, table);
       if (flags.plan) return print(context, format, planned);
       if (format === "table") context.terminal.out(`${planned.preview()}\n`);
-      const outcome = await transfer(source, target, plan, context.terminal);
+      const outcome = await transfer(source, target, plan, progress);
       await print(context, format, outcomeReport(plan, outcome));
       // Scheduled exports rely on the exit code, so what an export never contains does not change it.
       return isComplete(imports ? plan : { ...plan, leftOut: [] }, outcome) ? EXIT.ok : EXIT.remote;

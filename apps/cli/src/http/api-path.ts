@@ -1,26 +1,8 @@
 /** Paths of the server's API: as typed, as sent, and as URLs. */
-import { trimAround, trimEnd } from "@strongroom/runtime";
-import { LocalError } from "../errors.ts";
+import { checkPath } from "@strongroom/client/commands";
+import { trimEnd } from "@strongroom/runtime";
 
-/** Normalizes a typed path: spaces and slashes around it are ignored, as in Vault's tool. */
-export function apiPath(typed: string): string {
-  return trimAround(typed.trim(), "/");
-}
-
-/**
- * Refuses `.`, `..` and empty segments with `LocalError`. A URL parser resolves them, so the request would name another
- * secret than the one that was typed.
- */
-export function checkPath(path: string): void {
-  const segments = path.split("/");
-  for (const [i, segment] of segments.entries()) {
-    const empty = segment === "" && i < segments.length - 1;
-    if (!empty && segment !== "." && segment !== "..") continue;
-    throw new LocalError(
-      `Invalid path "${path}": ${empty ? "it contains an empty segment (//)" : `"${segment}" cannot be a segment of it`}.`,
-    );
-  }
-}
+export { apiPath, checkPath } from "@strongroom/client/commands";
 
 /** Returns the request target for a path below `/v1/`, percent-encoded. Throws like `checkPath`. */
 export function requestTarget(path: string): string {

@@ -1,10 +1,9 @@
 /** Reads a response that stays open, and reconnects when it ends. */
 
 import { StringDecoder } from "node:string_decoder";
-import { backoffMs } from "@strongroom/runtime";
+import { backoffMs, parseExactly } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import { RemoteError } from "../errors.ts";
-import { parseExactly } from "../input/exact-json.ts";
 import { pause } from "../wait.ts";
 import { addressesOf, type Connection, MAX_TIMER_MS } from "./connection.ts";
 import { type ApiBody, type ApiRequest, ServerApi } from "./server-api.ts";

@@ -1,6 +1,6 @@
 /** Output of -output-curl-string and -output-policy, which print a command's request instead of sending it. */
 
-import { shellQuoted } from "../input/shell-quote.ts";
+import { shellQuoted } from "@strongroom/runtime";
 
 /** Format of the output, and the parts of the connection that it needs. */
 export interface Preview {

@@ -4,13 +4,12 @@
  */
 
 import type { IncomingMessage } from "node:http";
-import type { Readable } from "node:stream";
-import { type CallError, HttpCaller, type OpenReply, type Refusal, refusalOf } from "@strongroom/client/api";
+import { type CallError, HttpCaller, type OpenReply, refusalOf } from "@strongroom/client/api";
+import type { Api, ApiBody, ApiRequest, ApiResponse } from "@strongroom/client/commands";
 import { HttpClient } from "@strongroom/network/http";
-import { asError, trimEnd, utf8 } from "@strongroom/runtime";
+import { asError, parseExactly, trimEnd, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { LocalError, RemoteError } from "../errors.ts";
-import { parseExactly } from "../input/exact-json.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
 import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
 import { callerSettings, TIMEOUT_MS } from "./caller-settings.ts";
@@ -18,51 +17,7 @@ import { addressesOf, type Connection } from "./connection.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
 import { unanswered, wrongScheme } from "./unanswered.ts";
 
-type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE" | "LIST";
-
-export interface ApiRequest {
-  readonly method: Method;
-  /** Path below `/v1/`, not percent-encoded. */
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string | readonly string[]>>;
-  /** JSON text, sent unchanged. */
-  readonly body?: string;
-  /** Replaces `body` by a stream of any length, opened for each attempt. */
-  readonly upload?: () => Readable;
-  readonly token?: string;
-  /**
-   * The command itself needs the response: it is never wrapped, and the request is sent even if the command is only
-   * previewed.
-   */
-  readonly preflight?: true;
-  /** Replaces the connection's wrapping time for this request. */
-  readonly wrapTtl?: string;
-  /** Accepts a successful response that is not JSON, such as a certificate. */
-  readonly anyContent?: boolean;
-  /** Closes the connection. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-export interface ApiResponse {
-  readonly status: number;
-  readonly text: string;
-  readonly contentType?: string | undefined;
-  /** The node that has answered. */
-  readonly address?: URL;
-  /** The codes of an error. */
-  readonly refusal?: Refusal | undefined;
-  /** Parsed body; undefined if there is none. */
-  readonly json: ApiBody | undefined;
-}
-
-export interface ApiBody {
-  readonly [name: string]: unknown;
-  readonly data?: Readonly<Record<string, unknown>> | null;
-  readonly errors?: readonly string[];
-  readonly warnings?: readonly string[] | null;
-  readonly auth?: Readonly<Record<string, unknown>> | null;
-  readonly wrap_info?: Readonly<Record<string, unknown>> | null;
-}
+export type { ApiBody, ApiRequest, ApiResponse };
 
 const TOO_LARGE = 413;
 const FOREIGN_TEXT_MAX = 500;
@@ -70,7 +25,7 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
 /** A write to these paths changes the node that gets it, so another node is no substitute. */
 const NODE_PATH = /^sys\/(?:init|seal|storage\/raft\/join|loggers|config\/reload)(?:\/|$)/;
 
-export class ServerApi {
+export class ServerApi implements Api {
   readonly #connection: Connection;
   readonly #caller: HttpCaller;
 

@@ -6,11 +6,10 @@
 
 import { readFileSync } from "node:fs";
 import { DEFAULT_JSON_LIMITS, JsonError, scanJson } from "@strongroom/logical";
-import { asError, utf8 } from "@strongroom/runtime";
+import { asError, parseExactly, utf8 } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 import { looksLikeEnvFile, parseEnvFile } from "./env-file.ts";
-import { parseExactly } from "./exact-json.ts";
 import { readInputText, readText, textOf } from "./text-input.ts";
 
 export type Members = ReadonlyMap<string, unknown>;

@@ -1,9 +1,10 @@
 /** Reads the values that `leaks scan -match` searches for: all versions of all secrets that the token may read. */
+
+import { scan } from "@strongroom/client/commands";
 import { StoredValues } from "@strongroom/leaks";
 import { RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../http/kv-path.ts";
-import { scan } from "../http/scan.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { ProgressBar } from "../output/progress-bar.ts";

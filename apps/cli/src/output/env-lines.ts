@@ -2,8 +2,9 @@
  * Variables as lines. Shells and the many readers of `.env` files agree on the meaning of most quoted values, but not of
  * all: no reader understands a shell's way to write a quote inside of quotes, and shells replace a `$` that readers keep.
  */
+
+import { shellQuoted } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
-import { shellQuoted } from "../input/shell-quote.ts";
 
 type Variables = ReadonlyMap<string, string>;
 

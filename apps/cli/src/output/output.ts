@@ -1,10 +1,10 @@
 /** Prints results as Vault's two-column tables, as JSON, as YAML, or as a single raw field. */
 
 import { formatDuration } from "@strongroom/logical";
+import { exactSource } from "@strongroom/runtime";
 import { EXIT, LocalError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
-import { exactSource } from "../input/exact-json.ts";
 import type { Format } from "./format.ts";
 
 export type Row = readonly string[];

@@ -1,6 +1,7 @@
 /** Environment variables for the keys of a secret. */
+
+import { exactSource } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
-import { exactSource } from "../input/exact-json.ts";
 
 export interface VariableNames {
   /** Text before each name. */

@@ -1,6 +1,6 @@
+import { parseExactly } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { parseExactly } from "../input/exact-json.ts";
 import { yaml } from "./yaml.ts";
 
 /** Readers of YAML 1.1 or 1.2 parse this text as a boolean, number, date, null or merge key if it is not quoted. */

@@ -2,8 +2,9 @@
  * YAML that readers of version 1.1 (PyYAML, and so Ansible) and of version 1.2 parse alike. Version 1.1 parses a plain
  * `yes` as a boolean, `12:30:45` as a number and `1e3` as a string.
  */
+
+import { exactSource } from "@strongroom/runtime";
 import { type ScalarTag, stringify } from "yaml";
-import { exactSource } from "../input/exact-json.ts";
 
 /** Strings that the `yaml` package leaves unquoted although one of the versions rejects or converts them. */
 const QUOTED = /^(?:0o[0-7]+|=|<<|[^\n\t]*\t[^\n]*)$|[\p{Cc}--[\t\n]]|[\p{Zl}\p{Zp}\p{Cs}\ufeff\ufffe\uffff]/v;

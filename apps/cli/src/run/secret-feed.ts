@@ -3,11 +3,10 @@
  * stops the program. The cache covers outages, never refusals.
  */
 import type { Delivery, DeliveryOptions, LoginMethod, Reader } from "@strongroom/delivery";
-import { asError } from "@strongroom/runtime";
+import { asError, parseExactly } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { isTemporary } from "../http/live-stream.ts";
-import { parseExactly } from "../input/exact-json.ts";
 import { pause } from "../wait.ts";
 import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";

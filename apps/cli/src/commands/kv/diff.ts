@@ -1,10 +1,10 @@
+import { canonicalJson } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { type KvSecret, readSecret } from "../../http/kv-secret.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { canonicalJson } from "../../input/exact-json.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 

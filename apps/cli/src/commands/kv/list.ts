@@ -1,8 +1,8 @@
+import { type Scan, scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { type Scan, scan } from "../../http/scan.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";

@@ -1,10 +1,10 @@
+import { exactSource, parseExactly } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { dataArguments } from "../../input/data-arguments.ts";
-import { exactSource, parseExactly } from "../../input/exact-json.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { keyValueTable, print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";

@@ -1,7 +1,7 @@
+import { scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { scan } from "../../http/scan.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";

@@ -1,8 +1,8 @@
+import { scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath } from "../../http/kv-path.ts";
-import { scan } from "../../http/scan.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printKeys } from "../../output/output.ts";

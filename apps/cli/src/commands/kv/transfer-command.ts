@@ -1,9 +1,10 @@
 /** The commands `kv copy` and `kv move`. */
+
+import { scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, namespaceOf } from "../../http/kv-path.ts";
-import { scan } from "../../http/scan.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";

@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { Repository } from "@strongroom/leaks";
+import { shellQuoted } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import { type Command, defineCommand } from "../../command.ts";
 import { LAUNCHER } from "../../demo/node-process.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { shellQuoted } from "../../input/shell-quote.ts";
 
 const MARK = "# Written by strongroom leaks install-hook.";
 

@@ -15,10 +15,9 @@ import {
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { ReadableStream } from "node:stream/web";
-import { asError, copyBytes, utf8 } from "@strongroom/runtime";
+import { LocalError } from "@strongroom/client/commands";
+import { asError, copyBytes, parseExactly, utf8 } from "@strongroom/runtime";
 import type { Identity } from "age-encryption";
-import { LocalError } from "../errors.ts";
-import { parseExactly } from "../input/exact-json.ts";
 import { includes } from "./includes.ts";
 import type { Entry, KvMount, LeftOut, Outline, ReadSecret, Secret, Source, Target } from "./items.ts";
 import { POLICIES, Selection } from "./selection.ts";

@@ -1,6 +1,7 @@
 /** Finds what a server with Vault's API has: what a transfer copies, what it leaves out, and what cannot be read. */
+
+import { scan } from "@strongroom/client/commands";
 import { DEFAULT_POLICY, isImmutablePolicy } from "@strongroom/policy";
-import { scan } from "../http/scan.ts";
 import { isEditedDefault } from "./default-policy.ts";
 import { Failures } from "./failures.ts";
 import { type Entry, type KvMount, kvPath, type LeftOut, type Outline } from "./items.ts";

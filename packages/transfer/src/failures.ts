@@ -1,6 +1,5 @@
 /** The items of a transfer that failed. A refused item does not stop the others; without the server nothing works. */
-import { LocalError, RemoteError } from "../errors.ts";
-import { checkPath } from "../http/api-path.ts";
+import { checkPath, LocalError, RemoteError } from "@strongroom/client/commands";
 
 /** A server responded with an error. */
 export class RefusedError extends RemoteError {

@@ -52,6 +52,9 @@ interface Wanted {
   readonly partial: boolean;
 }
 
+/** What has arrived at the destination. */
+export type Copies = Pick<Copier, "found" | "results" | "ids">;
+
 export class Copier {
   readonly ids: Ids;
   /** The key is the path at the source. */

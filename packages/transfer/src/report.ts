@@ -1,9 +1,11 @@
 /** The plan and the result of a transfer, as text and as data. They show names, but never values. */
-import { type Row, table } from "../output/output.ts";
 import type { Entry, LeftOut } from "./items.ts";
 import { isComplete, type Outcome, type Plan } from "./transfer.ts";
 
 const SHOWN_MAX = 20;
+
+/** Lays out rows below their headings. */
+export type Table = (headings: readonly string[], rows: readonly (readonly string[])[]) => string;
 
 export interface Report {
   readonly body: { readonly data: Readonly<Record<string, unknown>> };
@@ -16,10 +18,10 @@ export interface PlanReport extends Report {
 }
 
 /** `others` counts objects that the plan does not list. */
-export function planReport(plan: Plan, others: readonly Counts[] = []): PlanReport {
+export function planReport(plan: Plan, table: Table, others: readonly Counts[] = []): PlanReport {
   const counts = [...others, ...countsOf(plan)];
   const failing = new Map([...plan.unread, ...plan.refused]);
-  const rows = counts.map((row): Row => [row.what, `${row.new}`, `${row.existing}`]);
+  const rows = counts.map((row) => [row.what, `${row.new}`, `${row.existing}`]);
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
   const preview = (): string => table(["What", "New", "Existing"], rows) + listed("Will fail", reasonLines(failing));
   return { body: { data }, table: () => preview() + leftOutText(plan), preview };

@@ -2,7 +2,7 @@
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { type Access, AccessModel, policiesOf, policyPath } from "./access-model.ts";
-import type { Copier, Ends } from "./copier.ts";
+import type { Copies, Ends } from "./copier.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
 import { type Body, get, type Item, put, strings } from "./kind.ts";
 import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
@@ -33,7 +33,7 @@ interface Subject {
   readonly principal?: Item;
 }
 
-export async function compareAccess(ends: Ends, copier: Copier): Promise<AccessReport> {
+export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, copier: Copies): Promise<AccessReport> {
   const source = new AccessModel(ends.from.items);
   const target = new AccessModel(afterLogins(ends, copier));
   const subjects = subjectsOf(source, ends);
@@ -87,7 +87,7 @@ export async function compareAccess(ends: Ends, copier: Copier): Promise<AccessR
 }
 
 /** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */
-function afterLogins({ from, to }: Ends, copier: Copier): ReadonlyMap<string, Item> {
+function afterLogins({ from, to }: Pick<Ends, "from" | "to">, copier: Copies): ReadonlyMap<string, Item> {
   const items = new Map(to.items);
   const source = new AccessModel(from.items);
   const add = (item: Item, more: Body): void => {
@@ -102,7 +102,7 @@ function afterLogins({ from, to }: Ends, copier: Copier): ReadonlyMap<string, It
   return items;
 }
 
-function subjectsOf(source: AccessModel, { from }: Ends): readonly Subject[] {
+function subjectsOf(source: AccessModel, { from }: Pick<Ends, "from">): readonly Subject[] {
   const all = [...from.items.values()].filter(({ kind }) => kind.stage === "login");
   const logins = Map.groupBy(all, ({ mount }) => mount);
   const mounts = new Map(source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));
@@ -128,7 +128,7 @@ function ownerOf({ kind, name, body }: Item): string | undefined {
 }
 
 /** True if the login leads to the counterpart of its entity or group. */
-function isLinkedHere({ login, principal }: Subject, source: AccessModel, copier: Copier): boolean {
+function isLinkedHere({ login, principal }: Subject, source: AccessModel, copier: Copies): boolean {
   const mount = source.all(AUTH_MOUNTS).find((each) => mountPathOf(each) === login?.mount);
   const aliases = principal
     ? source.aliasesOf(principal).filter(({ body }) => body["mount_accessor"] === mount?.id)

@@ -1,14 +1,12 @@
 /** Imports a whole server: its objects stage by stage, its secrets, and then the comparison of access. */
-import { LocalError } from "../../errors.ts";
-import type { Terminal } from "../../input/terminal.ts";
-import { ProgressBar } from "../../output/progress-bar.ts";
+import { LocalError } from "@strongroom/client/commands";
 import { Failures } from "../failures.ts";
 import type { Source } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
 import { secretNames } from "../server-outline.ts";
 import { ServerSource } from "../server-source.ts";
-import { type Outcome, type Plan, planTransfer, transfer } from "../transfer.ts";
+import { type Outcome, type Plan, type Progress, planTransfer, transfer } from "../transfer.ts";
 import { type AccessReport, compareAccess } from "./compare-access.ts";
 import { Copier, type Ends } from "./copier.ts";
 import { Guard } from "./guard.ts";
@@ -65,10 +63,10 @@ export async function planMove(
 }
 
 /** Throws the error that ended the work early. After that, the same command continues. */
-export async function move({ ends, selection, secrets: plan }: MovePlan, terminal: Terminal): Promise<MoveOutcome> {
+export async function move({ ends, selection, secrets: plan }: MovePlan, progress: Progress): Promise<MoveOutcome> {
   const { record } = ends;
   const copier = new Copier(ends, { plans: false });
-  const bar = new ProgressBar(terminal, "Copying settings", ends.from.items.size - itemsOf(ends, "last").length);
+  const bar = progress("Copying settings", ends.from.items.size - itemsOf(ends, "last").length);
   const run = async (
     stage: Stage,
     copy: (item: Item) => Promise<unknown> = (item) => copier.copy(item),
@@ -111,7 +109,7 @@ export async function move({ ends, selection, secrets: plan }: MovePlan, termina
   });
   bar.end();
 
-  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan, terminal);
+  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan, progress);
   await record.save();
   await run("last");
   return { copier, secrets, disabled, exposed, access: await compareAccess(ends, copier) };

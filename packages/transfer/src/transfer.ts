@@ -1,6 +1,4 @@
 /** Transfers what a source has to a target: a plan, the work, and the comparison of both ends. Never replaces anything. */
-import type { Terminal } from "../input/terminal.ts";
-import { ProgressBar } from "../output/progress-bar.ts";
 import { Failures } from "./failures.ts";
 import {
   digestOf,
@@ -16,6 +14,9 @@ import type { Selection } from "./selection.ts";
 
 const AT_ONCE = 8;
 const DEFAULT_POLICY_PATH = "sys/policies/acl/default";
+
+/** Begins to show how many of `total` steps are done. */
+export type Progress = (label: string, total: number) => { add(count?: number): void; end(): void };
 
 export interface Plan extends Pick<Outline, "leftOut" | "notExported" | "unread"> {
   readonly entries: readonly { readonly entry: Entry; readonly state: "absent" | "different" | "same" }[];
@@ -88,7 +89,7 @@ async function lostRules({ path, body }: Entry, target: Target): Promise<readonl
 }
 
 /** Copies what the plan lists. Throws the error that ended the work early. After that, the same command continues. */
-export async function transfer(source: Source, target: Target, plan: Plan, terminal: Terminal): Promise<Outcome> {
+export async function transfer(source: Source, target: Target, plan: Plan, progress: Progress): Promise<Outcome> {
   const failures = new Failures(plan.unread);
   for (const { entry, state } of plan.entries) {
     if (state === "absent") await failures.attempt(entry.path, () => target.putEntry(entry));
@@ -96,7 +97,7 @@ export async function transfer(source: Source, target: Target, plan: Plan, termi
   const total = plan.mounts.reduce((sum, { names }) => sum + names.length, 0);
   const digests = new Map<string, string>();
   const warnings = new Map<string, string>();
-  const writing = new ProgressBar(terminal, "Transferring", total);
+  const writing = progress("Transferring", total);
   for (const { mount, names, existing } of plan.mounts) {
     await forEachAtOnce(source.secrets(mount, names), async ({ name, read }) => {
       const path = mount.path + name;
@@ -118,7 +119,7 @@ export async function transfer(source: Source, target: Target, plan: Plan, termi
   const unread = failed.length === 0 ? [] : [{ what: "paths", names: failed, reason: "They could not be read" }];
   const stored = await target.finish([...plan.leftOut, ...unread]);
   return {
-    ...(await verify(stored, plan, { target, digests, failures, terminal })),
+    ...(await verify(stored, plan, { target, digests, failures, progress })),
     failed: failures.reasons,
     warnings,
   };
@@ -138,10 +139,10 @@ async function verify(
     readonly target: Target;
     readonly digests: ReadonlyMap<string, string>;
     readonly failures: Failures;
-    readonly terminal: Terminal;
+    readonly progress: Progress;
   },
 ): Promise<Pick<Outcome, "different" | "verified">> {
-  const { target, digests, failures, terminal } = done;
+  const { target, digests, failures, progress } = done;
   const different = plan.entries.filter(({ state }) => state === "different").map(({ entry }) => entry.path);
   let verified = 0;
   for (const { entry, state } of plan.entries) {
@@ -149,7 +150,7 @@ async function verify(
     if ((await target.stateOf(entry)) === "same") verified++;
     else different.push(entry.path);
   }
-  const bar = new ProgressBar(terminal, "Verifying", digests.size);
+  const bar = progress("Verifying", digests.size);
   for (const { mount, names } of plan.mounts) {
     const expected = names.filter((name) => digests.has(mount.path + name));
     const unverified = new Set(expected);

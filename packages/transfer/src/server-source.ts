@@ -1,5 +1,5 @@
 /** Reads what a transfer copies from a server with Vault's API. */
-import type { ApiRequest, ApiResponse } from "../http/server-api.ts";
+import type { ApiRequest, ApiResponse } from "@strongroom/client/commands";
 import {
   type KvMount,
   kvPath,

@@ -1,7 +1,7 @@
 /** Transit keys. They move as backups, which keep the number of each version, so that old ciphertexts open. */
 import { createPrivateKey } from "node:crypto";
-import { RemoteError } from "../../errors.ts";
-import { parseExactly } from "../../input/exact-json.ts";
+import { RemoteError } from "@strongroom/client/commands";
+import { parseExactly } from "@strongroom/runtime";
 import { type Body, get, type Kind, pick, put, type Write } from "./kind.ts";
 
 /** The types of keys that can be rebuilt from an export, with their numbers in a backup. */

@@ -1,6 +1,6 @@
 /** The plan and the result of an import from a server, as text and as data. They show names, but never secrets. */
 import type { LeftOut } from "../items.ts";
-import { listed, outcomeReport, type PlanReport, planReport, type Report, reasonLines } from "../report.ts";
+import { listed, outcomeReport, type PlanReport, planReport, type Report, reasonLines, type Table } from "../report.ts";
 import { isComplete, type Plan } from "../transfer.ts";
 import type { Difference } from "./compare-access.ts";
 import type { Copier, Ends, State } from "./copier.ts";
@@ -14,13 +14,13 @@ import { MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 
-export function movePlanReport({ ends, copier, secrets }: MovePlan): PlanReport {
+export function movePlanReport({ ends, copier, secrets }: MovePlan, table: Table): PlanReport {
   const counted = Map.groupBy(having(ends, copier, "new", "changed", "equal", "different"), ({ kind }) => kind.what);
   const counts = [...counted].map(([what, items]) => {
     const created = items.filter(({ path }) => copier.results.get(path)?.state === "new").length;
     return { what, new: created, existing: items.length - created };
   });
-  const report = planReport(withSettings(secrets, ends, copier), counts);
+  const report = planReport(withSettings(secrets, ends, copier), table, counts);
   const changed = having(ends, copier, "changed").map(({ path }) => path);
   const kept = reasons(ends, copier, "different");
   const credentials = credentialsOf(ends, copier);
@@ -30,9 +30,9 @@ export function movePlanReport({ ends, copier, secrets }: MovePlan): PlanReport 
     different: Object.fromEntries(kept),
     credentials: Object.fromEntries(credentials),
   };
-  const table = (): string =>
+  const text = (): string =>
     report.table() + listed("Will change", changed) + listed("Different, and will be kept", reasonLines(kept));
-  return { body: { data }, table, preview: () => report.preview() + listed("Will change", changed) };
+  return { body: { data }, table: text, preview: () => report.preview() + listed("Will change", changed) };
 }
 
 export function moveReport(

@@ -1,14 +1,9 @@
 /** Lists all names below a path recursively, with LIST requests, which Vault serves too and most policies allow. */
 import { trimEnd } from "@strongroom/runtime";
-import type { ApiBody, ApiResponse, ServerApi } from "./server-api.ts";
+import type { Api, ApiBody, ApiResponse } from "./api.ts";
 
 const REQUESTS_AT_ONCE = 8;
 const EMPTY: ApiResponse = { status: 404, text: "", json: undefined };
-
-export const RANGE_FLAGS = {
-  after: { kind: "string", value: "NAME", help: "Show only names after this one." },
-  limit: { kind: "integer", help: "Maximum number of names to show.", default: "all" },
-} as const;
 
 /** `answer` is the response for the path itself; its status is 404 if nothing exists below it. */
 export interface Scan {
@@ -23,7 +18,7 @@ export interface Scan {
  * omitted.
  */
 export async function scan(
-  api: ServerApi,
+  api: Api,
   path: string,
   range: {
     readonly after?: string | undefined;

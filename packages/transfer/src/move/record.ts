@@ -1,7 +1,7 @@
 /** What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here. */
 import { createHash } from "node:crypto";
-import { RemoteError } from "../../errors.ts";
-import { canonicalJson } from "../../input/exact-json.ts";
+import { RemoteError } from "@strongroom/client/commands";
+import { canonicalJson } from "@strongroom/runtime";
 import { RefusedError } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { put, strings } from "./kind.ts";

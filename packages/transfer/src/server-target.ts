@@ -1,8 +1,7 @@
 /** Writes what another server had to a server with Vault's API. Replaces nothing. */
 import { randomBytes } from "node:crypto";
-import { LocalError } from "../errors.ts";
-import { scan } from "../http/scan.ts";
-import { canonicalJson } from "../input/exact-json.ts";
+import { LocalError, scan } from "@strongroom/client/commands";
+import { canonicalJson } from "@strongroom/runtime";
 import { includes } from "./includes.ts";
 import {
   type Entry,

@@ -1,6 +1,5 @@
 /** The parts of a source that `-only` selects. */
-import { LocalError } from "../errors.ts";
-import { apiPath } from "../http/api-path.ts";
+import { apiPath, LocalError } from "@strongroom/client/commands";
 
 /** The place of the ACL policies. Every other place is a mount, with a slash at the end. */
 export const POLICIES = "policies";

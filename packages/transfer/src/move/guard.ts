@@ -1,7 +1,7 @@
 /** Decides what must not arrive usable, because something that restricted it at the source is not at the destination. */
 import type { Policy } from "@strongroom/policy";
 import { AccessModel, accessOf, parsed, policiesOf } from "./access-model.ts";
-import type { Copier, Ends } from "./copier.ts";
+import type { Copies, Ends } from "./copier.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
@@ -14,8 +14,8 @@ const ACCESS_RULES =
 export class Guard {
   /** Why no login may arrive, by the path of a namespace or an auth mount. */
   readonly closed: Map<string, string> = new Map();
-  readonly #ends: Ends;
-  readonly #copier: Copier;
+  readonly #ends: Pick<Ends, "from" | "to">;
+  readonly #copier: Copies;
   readonly #source: AccessModel;
   readonly #target: AccessModel;
   readonly #unsafe = new Map<string, boolean>();
@@ -25,7 +25,7 @@ export class Guard {
   readonly #deniesByTemplate: boolean;
 
   /** Judges the destination after policies, entities, groups and MFA have been copied. */
-  constructor(ends: Ends, copier: Copier) {
+  constructor(ends: Pick<Ends, "from" | "to">, copier: Copies) {
     this.#ends = ends;
     this.#copier = copier;
     this.#source = new AccessModel(ends.from.items);

@@ -1,5 +1,5 @@
 /** The mounts of a server with Vault's API. */
-import { RemoteError } from "../errors.ts";
+import { RemoteError } from "@strongroom/client/commands";
 import type { PacedApi } from "./paced-api.ts";
 
 export interface MountInfo {
@@ -23,7 +23,7 @@ export async function mountTable(api: PacedApi, category: "auth" | "secret", nam
   const path = `${namespace}sys/${category === "auth" ? "auth" : "mounts"}`;
   const request = { method: "GET", path } as const;
   const response = await api.call(request, [403]);
-  const denied = response.status === 403 && { path, reason: api.failure(request, response).reason };
+  const denied = response.status === 403 && { path, reason: api.reasonOf(request, response) };
   // Every valid token may see the mounts that it can use. That is enough for those that -only names.
   const visible = denied && (await api.call({ method: "GET", path: `${namespace}sys/internal/ui/mounts` }));
   const table: unknown = visible ? visible.json?.data?.[category] : response.json?.data;

@@ -1,4 +1,4 @@
-import { canonicalJson } from "../input/exact-json.ts";
+import { canonicalJson } from "@strongroom/runtime";
 
 /** True if `found` has all members of `wanted`. Servers write values that are not set in different ways. */
 export function includes(found: unknown, wanted: unknown): boolean {

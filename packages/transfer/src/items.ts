@@ -1,6 +1,6 @@
 /** What `import` and `export` transfer, and the two ends of it. */
 import { createHash } from "node:crypto";
-import { canonicalJson } from "../input/exact-json.ts";
+import { canonicalJson } from "@strongroom/runtime";
 import type { Selection } from "./selection.ts";
 
 type Body = Readonly<Record<string, unknown>>;

@@ -1,0 +1,14 @@
+export { ExportFileSource, ExportFileTarget, type FileKeys } from "./export-file.ts";
+export { Failures } from "./failures.ts";
+export type { Source, Target } from "./items.ts";
+export { inventoryOf, UNAVAILABLE } from "./move/inventory.ts";
+export { put } from "./move/kind.ts";
+export { move, planMove } from "./move/move.ts";
+export { movePlanReport, moveReport } from "./move/move-report.ts";
+export { PacedApi } from "./paced-api.ts";
+export { listed, outcomeReport, planReport, reasonLines } from "./report.ts";
+export { Selection } from "./selection.ts";
+export { ServerSource } from "./server-source.ts";
+export { ServerTarget } from "./server-target.ts";
+export { isComplete, planTransfer, transfer } from "./transfer.ts";
+export { AUTH_METHODS, ENGINES } from "./uncopied.ts";

@@ -1,0 +1,167 @@
+/** The import's decisions about access, on inventories in memory. */
+import { type Api, RemoteError } from "@strongroom/client/commands";
+import { describe, expect, it } from "vitest";
+import { PacedApi } from "../paced-api.ts";
+import { compareAccess } from "./compare-access.ts";
+import type { Copies, Result } from "./copier.ts";
+import { Guard } from "./guard.ts";
+import { Ids } from "./ids.ts";
+import type { Inventory } from "./inventory.ts";
+import type { Body, Item, Kind } from "./kind.ts";
+import { differences } from "./settings.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
+
+const USERS: Kind = { what: "users", path: "users/", stage: "login" };
+const REVOCATIONS: Kind = { what: "revocation lists", path: "crls/", restricts: true };
+
+function item(kind: Kind, mount: string, name: string, body: Body): Item {
+  return { kind, namespace: "", mount, name, path: mount + kind.path + name, body, id: `${name}-id`, selected: true };
+}
+const rule = (path: string, capability: string): string => `path "${path}" { capabilities = ["${capability}"] }`;
+const policy = (name: string, text: string): Item => item(POLICY, "sys/", name, { policy: text });
+const user = (...policies: string[]): Item => item(USERS, "auth/userpass/", "app", { token_policies: policies });
+const entity = (body: Body = {}): Item => item(ENTITIES, "identity/", "app", { name: "app", ...body });
+
+const READ_ALL = policy("wide", rule("secret/*", "read"));
+const DENY = policy("deny", rule("secret/pay/*", "deny"));
+const MOUNT = item(AUTH_MOUNTS, "sys/", "userpass", { type: "userpass" });
+const ALIAS = item(ENTITY_ALIASES, "identity/", "alias", {
+  name: "app",
+  canonical_id: "app-id",
+  mount_accessor: MOUNT.id,
+});
+
+/** Both ends have `same`. An object has arrived if the destination has it with the same settings. */
+function endsWith(same: readonly Item[], only: { there?: readonly Item[]; here?: readonly Item[]; unread?: string }) {
+  const inventory = (items: readonly Item[] = [], unread?: string): Inventory => ({
+    items: new Map([...same, ...items].map((one) => [one.path, one])),
+    unread: new Map(unread === undefined ? [] : [[unread, "denied"]]),
+    unknown: new Map(),
+    kvMounts: [],
+    covered: new Set(),
+  });
+  const [from, to] = [inventory(only.there, only.unread), inventory(only.here)];
+  const found = ({ path }: Item): Item | undefined => to.items.get(path);
+  const results = new Map<string, Result>();
+  for (const one of from.items.values()) {
+    const copy = found(one);
+    results.set(one.path, { state: copy && differences(copy.body, one.body).length === 0 ? "equal" : "different" });
+  }
+  const copies: Copies = { found, results, ids: new Ids([]) };
+  return { ends: { from, to }, copies };
+}
+
+function guardOf(...args: Parameters<typeof endsWith>): Guard {
+  const { ends, copies } = endsWith(...args);
+  return new Guard(ends, copies);
+}
+
+describe("Guard", () => {
+  it("objects to nothing if both ends are equal", () => {
+    const guard = guardOf([READ_ALL, DENY, MOUNT, ALIAS, entity({ policies: ["deny"] })], {});
+    guard.closeLoopholes();
+    expect([guard.objection(user("wide", "deny")), guard.hazardOf(entity({ policies: ["deny"] }))]).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it.each<[string, string, string | undefined]>([
+    ["a deny that is missing", rule("secret/pay/*", "deny"), undefined],
+    ["a wider rule", rule("other/a", "read"), rule("other/*", "read")],
+    ["a missing rule that overrides the wider one of another policy", rule("secret/pay/*", "list"), undefined],
+    [
+      "a lost limit on parameters",
+      'path "a" { capabilities = ["update"], denied_parameters = { x = [] } }',
+      rule("a", "update"),
+    ],
+  ])("withholds a login whose policy would grant more here", (_, there, here) => {
+    const guard = guardOf([READ_ALL], { there: [policy("own", there)], here: here ? [policy("own", here)] : [] });
+    expect(guard.objection(user("own"))).toBe("the policy sys/policies/acl/own is not the same here");
+    expect(guard.objection(user("wide"))).toBeUndefined();
+  });
+
+  it("admits a login whose policy grants less here", () => {
+    const guard = guardOf([], {
+      there: [policy("own", rule("a/*", "read"))],
+      here: [policy("own", rule("a/b", "read"))],
+    });
+    expect(guard.objection(user("own"))).toBeUndefined();
+  });
+
+  it("withholds a role that may name any policy", () => {
+    const role = item(USERS, "auth/token/", "any", { allowed_policies_glob: ["*"] });
+    expect(guardOf([], { there: [DENY] }).objection(role)).toContain("sys/policies/acl/deny");
+  });
+
+  it.each(["sys/policies/acl/deny", "identity/group/name/staff", "auth/userpass/config"])(
+    "withholds logins if %s could not be read",
+    (unread) => {
+      expect(guardOf([], { unread }).objection(user())).toBe(`${unread} could not be read`);
+    },
+  );
+
+  it("closes a mount whose second factor or revocation list is missing", () => {
+    const enforcement = item(ENFORCEMENTS, "identity/", "mfa", { auth_method_types: ["userpass"] });
+    expect(guardOf([MOUNT], { there: [enforcement] }).objection(user())).toContain(enforcement.path);
+    const guard = guardOf([], {});
+    guard.note(item(REVOCATIONS, "auth/userpass/", "old", {}));
+    expect(guard.objection(user())).toContain("crls/old");
+  });
+
+  it.each<[string, Item, Parameters<typeof endsWith>[1], string]>([
+    [
+      "has lost a group with a deny",
+      entity(),
+      { there: [item(GROUPS, "identity/", "staff", { member_entity_ids: ["app-id"], policies: ["deny"] })] },
+      "policy",
+    ],
+    ["has a further policy here", entity(), { here: [entity({ policies: ["wide"] })] }, "policy"],
+    ["is disabled only at the source", entity({ disabled: true }), { here: [entity()] }, "disabled at the source"],
+    [
+      "has lost its second factor",
+      entity(),
+      { there: [item(ENFORCEMENTS, "identity/", "mfa", { identity_entity_ids: ["app-id"] })] },
+      "would not apply",
+    ],
+  ])("sees the hazard of an entity that %s", (_, principal, only, hazard) => {
+    expect(guardOf([READ_ALL, DENY, principal], only).hazardOf(principal)).toContain(hazard);
+  });
+
+  it("closes the mount of a restricted entity whose alias is missing", () => {
+    const objection = (policies: readonly string[]): string | undefined => {
+      const guard = guardOf([READ_ALL, DENY, MOUNT, entity({ policies })], { there: [ALIAS] });
+      guard.closeLoopholes();
+      return guard.objection(user("wide"));
+    };
+    expect([objection(["deny"]), objection([])]).toEqual(["the alias of the entity app did not arrive", undefined]);
+  });
+});
+
+describe("compareAccess", () => {
+  /** The source answers no question about tokens, so the evaluator judges. */
+  const refuse: Api["call"] = () => Promise.reject(new RemoteError("denied", 403));
+  const source = new PacedApi({ send: refuse, call: refuse }, { address: "", namespace: "", tokenAdvice: "", rate: 0 });
+  const compare = (...args: Parameters<typeof endsWith>) => {
+    const { ends, copies } = endsWith(...args);
+    return compareAccess({ ...ends, source }, copies);
+  };
+  const difference = {
+    subject: "auth/userpass/users/app",
+    path: "secret/pay/*",
+    capabilities: ["read"],
+    judged_by: "evaluator",
+  };
+
+  it("reports what a login gains and loses", async () => {
+    const same = [READ_ALL, user("wide", "deny")];
+    expect(await compare([...same, DENY], {})).toMatchObject({ gains: [], losses: [], by_evaluator: 1 });
+    expect(await compare(same, { there: [DENY] })).toMatchObject({ gains: [difference], losses: [] });
+    expect(await compare(same, { here: [DENY] })).toMatchObject({ gains: [], losses: [difference] });
+  });
+
+  it("reports the root policy, which names no path", async () => {
+    const { gains } = await compare([], { there: [user()], here: [user("root")] });
+    expect(gains).toMatchObject([{ path: "*", capabilities: ["root"] }]);
+  });
+});

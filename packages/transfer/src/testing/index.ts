@@ -1,0 +1,2 @@
+/** The helpers that the tests under `test/` use. */
+export { newAgeKeys } from "./age-keys.ts";
