@@ -155,7 +155,7 @@ async function startReplica(
   const accept = async ({ token, member }: Invitation) => {
     const call: PeerTransport["call"] = (_address, ...rest) => member.transport.call(member.id, ...rest);
     const options = { ...settings, token, identity, timeoutMs: 10_000 };
-    const { membership } = await joinCluster(options, { ...outside, transport: { call } });
+    const { membership } = await joinCluster(options, { ...outside, random, transport: { call } });
     identity.adopt(membership);
     const clusterId = fromHex(membership.clusterId.replaceAll("-", ""));
     return createWal(disk, { nodeId: toNodeId(membership.nodeId), clusterId });
