@@ -167,6 +167,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} rotations or other scheduled jobs are overdue: the log of {{ $labels.instance }} names them"
+      - alert: StrongroomJobEndsLeader
+        expr: max_over_time(strongroom_jobs_interrupted[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A scheduled job is paused, because its last runs ended with their leaders: the log of {{ $labels.instance }} names it"
       - alert: StrongroomNeedsAttention
         expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|failed_rotation|stopped_access",within="0h"}) > 0
         for: 15m

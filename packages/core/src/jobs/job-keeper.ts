@@ -3,7 +3,7 @@ import { type KeyRange, keyAfter } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { PARKED_MS } from "../background/due-index.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { DUE_JOBS, FAILING_JOBS, failingKey, mountOfJob } from "./job-keys.ts";
+import { DUE_JOBS, FAILING_JOBS, failingKey, idInJobKey, mountOfJob, UNFINISHED_JOBS } from "./job-keys.ts";
 import type { JobMetrics } from "./job-metrics.ts";
 import type { JobOwners } from "./job-owner.ts";
 import type { JobRows } from "./job-rows.ts";
@@ -44,6 +44,7 @@ export class JobKeeper implements BackgroundTask {
     const unindexed = [...rows.unindexed.values()].filter(({ failures }) => failures > 0).length;
     metrics.overdue.set(unindexed + (await store.countLocal(FAILING_JOBS, MANY)) + (await this.#countLate(store)));
     metrics.parked.set(await store.countLocal(DUE_JOBS.parked, MANY));
+    metrics.interrupted.set(await this.#countInterrupted(store));
   }
 
   standBy(): void {
@@ -51,6 +52,17 @@ export class JobKeeper implements BackgroundTask {
     rows.unindexed.clear();
     metrics.overdue.set(0);
     metrics.parked.set(0);
+    metrics.interrupted.set(0);
+  }
+
+  /** Leaves out jobs whose work was done by other means, since they no longer count as failing. */
+  async #countInterrupted(store: LeaderStore): Promise<number> {
+    const { unfinished } = this.#parts.rows;
+    const ids = (await store.localRows(UNFINISHED_JOBS, MOST_LATE)).map(({ key }) => idInJobKey(key));
+    if (ids.length === 0) return 0;
+    return store.readLocally(
+      (tx) => ids.filter((id) => tx.peek(failingKey(id)) !== undefined && unfinished.hasPaused(tx, id)).length,
+    );
   }
 
   /** Leaves out failing jobs, and long ones that are running. */

@@ -7,7 +7,7 @@ import { DueIndex } from "../background/due-index.ts";
 import type { Owned } from "../common/namespace.ts";
 import { IDENTITY_MOUNT_UUID, ROOT_NAMESPACE_ID } from "../common/system-scope.ts";
 
-const INDEX = { switch: 0x10, job: 0x11, due: 0x12, failing: 0x13 } as const;
+const INDEX = { switch: 0x10, job: 0x11, due: 0x12, failing: 0x13, unfinished: 0x14 } as const;
 const NAMESPACE_BYTES = 4;
 const HASH_BYTES = 16;
 const BACKFILL_HASH = new Uint8Array(HASH_BYTES);
@@ -21,6 +21,7 @@ export const SWITCH_KEY: Uint8Array = makeKey(KEY_KIND.index, Uint8Array.of(INDE
 export const SWITCH = { starting: 1, complete: 2 } as const;
 export const DUE_JOBS: DueIndex = new DueIndex(INDEX.due);
 export const FAILING_JOBS: KeyRange = prefixRange(failingKey(new Uint8Array(0)));
+export const UNFINISHED_JOBS: KeyRange = prefixRange(unfinishedKey(new Uint8Array(0)));
 
 export function jobIdOf(scope: Scope, storageKey: Uint8Array): JobId {
   const hash = createHash("sha256").update(storageKey).digest();
@@ -54,6 +55,10 @@ export function jobKey(id: JobId): Uint8Array {
 
 export function failingKey(id: JobId): Uint8Array {
   return makeKey(KEY_KIND.index, Uint8Array.of(INDEX.failing), id);
+}
+
+export function unfinishedKey(id: JobId): Uint8Array {
+  return makeKey(KEY_KIND.index, Uint8Array.of(INDEX.unfinished), id);
 }
 
 /** The jobs of the rows whose keys begin with `prefix`: those of a scope, or of a whole namespace. */

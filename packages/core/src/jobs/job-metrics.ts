@@ -4,6 +4,7 @@ import type { Counter, Gauge, Metrics } from "@strongroom/runtime";
 export interface JobMetrics {
   readonly overdue: Gauge;
   readonly parked: Gauge;
+  readonly interrupted: Gauge;
   readonly runs: Counter;
   readonly failures: Counter;
 }
@@ -17,6 +18,10 @@ export function jobMetrics(metrics: Metrics): JobMetrics {
     parked: metrics.gauge(
       "strongroom_jobs_parked",
       "Scheduled jobs that are due and wait for an unseal or an upgrade; reported by the leader.",
+    ),
+    interrupted: metrics.gauge(
+      "strongroom_jobs_interrupted",
+      "Scheduled jobs that pause because their last runs ended with their leaders; reported by the leader.",
     ),
     runs: metrics.counter("strongroom_job_runs", "Runs of scheduled jobs."),
     failures: metrics.counter("strongroom_job_failures", "Failed runs of scheduled jobs."),

@@ -19,6 +19,7 @@ import {
   SWITCH,
   SWITCH_KEY,
 } from "./job-keys.ts";
+import { UnfinishedRuns } from "./unfinished-runs.ts";
 
 export interface JobState {
   /** The job's time in the index: that of its plan, or later after a run. */
@@ -50,10 +51,12 @@ const JOBS_PER_COMMAND = 256;
 export class JobRows {
   /** The keys are the `mapKey` of each id. */
   readonly unindexed: Map<string, JobState> = new Map();
+  readonly unfinished: UnfinishedRuns;
   readonly #barrier: Barrier;
   readonly #keys: NamespaceKeys;
 
   constructor(barrier: Barrier, keys: NamespaceKeys) {
+    this.unfinished = new UnfinishedRuns(barrier);
     this.#barrier = barrier;
     this.#keys = keys;
   }
@@ -95,6 +98,7 @@ export class JobRows {
     const before = this.#stored(tx, id);
     if (before === undefined) return;
     tx.delete(jobKey(id));
+    this.unfinished.end(tx, id);
     this.#unindex(tx, id, before);
   }
 

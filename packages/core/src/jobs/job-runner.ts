@@ -1,6 +1,7 @@
 /**
  * Does due jobs, and moves each to its next time. Nothing is claimed: a job stays due until its run has ended, so the next
- * leader repeats an interrupted one. A failed job moves back with a growing, capped pause and is never dropped.
+ * leader repeats an interrupted one. A job that has failed, or was interrupted twice, moves back with a growing, capped
+ * pause and is never dropped.
  */
 import { type JobPlan, jobAt, type NamedJob } from "@strongroom/logical";
 import { asError, equalBytes, type Logger, StrongroomError, type Timers } from "@strongroom/runtime";
@@ -14,6 +15,7 @@ import type { JobMetrics } from "./job-metrics.ts";
 import { type CoreJobKind, type JobOwner, type JobOwners, jobsOf } from "./job-owner.ts";
 import { dueMsOf, type JobPlanner, pathOf, planOrRun, stateOf } from "./job-planner.ts";
 import type { JobRows, JobState } from "./job-rows.ts";
+import type { Unfinished } from "./unfinished-runs.ts";
 
 const LIMIT_MS = 60_000;
 /** The wait after the limit. A run that ignores its signal would otherwise keep its pass from ever ending. */
@@ -48,6 +50,8 @@ interface FoundJob {
 interface BegunJob extends FoundJob {
   readonly due: DueJob;
   readonly plan: JobPlan;
+  /** Set if the job does not run now, because its last runs ended with their leaders. */
+  readonly pause?: Unfinished | undefined;
 }
 
 export class JobRunner {
@@ -132,16 +136,27 @@ export class JobRunner {
       this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: state?.failures ?? 0, notBeforeMs }));
       return undefined;
     }
-    if ("run" in kind) return { ...found, due, plan };
+    if ("run" in kind) {
+      const pause = state && rows.unfinished.begin(tx, id, nowMs);
+      if (pause === undefined) return { ...found, due, plan };
+      const failures = Math.max(1, state?.failures ?? 0);
+      this.#move(tx, { id, owner, job }, nowMs, () => ({ failures, notBeforeMs: pause.pausedUntilMs }));
+      return { ...found, due, plan, pause };
+    }
     kind.apply(owner.view(tx), name);
     this.#move(tx, { id, owner, job }, nowMs, () => ({ failures: 0, notBeforeMs: nowMs + REST_MS }));
     return undefined;
   }
 
   async #perform(store: LeaderStore, begun: BegunJob): Promise<void> {
-    const { timers, metrics } = this.#parts;
-    const { job, due } = begun;
+    const { rows, timers, metrics, logger } = this.#parts;
+    const { job, due, owner, pause } = begun;
     if (job === undefined || !("run" in job.kind)) return this.#backfill(store, begun);
+    if (pause !== undefined) {
+      const until = new Date(pause.pausedUntilMs).toISOString();
+      const fields = { mount: owner.namespace.path + owner.path, job: pathOf(job), runs: pause.runs, until };
+      return logger.warn("a scheduled job is paused, because its last runs ended with their leaders", fields);
+    }
     const { kind, name } = job;
     metrics.runs.add();
     const { limitMs = LIMIT_MS } = kind;
@@ -151,6 +166,7 @@ export class JobRunner {
     ).finally(() => this.#longRuns.delete(begun));
     const againMs = typeof result === "number" ? result : 0;
     await store.write((tx) => {
+      rows.unfinished.end(tx, due.id);
       const found = this.#find(tx, { id: due.id, path: pathOf(job) });
       if (typeof found === "string") return;
       const nowMs = store.nowMs();
@@ -181,6 +197,7 @@ export class JobRunner {
       const state = rows.get(tx, due.id);
       const failures = (state?.failures ?? 0) + 1;
       const notBeforeMs = nowMs + Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures - 1));
+      rows.unfinished.end(tx, due.id);
       const found = this.#find(tx, due);
       // A job that has lost its mount or its key is still due, and the next search removes or parks it.
       if (typeof found === "string") return undefined;

@@ -144,6 +144,60 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
   });
 });
 
+describe("a job whose runs end with their leaders", () => {
+  const seconds: number[] = [];
+  const endLeader = () => world.store.setLeadership({ leader: true, raftTerm: world.store.raftTerm() + 1 });
+
+  async function start(version: number): Promise<void> {
+    await setVersion(version);
+    const startMs = world.store.logTimeMs();
+    seconds.length = 0;
+    world.outside.rotate = async (name) => {
+      if (name !== "r") return;
+      seconds.push((world.store.logTimeMs() - startMs) / 1000);
+      endLeader();
+    };
+    await world.write("db/rotations/r", { period: 5 });
+  }
+
+  it("gets a growing pause after the second, is counted, and is never dropped", async () => {
+    await start(9);
+    await pass(225);
+    expect(seconds).toEqual([5, 6, 37, 98, 219]);
+    await pass(15);
+    expect([await metric("strongroom_jobs_interrupted"), await metric("strongroom_jobs_overdue")]).toEqual([1, 1]);
+    world.outside.rotate = () => Promise.resolve();
+    await pass(240);
+    expect(runsOf("r")).toBeGreaterThan(6);
+    expect([await metric("strongroom_jobs_interrupted"), await metric("strongroom_jobs_overdue")]).toEqual([0, 0]);
+  });
+
+  it("keeps its pause when its row changes, delays no other job, and leaves no row", async () => {
+    const rows = await jobRows();
+    await start(9);
+    await pass(8);
+    await world.write("db/rotations/r", { period: 1 });
+    await world.write("db/rotations/other", { period: 5 });
+    await pass(20);
+    expect([runsOf("r"), runsOf("other")]).toEqual([2, 4]);
+    for (const name of ["r", "other"]) await world.call("delete", `db/rotations/${name}`);
+    expect(await jobRows()).toBe(rows);
+  });
+
+  it("has no pause after single failovers with a finished run between them", async () => {
+    await start(9);
+    world.outside.rotate = async () => (runsOf("r") % 2 === 1 ? endLeader() : undefined);
+    await pass(29);
+    expect(runsOf("r")).toBeGreaterThanOrEqual(9);
+  });
+
+  it("is counted only from cluster version 9 on", async () => {
+    await start(8);
+    await pass(9);
+    expect(seconds).toEqual([5, 6, 7, 8, 9]);
+  });
+});
+
 describe("the rows of an earlier release", () => {
   it("get their jobs in commands of limited size, also in a namespace that is sealed at the time", async () => {
     await downgrade();
