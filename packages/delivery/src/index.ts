@@ -14,8 +14,8 @@ export {
   replyOf,
   type SecretSource,
 } from "@strongroom/client/http";
-export { type AwsLoginOptions, awsLogin } from "./aws-login.ts";
 export { Delivery } from "./delivery.ts";
+export { LOGIN_TYPES, loginOf } from "./logins.ts";
 export type {
   Activity,
   Certificate,

@@ -140,8 +140,7 @@ export class AutoAuth {
 }
 
 function connectionOf({ cluster, autoAuth }: AgentConfig, { clock }: Parts): HttpConnection {
-  const credentials = autoAuth?.method.credentials;
-  const own = credentials?.type === "cert" ? credentials : undefined;
+  const own = autoAuth?.method.credentials.tls;
   const files = {
     caCert: own?.caCert ?? cluster.caCert,
     clientCert: own?.clientCert ?? cluster.clientCert,

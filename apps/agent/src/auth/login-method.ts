@@ -1,18 +1,20 @@
 /** Turns the `method` block into a login of `delivery`. */
 import { readFileSync } from "node:fs";
-import { auth, awsLogin, type LoginMethod } from "@strongroom/delivery";
+import { type LoginMethod, loginOf } from "@strongroom/delivery";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import type { AutoAuthConfig, Environment, MethodConfig } from "../config/auto-auth-config.ts";
+import { AgentError } from "../errors.ts";
 
 /**
  * A restarted agent may have used and removed its only secret ID or JWT. The first login then takes the token that the
  * agent left in a sink. If that has ended too, the following logins fail with the name of the missing file.
  */
 export function loginMethodOf({ method, sinks }: AutoAuthConfig, environment: Environment): LoginMethod {
-  const login = methodOf(method, environment);
-  const { credentials } = method;
+  const { credentials, mount } = method;
+  const missing = (key: string): Error => new AgentError(`the method ${credentials.type} needs ${key}`);
+  const login = loginOf(credentials.type, { mount, values: credentials.values, environment, missing });
   const sink = sinks.find(({ wrapTtlSeconds, encryption }) => wrapTtlSeconds === undefined && encryption === undefined);
-  const usesUp = "removesFile" in credentials && credentials.removesFile;
+  const usesUp = Object.values(credentials.values).some((value) => typeof value === "object" && value.remove);
   if (!usesUp || sink === undefined || method.wrapTtlSeconds !== undefined) return login;
   let left = textIn(sink.path);
   return async (tools) => {
@@ -32,8 +34,9 @@ export function loginMethodOf({ method, sinks }: AutoAuthConfig, environment: En
  * file is no replacement, since a login may have removed it.
  */
 export function credentialChanges({ credentials }: MethodConfig, cluster: ClusterConfig): () => boolean {
-  const certificate = credentials.type === "cert" ? (credentials.clientCert ?? cluster.clientCert) : undefined;
-  const file = credentials.type === "jwt" ? credentials.file : certificate;
+  const { type, values, tls } = credentials;
+  const jwtFile = type === "jwt" && typeof values["jwt"] === "object" ? values["jwt"].file : undefined;
+  const file = type === "cert" ? (tls?.clientCert ?? cluster.clientCert) : jwtFile;
   if (file === undefined) return () => false;
   let known = textIn(file);
   return () => {
@@ -41,29 +44,6 @@ export function credentialChanges({ credentials }: MethodConfig, cluster: Cluste
     known = textIn(file) ?? known;
     return known !== previous;
   };
-}
-
-function methodOf({ credentials, mount }: MethodConfig, environment: Environment): LoginMethod {
-  switch (credentials.type) {
-    case "approle": {
-      const { roleIdFile, secretIdFile, removesFile, wrappedBy } = credentials;
-      const secretId = secretIdFile === undefined ? undefined : { file: secretIdFile, remove: removesFile };
-      return auth.approle({ mount, roleId: { file: roleIdFile }, secretId, wrappedBy });
-    }
-    case "kubernetes":
-      return auth.kubernetes({ mount, role: credentials.role, jwt: { file: credentials.file } });
-    case "jwt": {
-      const { role, file, removesFile, followsLinks } = credentials;
-      const remove = removesFile && (followsLinks ? "target" : true);
-      return auth.jwt({ mount, ...(role !== undefined && { role }), jwt: { file, remove } });
-    }
-    case "cert":
-      return auth.cert({ mount, ...(credentials.name !== undefined && { name: credentials.name }) });
-    case "aws":
-      return awsLogin({ ...credentials, mount }, environment);
-    case "token_file":
-      return auth.token({ file: credentials.file });
-  }
 }
 
 function textIn(path: string): string | undefined {

@@ -1,4 +1,5 @@
 /** The `auto_auth` block: one login method, and the files that receive the token. */
+import type { SecretSource } from "@strongroom/delivery";
 import { ConfigError } from "@strongroom/hcl/config";
 import type { Section } from "./section.ts";
 
@@ -10,34 +11,13 @@ export interface TlsFiles {
   readonly clientKey: string | undefined;
 }
 
-type Credentials =
-  | {
-      readonly type: "approle";
-      readonly roleIdFile: string;
-      readonly secretIdFile: string | undefined;
-      readonly removesFile: boolean;
-      /** The path that must have created the wrapping token in `secretIdFile`. */
-      readonly wrappedBy: string | undefined;
-    }
-  | { readonly type: "kubernetes"; readonly role: string; readonly file: string }
-  | {
-      readonly type: "jwt";
-      readonly role: string | undefined;
-      readonly file: string;
-      readonly removesFile: boolean;
-      readonly followsLinks: boolean;
-    }
-  | ({ readonly type: "cert"; readonly name: string | undefined } & TlsFiles)
-  | {
-      readonly type: "aws";
-      readonly role: string | undefined;
-      readonly region: string | undefined;
-      readonly headerValue: string | undefined;
-      readonly accessKey: string | undefined;
-      readonly secretKey: string | undefined;
-      readonly sessionToken: string | undefined;
-    }
-  | { readonly type: "token_file"; readonly file: string };
+/** A login in the terms of `LOGIN_TYPES`. */
+interface Credentials {
+  readonly type: string;
+  readonly values: Readonly<Record<string, SecretSource | undefined>>;
+  /** The client certificate of the type `cert`. */
+  readonly tls?: TlsFiles;
+}
 
 export interface MethodConfig {
   readonly credentials: Credentials;
@@ -71,8 +51,6 @@ export interface AutoAuthConfig {
   /** True if a replaced JWT or client certificate causes a login at once. */
   readonly followsCredentials: boolean;
 }
-
-export const SERVICE_ACCOUNT_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
 export function readAutoAuth(section: Section, environment: Environment): AutoAuthConfig {
   const [method, second] = section.typed("method", readMethod);
@@ -111,34 +89,32 @@ function readMethod(section: Section, type: string): MethodConfig {
 
 function readCredentials(config: Section, type: string): Credentials {
   switch (type) {
-    case "approle":
-      return {
-        type,
-        roleIdFile: config.required("role_id_file_path"),
-        secretIdFile: config.text("secret_id_file_path"),
-        removesFile: config.boolean("remove_secret_id_file_after_reading") ?? true,
-        wrappedBy: config.text("secret_id_response_wrapping_path"),
-      };
+    case "approle": {
+      const roleId = { file: config.required("role_id_file_path") };
+      const file = config.text("secret_id_file_path");
+      const remove = config.boolean("remove_secret_id_file_after_reading") ?? true;
+      const wrappedBy = config.text("secret_id_response_wrapping_path");
+      const secretId = file === undefined ? undefined : { file, remove };
+      return { type, values: { role_id: roleId, secret_id: secretId, wrapped_by: wrappedBy } };
+    }
     case "kubernetes":
-      return { type, role: config.required("role"), file: config.text("token_path") ?? SERVICE_ACCOUNT_TOKEN };
-    case "jwt":
+      return { type, values: { role: config.required("role"), token_path: config.text("token_path") } };
+    case "jwt": {
       // Each login reads the file.
       config.skip("jwt_read_period");
-      return {
-        type,
-        role: config.text("role"),
-        file: config.required("path"),
-        removesFile: config.boolean("remove_jwt_after_reading") ?? true,
-        followsLinks: config.boolean("remove_jwt_follows_symlinks") ?? false,
-      };
+      const [role, file] = [config.text("role"), config.required("path")];
+      const removes = config.boolean("remove_jwt_after_reading") ?? true;
+      const followsLinks = config.boolean("remove_jwt_follows_symlinks") ?? false;
+      return { type, values: { role, jwt: { file, remove: removes && (followsLinks ? "target" : true) } } };
+    }
     case "cert":
       // The files are always read again.
       config.skip("reload", "reload_period");
-      return { type, name: config.text("name"), ...readTlsFiles(config) };
+      return { type, values: { name: config.text("name") }, tls: readTlsFiles(config) };
     case "aws":
       return readAws(config);
     case "token_file":
-      return { type, file: config.required("token_file_path") };
+      return { type: "token", values: { token: { file: config.required("token_file_path") } } };
     default:
       throw new ConfigError(
         `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws or token_file`,
@@ -159,15 +135,15 @@ function readAws(config: Section): Credentials {
   // Each login asks for the current credentials.
   config.skip("credential_poll_interval");
   config.refuse({ nonce: "it belongs to the type ec2" });
-  return {
-    type: "aws",
+  const values = {
     role: config.text("role"),
     region: config.text("region"),
-    headerValue: config.text("header_value"),
-    accessKey: config.text("access_key"),
-    secretKey: config.text("secret_key"),
-    sessionToken: config.text("session_token"),
+    header_value: config.text("header_value"),
+    aws_access_key_id: config.text("access_key"),
+    aws_secret_access_key: config.text("secret_key"),
+    aws_security_token: config.text("session_token"),
   };
+  return { type: "aws", values };
 }
 
 function readSink(section: Section, type: string, environment: Environment): SinkConfig {

@@ -1,8 +1,9 @@
 /** The blocks `listener`, `api_proxy` and `cache`. */
 import { getCiphers } from "node:tls";
 import { ConfigError } from "@strongroom/hcl/config";
-import { SERVICE_ACCOUNT_TOKEN } from "./auto-auth-config.ts";
 import type { Section } from "./section.ts";
+
+const SERVICE_ACCOUNT_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
 export interface ListenerTls {
   readonly certFile: string;

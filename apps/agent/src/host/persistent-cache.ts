@@ -1,7 +1,8 @@
 /** The encrypted file from which a restarted agent takes its token and leases. See docs/formats/agent-cache.md. */
-import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { hkdfSync } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
 import { asError, type Entropy, type Logger } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import type { PersistConfig } from "../config/proxy-config.ts";
@@ -19,8 +20,7 @@ export interface SavedText {
 
 const FILE_NAME = "strongroom-agent-cache";
 const HEADER = Buffer.from(`${FILE_NAME} 1\n`);
-const CIPHER = "aes-256-gcm";
-const BYTES = { salt: 32, key: 32, nonce: 12, tag: 16 } as const;
+const BYTES = { salt: 32, key: 32 } as const;
 
 export class PersistentCache {
   readonly #config: PersistConfig;
@@ -83,11 +83,9 @@ export class PersistentCache {
   }
 
   #write(key: Buffer): void {
-    const salt = this.#entropy.bytes(BYTES.salt);
-    const cipher = createCipheriv(CIPHER, ...keyAndNonce(key, salt)).setAAD(HEADER);
-    const sealed = [cipher.update(JSON.stringify(this.#parts)), cipher.final(), cipher.getAuthTag()];
+    const sealed = encryptCache(this.#parts, cacheKey(key), this.#entropy);
     try {
-      replaceFile(this.#path, Buffer.concat([HEADER, salt, ...sealed]), 0o600, { flush: true });
+      replaceFile(this.#path, Buffer.concat([HEADER, sealed]), 0o600, { flush: true });
     } catch (cause) {
       throw new AgentError(`cannot write the cache ${this.#path}: ${asError(cause).message}`, { cause });
     }
@@ -95,21 +93,13 @@ export class PersistentCache {
 
   #decrypt(file: Buffer): Partial<Record<CachePart, string>> {
     if (!file.subarray(0, HEADER.length).equals(HEADER)) throw new Error("its format is unknown");
-    try {
-      const start = HEADER.length + BYTES.salt;
-      const secrets = keyAndNonce(this.#key, file.subarray(HEADER.length, start));
-      const decipher = createDecipheriv(CIPHER, ...secrets, { authTagLength: BYTES.tag });
-      decipher.setAAD(HEADER).setAuthTag(file.subarray(-BYTES.tag));
-      const plain = Buffer.concat([decipher.update(file.subarray(start, -BYTES.tag)), decipher.final()]);
-      return JSON.parse(plain.toString()) as Partial<Record<CachePart, string>>;
-    } catch {
-      throw new Error("it is damaged, or was written with another key");
-    }
+    const parts = decryptCache(file.subarray(HEADER.length), cacheKey(this.#key));
+    if (parts === undefined) throw new Error("it is damaged, or was written with another key");
+    return parts as Partial<Record<CachePart, string>>;
   }
 }
 
-/** Each write has a new salt, and so a new key. */
-function keyAndNonce(key: Uint8Array, salt: Uint8Array): [Buffer, Buffer] {
-  const derived = Buffer.from(hkdfSync("sha256", key, salt, FILE_NAME, BYTES.key + BYTES.nonce));
-  return [derived.subarray(0, BYTES.key), derived.subarray(BYTES.key)];
+function cacheKey(key: Uint8Array): CacheKey {
+  const derive: CacheKey["derive"] = (salt, length) => Buffer.from(hkdfSync("sha256", key, salt, FILE_NAME, length));
+  return { saltBytes: BYTES.salt, associated: HEADER, derive };
 }

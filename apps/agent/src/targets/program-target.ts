@@ -2,10 +2,11 @@
 import { closeSync, openSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { Reader } from "@strongroom/delivery";
+import { fitsVariable, Program } from "@strongroom/delivery/host";
 import type { ExecConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import { writeOutput } from "../host/output-file.ts";
-import { ProcessGroup } from "../host/process-group.ts";
+import { exitOf } from "../host/program-exit.ts";
 import type { Parts } from "../parts.ts";
 import type { Rendered } from "../templates/index.ts";
 import { Target } from "./target.ts";
@@ -26,7 +27,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   readonly #config: ExecConfig;
   readonly #sources: readonly TemplateSource[];
   readonly #parts: ProgramParts;
-  #running: { readonly group: ProcessGroup; readonly variables: Variables; isStopping: boolean } | undefined;
+  #running: { readonly program: Program; readonly variables: Variables; isStopping: boolean } | undefined;
   #closed = false;
 
   constructor(config: ExecConfig, sources: readonly TemplateSource[], parts: ProgramParts) {
@@ -37,13 +38,13 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (this.#running?.isStopping === false) this.#running.group.signal(signal);
+    if (this.#running?.isStopping === false) this.#running.program.signal(signal);
   }
 
   /** Ends the program and all its processes for good. */
   async stop(): Promise<void> {
     this.#closed = true;
-    await this.#stopGroup();
+    await this.#stop();
   }
 
   protected override async render(reader: Reader): Promise<ReadonlyMap<string, Rendered>> {
@@ -61,44 +62,42 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     if (this.#running !== undefined) {
       if (!this.#config.restarts || isDeepStrictEqual(variables, this.#running.variables)) return;
       this.#parts.logger.info("the secrets have changed: restarting the program");
-      await this.#stopGroup();
+      await this.#stop();
     }
-    if (!this.#closed) this.#startGroup(variables);
+    if (!this.#closed) this.#start(variables);
   }
 
-  #startGroup(variables: Variables): void {
+  #start(variables: Variables): void {
     const { command, stdoutFile, stderrFile } = this.#config;
     const { environment, timers, onEnd } = this.#parts;
     const outputs = [stdoutFile, stderrFile].map((path) =>
       path === undefined ? "inherit" : openSync(path, "a", 0o640),
     );
-    const group = new ProcessGroup(
+    const program = new Program(
       command,
       { env: { ...environment, ...variables }, stdio: ["inherit", ...outputs] },
       timers,
     );
     for (const output of outputs) if (output !== "inherit") closeSync(output);
-    const running = { group, variables, isStopping: false };
+    const running = { program, variables, isStopping: false };
     this.#running = running;
-    void group.ended.then((ended) => running.isStopping || onEnd(ended));
+    void program.ended.then((ended) => running.isStopping || onEnd(exitOf(command, ended)));
   }
 
-  async #stopGroup(): Promise<void> {
+  async #stop(): Promise<void> {
     const running = this.#running;
     if (running === undefined) return;
     running.isStopping = true;
-    await running.group.stop(this.#config.stopSignal, this.#config.stopTimeoutMs);
+    await running.program.stop(this.#config.stopSignal, this.#config.stopTimeoutMs);
     this.#running = undefined;
   }
 }
 
-/** Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN). */
-const VARIABLE_BYTES_MAX = 128 * 1024 - 2;
-
 /** Throws before the running program is stopped for a value that it could not be started with. */
 function variableText(name: string, bytes: Uint8Array): string {
-  if (bytes.includes(0) || name.length + bytes.length > VARIABLE_BYTES_MAX) {
+  const text = Buffer.from(bytes).toString();
+  if (!fitsVariable(name, text)) {
     throw new AgentError(`${name} is too long for a variable, or contains a null byte. Write it to a file`);
   }
-  return Buffer.from(bytes).toString();
+  return text;
 }

@@ -3,11 +3,12 @@
  * change are written too, so that a program never loads a new certificate with the old key.
  */
 import { readFileSync } from "node:fs";
+import { Program } from "@strongroom/delivery/host";
 import { asError, type Cancel } from "@strongroom/runtime";
 import type { Reaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
-import { ProcessGroup } from "../host/process-group.ts";
+import { exitOf } from "../host/program-exit.ts";
 import type { Parts } from "../parts.ts";
 
 interface Queued {
@@ -33,7 +34,7 @@ export class Reactions {
   readonly #queued = new Map<string, Queued>();
   /** The last run of each reaction. It never rejects. */
   readonly #lastRuns = new Map<string, Promise<void>>();
-  readonly #running = new Set<ProcessGroup>();
+  readonly #running = new Set<Program>();
   #cancelTimer: Cancel | undefined;
   #deadlineMs = 0;
   #closed = false;
@@ -79,7 +80,7 @@ export class Reactions {
     this.#start();
     const cancel = this.#parts.timers.after(KILL_MS, () => {
       this.#closed = true;
-      for (const group of this.#running) void group.stop("SIGTERM", KILL_MS);
+      for (const program of this.#running) void program.stop("SIGTERM", KILL_MS);
     });
     await Promise.all(this.#lastRuns.values());
     cancel();
@@ -112,14 +113,14 @@ export class Reactions {
   /** Processes that a successful command leaves behind keep running: it may have started a daemon. */
   async #run(command: readonly string[], timeoutMs: number): Promise<void> {
     const { timers, environment } = this.#parts;
-    const group = new ProcessGroup(command, { env: environment, stdio: ["ignore", "inherit", "inherit"] }, timers);
+    const program = new Program(command, { env: environment, stdio: ["ignore", "inherit", "inherit"] }, timers);
     const stops: Promise<void>[] = [];
-    const cancel = timers.after(timeoutMs, () => stops.push(group.stop("SIGTERM", KILL_MS)));
-    this.#running.add(group);
-    const ended = await group.ended;
+    const cancel = timers.after(timeoutMs, () => stops.push(program.stop("SIGTERM", KILL_MS)));
+    this.#running.add(program);
+    const ended = exitOf(command, await program.ended);
     cancel();
     await Promise.all(stops);
-    this.#running.delete(group);
+    this.#running.delete(program);
     if (stops.length > 0) throw new AgentError(`the command timed out after ${timeoutMs / 1000} s`);
     if (ended instanceof Error) throw ended;
     if (ended !== 0) throw new AgentError(`the command exited with ${ended}`);

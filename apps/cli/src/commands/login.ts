@@ -8,17 +8,15 @@ import type { Context } from "../input/context.ts";
 import { dataMembers } from "../input/data-arguments.ts";
 import { findVariable } from "../input/environment.ts";
 import { readInputText } from "../input/text-input.ts";
-import { LOGIN_METHODS } from "../login/methods.ts";
+import { LOGIN_USAGES, loadLoginMethod } from "../login/methods.ts";
 import { completeLogin } from "../login/mfa-prompt.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { display } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
 
 const DEFAULT_METHOD = "token";
-const METHOD_NAMES = [DEFAULT_METHOD, ...Object.keys(LOGIN_METHODS)].join(", ");
-const METHOD_USAGES = Object.entries(LOGIN_METHODS).map(
-  ([name, { usage }]) => `strongroom login -method=${name} ${usage}`,
-);
+const METHOD_NAMES = [DEFAULT_METHOD, ...Object.keys(LOGIN_USAGES)].join(", ");
+const METHOD_USAGES = Object.entries(LOGIN_USAGES).map(([name, usage]) => `strongroom login -method=${name} ${usage}`);
 
 export const login: Command = defineCommand({
   usage: "[options] [TOKEN | - | K=V…]",
@@ -53,11 +51,15 @@ export const login: Command = defineCommand({
       if (store) storeToken(environment, token);
       return show(body, token);
     }
-    const logIn = Object.hasOwn(LOGIN_METHODS, method) ? await LOGIN_METHODS[method]?.load() : undefined;
+    const logIn = await loadLoginMethod(method);
     if (logIn === undefined) throw new LocalError(`Unknown auth method "${method}": it is one of ${METHOD_NAMES}.`);
     const mount = `auth/${trimAround(flags.path ?? method, "/")}`;
     const api = new ServerApi({ ...connection, token: undefined });
-    const body = await completeLogin(context, api, await logIn(context, { api, mount, data: positional }));
+    const body = await completeLogin(
+      context,
+      api,
+      await logIn(context, { api, type: method, mount, data: positional }),
+    );
     const token = display(body.auth?.["client_token"] ?? "");
     if (store && body.wrap_info == null) storeToken(environment, token);
     return show(body, token);

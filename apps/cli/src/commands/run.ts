@@ -1,5 +1,4 @@
 import { auth } from "@strongroom/delivery";
-import { nodeTimers } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
@@ -76,7 +75,7 @@ With -on-change the command is restarted or signalled when a value changes. With
       // The cache may have been saved with other options, or by an earlier release.
       if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
       const files = flags.files ? new SecretFiles(context.environment) : undefined;
-      const options = { program, args, environment, files, stopTimeoutMs, timers: nodeTimers, warn };
+      const options = { program, args, environment, files, stopTimeoutMs, warn };
       const supervisor = new Supervisor(options, variables);
       if (reaction !== undefined) feed.onChange = (next) => supervisor.update(next, reaction);
       return supervisor.run(context).finally(() => files?.remove());

@@ -5,6 +5,8 @@ import type { Context } from "../input/context.ts";
 interface Login {
   /** A connection without a token. */
   readonly api: ServerApi;
+  /** The value of `-method`. */
+  readonly type: string;
   /** Mount path, such as `auth/userpass`. */
   readonly mount: string;
   /** `key=value` arguments. */

@@ -1,6 +1,7 @@
 /** The encrypted file from which `run` starts while the cluster is unavailable. See docs/formats/run-cache.md. */
-import { createCipheriv, createDecipheriv, scryptSync } from "node:crypto";
+import { scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
+import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
 import { asError, type Clock, type Entropy } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
@@ -21,8 +22,7 @@ interface Contents {
 
 const MAGIC = "strongroom-run-cache";
 const VERSION = "1";
-const CIPHER = "aes-256-gcm";
-const BYTES = { salt: 16, key: 32, nonce: 12, tag: 16 } as const;
+const SALT_BYTES = 16;
 
 export class CacheFile {
   readonly #options: CacheOptions;
@@ -36,9 +36,7 @@ export class CacheFile {
   /** Replaces the file atomically. Throws `LocalError`. */
   save(variables: Variables): void {
     const contents: Contents = { saved_ms: this.#parts.clock.wallMs(), variables: [...variables] };
-    const salt = Buffer.from(this.#parts.entropy.bytes(BYTES.salt));
-    const cipher = createCipheriv(CIPHER, ...this.#keyAndNonce(salt)).setAAD(Buffer.from(this.#options.scope));
-    const sealed = Buffer.concat([salt, cipher.update(JSON.stringify(contents)), cipher.final(), cipher.getAuthTag()]);
+    const sealed = encryptCache(contents, this.#key(), this.#parts.entropy);
     try {
       replaceFile(this.#find().path, `${MAGIC} ${VERSION} ${sealed.toString("base64")}\n`, 0o600, { flush: true });
     } catch (cause) {
@@ -83,22 +81,16 @@ export class CacheFile {
     if (text === "") throw new Error("it has not been written yet");
     const [, version, encoded = ""] = text.split(" ");
     if (version !== VERSION) throw new Error("its format version is unknown");
-    try {
-      const sealed = Buffer.from(encoded, "base64");
-      const decipher = createDecipheriv(CIPHER, ...this.#keyAndNonce(sealed.subarray(0, BYTES.salt)), {
-        authTagLength: BYTES.tag,
-      });
-      decipher.setAAD(Buffer.from(this.#options.scope)).setAuthTag(sealed.subarray(-BYTES.tag));
-      const plain = Buffer.concat([decipher.update(sealed.subarray(BYTES.salt, -BYTES.tag)), decipher.final()]);
-      return JSON.parse(plain.toString()) as Contents;
-    } catch {
+    const contents = decryptCache(Buffer.from(encoded, "base64"), this.#key());
+    if (contents === undefined)
       throw new Error("it is damaged, or was written with another key, server or list of secrets");
-    }
+    return contents as Contents;
   }
 
-  /** Uses scrypt because an operator may have chosen the token or key. Each save has a new salt, and so a new key. */
-  #keyAndNonce(salt: Uint8Array): [Buffer, Buffer] {
-    const derived = scryptSync(this.#options.key, salt, BYTES.key + BYTES.nonce, { N: 2 ** 14, r: 8, p: 1 });
-    return [derived.subarray(0, BYTES.key), derived.subarray(BYTES.key)];
+  /** Uses scrypt because an operator may have chosen the token or key. */
+  #key(): CacheKey {
+    const { key, scope } = this.#options;
+    const derive: CacheKey["derive"] = (salt, length) => scryptSync(key, salt, length, { N: 2 ** 14, r: 8, p: 1 });
+    return { saltBytes: SALT_BYTES, associated: Buffer.from(scope), derive };
   }
 }

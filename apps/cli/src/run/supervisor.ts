@@ -1,7 +1,7 @@
 /** Runs a program with secrets, and restarts or signals it when they change. */
-import type { ChildProcess } from "node:child_process";
+
 import { isDeepStrictEqual } from "node:util";
-import type { Cancel, Timers } from "@strongroom/runtime";
+import { fitsVariable, type Program } from "@strongroom/delivery/host";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { runProgram, TOO_LONG } from "./run-program.ts";
@@ -17,24 +17,21 @@ interface SupervisorOptions {
   readonly environment: () => NodeJS.ProcessEnv;
   /** If set, the secrets are passed in files. */
   readonly files: SecretFiles | undefined;
-  /** The time between SIGTERM and SIGKILL in a restart. */
+  /** The time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
-  readonly timers: Timers;
   readonly warn: (text: string) => void;
 }
 
 /** After one of these, the program is not started again. */
 const ENDING = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
-/** Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN). */
-const VARIABLE_BYTES_MAX = 128 * 1024 - 1;
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
   #variables: Variables;
-  #child: ChildProcess | undefined;
+  #running: Program | undefined;
   /** Set while the program is being stopped for a restart. */
-  #cancelKill: Cancel | undefined;
-  #ending = false;
+  #stopped: Promise<void> | undefined;
+  #ending: NodeJS.Signals | undefined;
 
   constructor(options: SupervisorOptions, variables: Variables) {
     this.#options = options;
@@ -43,47 +40,43 @@ export class Supervisor {
 
   /** Resolves with the exit code or signal once the program ends for any reason but a restart. */
   async run(context: Context): Promise<number | NodeJS.Signals> {
-    const { program, args, environment } = this.#options;
-    const end = (): void => {
-      this.#ending = true;
+    const { program, args, environment, stopTimeoutMs } = this.#options;
+    const end = (signal: NodeJS.Signals): void => {
+      this.#ending = signal;
     };
     for (const signal of ENDING) process.on(signal, end);
     try {
       for (;;) {
-        const ended = await runProgram(
-          context,
-          program,
-          args,
-          { ...environment(), ...this.#pass(this.#variables) },
-          (child) => {
-            this.#child = child;
-          },
-        );
-        const restart = this.#cancelKill !== undefined && !this.#ending;
-        this.#cancelKill?.();
-        this.#cancelKill = undefined;
-        if (!restart) return ended;
+        const env = { ...environment(), ...this.#pass(this.#variables) };
+        const ended = await runProgram(context, program, args, env, (started) => {
+          this.#running = started;
+        });
+        const restarts = this.#stopped !== undefined;
+        // A wrapper script that ends at SIGTERM would leave its server running.
+        if (this.#ending === "SIGTERM") this.#stopped ??= this.#running?.stop("SIGTERM", stopTimeoutMs);
+        await this.#stopped;
+        this.#stopped = undefined;
+        if (!restarts || this.#ending !== undefined) return ended;
       }
     } finally {
-      this.#child = undefined;
+      this.#running = undefined;
       for (const signal of ENDING) process.off(signal, end);
     }
   }
 
   /** Does nothing if the values are unchanged. Throws `LocalError` if they cannot be passed; the program then keeps running. */
   update(variables: Variables, reaction: Reaction): void {
-    const { program, stopTimeoutMs, timers, warn } = this.#options;
-    const child = this.#child;
-    if (child === undefined || isDeepStrictEqual(variables, this.#variables)) return;
+    const { program, stopTimeoutMs, warn } = this.#options;
+    const running = this.#running;
+    if (running === undefined || isDeepStrictEqual(variables, this.#variables)) return;
     this.#pass(variables);
     this.#variables = variables;
     if (reaction !== "restart") {
       warn(`The secrets have changed. Sending ${reaction} to ${program}.`);
-      child.kill(reaction);
-    } else if (this.#cancelKill === undefined && !this.#ending) {
+      running.signal(reaction);
+    } else if (this.#stopped === undefined && this.#ending === undefined) {
       warn(`The secrets have changed. Restarting ${program}.`);
-      this.#cancelKill = timers.after(stopTimeoutMs, () => child.kill("SIGKILL"));
-      child.kill("SIGTERM");
+      this.#stopped = running.stop("SIGTERM", stopTimeoutMs);
     }
   }
 
@@ -91,9 +84,7 @@ export class Supervisor {
   #pass(variables: Variables): Record<string, string> {
     const paths = this.#options.files?.replaceAll(variables);
     if (paths !== undefined) return Object.fromEntries([...paths].map(([name, path]) => [`${name}_FILE`, path]));
-    if ([...variables].some(([name, value]) => Buffer.byteLength(`${name}=${value}`) > VARIABLE_BYTES_MAX)) {
-      throw new LocalError(TOO_LONG);
-    }
+    if (![...variables].every(([name, value]) => fitsVariable(name, value))) throw new LocalError(TOO_LONG);
     return Object.fromEntries(variables);
   }
 }

@@ -1,9 +1,9 @@
 /** The way to Strongroom, and the login, of the parts that take them from flags. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { auth, Delivery, type HttpConnection, type LoginMethod } from "@strongroom/delivery";
+import { Delivery, type HttpConnection, type LoginMethod, loginOf } from "@strongroom/delivery";
 import { parseHttpUrl } from "@strongroom/network/http";
-import { asError, type Logger, unreachable } from "@strongroom/runtime";
+import { asError, type Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 
 export interface ServerSettings {
@@ -56,12 +56,12 @@ export function connectionOf(server: ServerSettings): HttpConnection {
 /** Starts to log in, and tries until that succeeds. Throws `SetupError`. */
 export function connect({ server, login }: UpstreamSettings, logger: Logger): Delivery {
   if (server.addresses.length === 0) throw new SetupError("-address must name a node of Strongroom");
-  if (login.method === "cert") required(server.clientCertFile, "client-cert", login);
+  if (login.method === "cert" && server.clientCertFile === undefined) throw needsFlag(login, "client-cert");
   if (server.skipVerify === true) logger.warn("the server's certificate is not verified");
   let reported = "";
   return new Delivery({
     connection: { ...connectionOf(server), deadlineMs: DEADLINE_MS },
-    login: loginOf(login),
+    login: methodOf(login),
     onError(error) {
       if (error.message !== reported) logger.warn("the login has a problem", { error });
       reported = error.message;
@@ -74,34 +74,22 @@ export function connect({ server, login }: UpstreamSettings, logger: Logger): De
   });
 }
 
-function loginOf(login: LoginSettings): LoginMethod {
-  const { method, mount, role, jwtFile, secretIdFile } = login;
-  const file = (path: string | undefined, flag: string): { file: string } => ({ file: required(path, flag, login) });
-  switch (method) {
-    case "kubernetes":
-      return auth.kubernetes({
-        mount,
-        role: required(role, "role", login),
-        ...(jwtFile && { jwt: { file: jwtFile } }),
-      });
-    case "jwt":
-      return auth.jwt({ mount, ...(role && { role }), jwt: file(jwtFile, "jwt-file") });
-    case "approle": {
-      const secretId = secretIdFile === undefined ? undefined : { file: secretIdFile };
-      return auth.approle({ mount, roleId: file(login.roleIdFile, "role-id-file"), secretId });
-    }
-    case "cert":
-      return auth.cert({ mount, ...(role && { name: role }) });
-    case "token":
-      return auth.token(file(login.tokenFile, "token-file"));
-    default:
-      return unreachable(method);
-  }
+function methodOf(login: LoginSettings): LoginMethod {
+  const { method, mount, role } = login;
+  const files = {
+    jwt: login.jwtFile,
+    role_id: login.roleIdFile,
+    secret_id: login.secretIdFile,
+    token: login.tokenFile,
+  };
+  const sources = Object.entries(files).map(([key, file]) => [key, file ? { file } : undefined] as const);
+  const missing = (key: string): Error => needsFlag(login, key in files ? `${key.replace("_", "-")}-file` : key);
+  const values = { role, name: role, ...Object.fromEntries(sources) };
+  return loginOf(method, { mount, values, environment: process.env, missing });
 }
 
-function required(value: string | undefined, flag: string, { method }: LoginSettings): string {
-  if (value === undefined) throw new SetupError(`the login with -method=${method} needs -${flag}`);
-  return value;
+function needsFlag({ method }: LoginSettings, flag: string): SetupError {
+  return new SetupError(`the login with -method=${method} needs -${flag}`);
 }
 
 /** The author of a SecretProviderClass chooses the path, so only regular files of a bounded size are read. */

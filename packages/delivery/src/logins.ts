@@ -1,0 +1,107 @@
+/** The login methods of the commands, the agent and the Kubernetes programs, by their type. */
+import { auth, type LoginMethod, type SecretSource } from "@strongroom/client/http";
+import { present } from "@strongroom/runtime";
+import { awsLogin } from "./aws-login.ts";
+
+/** The settings of a login, under the keys of its type. */
+export interface LoginSettings {
+  /** The method's path below `auth/`. Default: its type. */
+  readonly mount?: string | undefined;
+  readonly values: Readonly<Record<string, SecretSource | undefined>>;
+  readonly environment: NodeJS.ProcessEnv;
+  /** Returns the error for a key that the type needs, in the words of the caller's flags or file. */
+  missing(key: string): Error;
+}
+
+interface Given extends Pick<LoginSettings, "environment"> {
+  readonly mount: string;
+  readonly text: (key: string) => string | undefined;
+  readonly source: (key: string) => SecretSource | undefined;
+  /** Throws if the key is missing or empty. */
+  readonly required: (key: string) => SecretSource;
+}
+
+export interface LoginType {
+  /** The keys whose values are plain text. */
+  readonly names: readonly string[];
+  /** The keys whose values may come from a file, which each login reads again. */
+  readonly credentials: readonly string[];
+  create(given: Given): LoginMethod;
+}
+
+const PASSWORD: LoginType = {
+  names: ["username"],
+  credentials: ["password"],
+  create({ mount, text, required }) {
+    required("username");
+    return auth.userpass({ mount, username: text("username") ?? "", password: required("password") });
+  },
+};
+
+export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
+  approle: {
+    names: ["wrapped_by"],
+    credentials: ["role_id", "secret_id"],
+    create: ({ mount, text, source, required }) =>
+      auth.approle({
+        mount,
+        roleId: required("role_id"),
+        secretId: source("secret_id"),
+        wrappedBy: text("wrapped_by"),
+      }),
+  },
+  aws: {
+    names: ["role", "region", "header_value"],
+    credentials: [],
+    create({ mount, text, environment }) {
+      // The three keys of a credential are not listed: with `run` they would stay in the list of processes.
+      const [role, region, headerValue] = [text("role"), text("region"), text("header_value")];
+      const [accessKey, secretKey] = [text("aws_access_key_id"), text("aws_secret_access_key")];
+      const sessionToken = text("aws_security_token");
+      return awsLogin({ mount, role, region, headerValue, accessKey, secretKey, sessionToken }, environment);
+    },
+  },
+  cert: {
+    names: ["name"],
+    credentials: [],
+    create: ({ mount, text }) => auth.cert({ mount, name: text("name") ?? "" }),
+  },
+  jwt: {
+    names: ["role"],
+    credentials: ["jwt"],
+    create: ({ mount, text, required }) => auth.jwt({ mount, role: text("role") ?? "", jwt: required("jwt") }),
+  },
+  kubernetes: {
+    names: ["role", "token_path"],
+    credentials: ["jwt"],
+    create({ mount, text, source, required }) {
+      required("role");
+      const file = text("token_path");
+      const jwt = source("jwt") ?? (file === undefined ? undefined : { file });
+      return auth.kubernetes({ mount, role: text("role") ?? "", ...(jwt !== undefined && { jwt }) });
+    },
+  },
+  ldap: PASSWORD,
+  radius: PASSWORD,
+  token: { names: [], credentials: ["token"], create: ({ required }) => auth.token(required("token")) },
+  userpass: PASSWORD,
+};
+
+/** Returns the login of a type in `LOGIN_TYPES`. Throws the error of `missing`. */
+export function loginOf(type: string, settings: LoginSettings): LoginMethod {
+  const { mount = type, values, environment } = settings;
+  const source = (key: string): SecretSource | undefined => values[key];
+  const text = (key: string): string | undefined => (typeof values[key] === "string" ? values[key] : undefined);
+  const required = (key: string): SecretSource => {
+    const value = source(key);
+    if (!value) throw settings.missing(key);
+    return value;
+  };
+  return present(LOGIN_TYPES[type], "the caller has checked the type").create({
+    mount,
+    environment,
+    text,
+    source,
+    required,
+  });
+}
