@@ -4,11 +4,7 @@ import { type ComponentType, lazy } from "react";
 import { useNamespace } from "../api/location.ts";
 import { useMounts } from "../api/node.ts";
 import { useMay } from "../api/queries.ts";
-
-export interface SectionProps {
-  /** The decoded path below the section, such as `secret/app/` of `/ui/secrets/secret/app/`. */
-  readonly path: string;
-}
+import type { SectionProps } from "../pages/section-props.ts";
 
 export interface Section {
   readonly name: string;

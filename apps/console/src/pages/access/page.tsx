@@ -4,7 +4,7 @@ import { Redirect } from "wouter";
 import { useMay } from "../../api/queries.ts";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { Loading } from "../../components/states.tsx";
-import type { SectionProps } from "../../shell/sections.ts";
+import type { SectionProps } from "../section-props.ts";
 import { Explain } from "./explain.tsx";
 import { Identities } from "./identity.tsx";
 import { Namespaces } from "./namespaces.tsx";

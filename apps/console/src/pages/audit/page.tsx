@@ -7,7 +7,7 @@ import { queries } from "../../api/queries.ts";
 import { Button } from "../../components/button.tsx";
 import { Checkbox, Form, SelectField, TextField } from "../../components/form.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
-import type { SectionProps } from "../../shell/sections.ts";
+import type { SectionProps } from "../section-props.ts";
 import { LiveRequests } from "./live.tsx";
 import { type Filter, SearchResults } from "./search.tsx";
 

@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { Redirect } from "wouter";
 import { useSealStatus } from "../../api/node.ts";
 import { Loading } from "../../components/states.tsx";
-import type { SectionProps } from "../../shell/sections.ts";
+import type { SectionProps } from "../section-props.ts";
 import { Drill } from "./drill.tsx";
 import { Handout } from "./handout.tsx";
 import { Initialize } from "./initialize.tsx";

@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { type Mount, mountOf, useMounts } from "../../api/node.ts";
 import { Loaded } from "../../components/states.tsx";
 import { useDescription } from "../../forms/description.ts";
-import type { SectionProps } from "../../shell/sections.ts";
+import type { SectionProps } from "../section-props.ts";
 import { LEASES, LeasesPage } from "./leases.tsx";
 import { MountPage } from "./mount.tsx";
 import { ENGINES, LOGINS, type MountKind, MountList } from "./mounts.tsx";

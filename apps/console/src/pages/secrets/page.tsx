@@ -7,7 +7,7 @@ import { queries } from "../../api/queries.ts";
 import { useStream } from "../../api/stream.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
-import type { SectionProps } from "../../shell/sections.ts";
+import type { SectionProps } from "../section-props.ts";
 import { Folder } from "./folder.tsx";
 import { NewSecret } from "./new-secret.tsx";
 import { OpenPath } from "./open-path.tsx";
