@@ -65,6 +65,18 @@ describe("run -on-change", { timeout: 180_000 }, () => {
     expect(await server.ask("GET", "auth/token/lookup-self", undefined, "app-token")).toHaveProperty("last_renewal");
   });
 
+  it("stops the server behind a wrapper script, at a restart and at its own end", async () => {
+    await put("wrapped", { v: "1" });
+    const inner = `trap "echo stopped $v; exit" TERM; echo started $v; for i in $(seq 1000); do sleep 0.1; done`;
+    const run = start(["-on-change=restart", "secret/wrapped"], `sh -c '${inner}' 2>/dev/null; true`);
+    await run.prints("started 1");
+    await put("wrapped", { v: "2" });
+    await run.prints("started 1", "stopped 1", "started 2");
+    run.child.kill("SIGTERM");
+    expect(await run.closed).toEqual([null, "SIGTERM"]);
+    await run.prints("started 1", "stopped 1", "started 2", "stopped 2");
+  });
+
   it("kills a command that ignores SIGTERM", async () => {
     await put("b", { v: "1" });
     const run = start(["-on-change=restart", "-stop-timeout=1s", "V=secret/b#v"], `trap "" TERM; echo $V; ${IDLE}`);
