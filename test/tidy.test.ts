@@ -55,7 +55,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "client",
     "delivery",
     "logical",
-    "cloud",
     "policy",
     "audit",
     "cluster",
