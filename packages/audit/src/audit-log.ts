@@ -31,13 +31,17 @@ import type { AuditSalt, SaltSource } from "./salt.ts";
 import { headSigner } from "./signing/signature.ts";
 import type { ControlEvent, StreamEnd } from "./stream/control-record.ts";
 import type { AuditDisk } from "./stream/disk.ts";
-import { StreamWriter } from "./stream/stream-writer.ts";
+import { REFUSED_OWNER } from "./stream/owners.ts";
+import type { StreamWriter } from "./stream/stream-writer.ts";
+import { WorkerStreams } from "./stream/worker-streams.ts";
 
 export interface AuditLogOptions {
   readonly node: string;
   readonly worker: string;
   readonly segmentBytes?: number;
   readonly segmentAgeMs?: number;
+  /** See `shareBytesOf`. Without it all records go to the shared stream. */
+  readonly shareBytes?: number;
   /** Records are synced before `recorded` resolves. */
   readonly fsync?: boolean;
 }
@@ -69,6 +73,11 @@ export interface RecordedRequest {
   readonly isList: boolean;
   /** The batch in which it is written. */
   readonly batch: number;
+  readonly owner: string;
+  /** True if both records go to the surplus stream of the owner. */
+  readonly isSurplus: boolean;
+  /** The size of its records so far. */
+  bytes: number;
 }
 
 /** The reason why a request was refused before anything was executed. */
@@ -84,6 +93,8 @@ const RETRY_MS = 100;
 const TICK_MS = 1000;
 
 export class AuditLog {
+  readonly #streams: WorkerStreams;
+  /** The writer of the shared stream. */
   readonly #writer: StreamWriter;
   readonly #salt: AuditSalt;
   readonly #keys: SaltSource | undefined;
@@ -109,16 +120,18 @@ export class AuditLog {
 
   constructor(options: AuditLogOptions, parts: AuditLogParts) {
     const { metrics, timers } = parts;
-    this.#writer = new StreamWriter(
+    this.#streams = new WorkerStreams(
       {
         node: options.node,
         worker: options.worker,
         segmentBytes: options.segmentBytes ?? 64 * MIB,
         segmentAgeMs: options.segmentAgeMs ?? 24 * HOUR_MS,
+        shareBytes: options.shareBytes ?? Number.POSITIVE_INFINITY,
         fsync: options.fsync ?? false,
       },
       parts,
     );
+    this.#writer = this.#streams.shared;
     this.#salt = parts.salt;
     this.#keys = parts.keys;
     this.#clock = parts.clock;
@@ -127,28 +140,31 @@ export class AuditLog {
     this.#fsync = options.fsync ?? false;
     this.#metrics = auditLogMetrics(metrics);
     this.#stopTicks = timers.every(TICK_MS, () => {
+      this.#streams.renewShares();
       this.#writeRefusals();
       this.sign();
     });
   }
 
-  /** The last written record of the stream. */
-  get head(): StreamEnd | undefined {
-    return this.#writer.head;
+  /** The last written record of each open stream. */
+  get heads(): readonly StreamEnd[] {
+    return [...this.#streams.writers].flatMap(({ head }) => head ?? []);
   }
 
   /** Resolves when the written records would survive a power failure. Rejects with the disk's error. */
   sync(): Promise<void> {
-    return this.#writer.sync();
+    return this.#streams.sync();
   }
 
-  /** Signs the stream if it has grown since its last signature. A sealed node does so after its unseal. */
+  /** Signs each stream that has grown since its last signature. A sealed node does so after its unseal. */
   sign(): void {
-    if (this.#keys === undefined || this.#failed !== undefined || !this.#writer.unsigned) return;
+    if (this.#keys === undefined || this.#failed !== undefined) return;
+    const unsigned = [...this.#streams.writers].filter((writer) => writer.unsigned);
+    if (unsigned.length === 0) return;
     try {
       const signer = headSigner(this.#keys);
       if (signer === undefined) return;
-      this.#writer.add(signer);
+      for (const writer of unsigned) writer.add(signer);
       this.recorded().catch(() => undefined);
     } catch (error) {
       // Another thread can seal the node at any moment.
@@ -181,15 +197,21 @@ export class AuditLog {
     const encoded = who === undefined ? undefined : this.#authOf(who.caller, who.auth);
     const auth = authJson(encoded, who?.decision);
     const requestText = requestJson(request, encoded, this.#options());
+    const { owner = "root" } = request;
     const recorded: RecordedRequest = {
       auth: auth === "" ? "" : `,"auth":${auth}`,
       request: `,"request":${requestText}`,
       mount: request.mount,
       isList: request.operation === "list",
       batch: this.#batch,
+      owner,
+      isSurplus: this.#streams.isSurplus(owner),
+      bytes: 0,
     };
-    this.#writer.add(
+    recorded.bytes = this.#streams.add(
       `{"time":"${this.#writer.time()}","type":"request"${recorded.auth}${recorded.request}${errorJson(error)}`,
+      owner,
+      recorded.isSurplus,
     );
     this.#metrics.requests.observe(this.#clock.monotonicMs() - startMs);
     return recorded;
@@ -210,8 +232,10 @@ export class AuditLog {
     const member = text === "" ? "" : `,"response":${text}`;
     // After a login the identity is known.
     const auth = to.auth !== "" || given === "" ? to.auth : `,"auth":${given}`;
-    this.#writer.add(
+    to.bytes += this.#streams.add(
       `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}`,
+      to.owner,
+      to.isSurplus,
     );
     this.#metrics.responses.observe(this.#clock.monotonicMs() - startMs);
   }
@@ -254,7 +278,7 @@ export class AuditLog {
    * in the turn in which the record was added.
    */
   recorded(): Promise<void> {
-    if (this.#writer.pending === 0 && this.#waiting === undefined) return DONE;
+    if (this.#waiting === undefined && !this.#streams.hasPending) return DONE;
     if (this.#waiting === undefined) {
       this.#waiting = Promise.withResolvers<void>();
       // A request can fail for another reason before it waits for its record.
@@ -277,12 +301,7 @@ export class AuditLog {
     this.#writeRefusals();
     this.sign();
     await this.recorded().catch(() => undefined);
-    try {
-      this.#writer.end();
-      if (this.#fsync) await this.#writer.sync();
-    } catch {
-      // The stream has no end yet. It gets one at the node's next start.
-    }
+    await this.#streams.end();
   }
 
   #flush(): void {
@@ -299,7 +318,7 @@ export class AuditLog {
       return;
     }
     const written = this.#batch;
-    this.#writer.sync().then(
+    this.#streams.sync().then(
       () => {
         this.#syncedBatches = Math.max(this.#syncedBatches, written);
         waiting?.resolve();
@@ -319,7 +338,7 @@ export class AuditLog {
     }
     const batch = this.#batch++;
     try {
-      this.#writer.flush();
+      this.#streams.flush();
     } catch (error) {
       this.#lostBatches.add(batch, batch + 1);
       throw this.#fail(error);
@@ -359,8 +378,10 @@ export class AuditLog {
     for (const { subject, counts } of counted) {
       const members = [...counts].map(([code, count]) => `${quote(code)}:${count}`).join(",");
       const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
-      this.#writer.add(
+      this.#streams.add(
         `{"time":"${this.#writer.time()}","type":"refused",${subject},"count":${total},"errors":{${members}}`,
+        REFUSED_OWNER,
+        this.#streams.isSurplus(REFUSED_OWNER),
       );
     }
     this.recorded().catch(() => undefined);

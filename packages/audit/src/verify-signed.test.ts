@@ -323,7 +323,7 @@ describe("verifyAudit with heads", () => {
 
   it("does not believe an expiry marker that was changed or signed with another key", async () => {
     const node = await new Node(1000).serve(3);
-    const stream = node.log.head?.stream ?? "";
+    const stream = node.log.heads[0]?.stream ?? "";
     node.disk.remove(node.disk.list()[0] ?? "");
     markExpired(node.disk, node.keys.source, { stream, toSeq: 1 });
     node.disk.create(node.disk.list().at(-1)?.replace("expired-1", "expired-9") ?? "");
@@ -333,7 +333,13 @@ describe("verifyAudit with heads", () => {
 
   it("counts the records between a signature and dropped records as unsigned", async () => {
     const node = await new Node().serve(3);
-    node.log.control({ event: "dropped", stream: node.log.head?.stream ?? "", fromSeq: 7, toSeq: 8, devices: ["a/"] });
+    node.log.control({
+      event: "dropped",
+      stream: node.log.heads[0]?.stream ?? "",
+      fromSeq: 7,
+      toSeq: 8,
+      devices: ["a/"],
+    });
     await node.idle();
     expect(node.verifyLines(node.disk.lines().toSpliced(6, 2), "a.log")).toMatchObject({
       problems: [],

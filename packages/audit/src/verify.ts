@@ -47,6 +47,7 @@ class Verifier implements LineReader {
     readonly stream: string;
     readonly seq: number;
     readonly hash: string;
+    readonly isSurplus: boolean;
     readonly at: AuditProblem;
   }[] = [];
   #fragment: AuditProblem | undefined;
@@ -229,7 +230,14 @@ class Verifier implements LineReader {
     }
     if (record["event"] === "start" && Array.isArray(record["after"])) {
       for (const end of record["after"] as Record<string, unknown>[]) {
-        this.#claims.push({ stream: String(end["stream"]), seq: Number(end["seq"]), hash: String(end["hash"]), at });
+        const { stream: named, seq, hash, owner } = end;
+        this.#claims.push({
+          stream: String(named),
+          seq: Number(seq),
+          hash: String(hash),
+          isSurplus: owner !== undefined,
+          at,
+        });
       }
     }
   }
@@ -253,10 +261,10 @@ class Verifier implements LineReader {
     }
   }
 
-  /** The named streams that are absent although an older one exists. */
+  /** The named streams that are absent although an older one exists. Retention may delete a surplus stream first. */
   #absent(): readonly string[] {
     const present = [...this.#streams.keys()];
-    const named = new Set(this.#claims.map(({ stream }) => stream));
+    const named = new Set(this.#claims.filter(({ isSurplus }) => !isSurplus).map(({ stream }) => stream));
     return [...named]
       .filter((stream) => !this.#streams.has(stream) && present.some((one) => numberOf(one) < numberOf(stream)))
       .sort();

@@ -10,6 +10,7 @@ import {
   HeadKeeper,
   NodeAuditDisk,
   probeDevice,
+  shareBytesOf,
 } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import { type AuditDevicesView, AuditHeadWriter, type Core } from "@strongroom/core";
@@ -55,6 +56,7 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
       worker: `worker-${parts.index}`,
       segmentBytes: audit.segmentBytes,
       segmentAgeMs: audit.segmentAgeMs,
+      shareBytes: shareBytesOf({ ...audit, workers: settings.workers }),
       fsync: audit.fsync,
     },
     { disk, salt, keys: barrier, clock, timers, entropy, logger, metrics },

@@ -1,15 +1,18 @@
 /**
- * Deletes old segments. Above `maxBytes` the oldest go in any case, because a full disk stops the node. Below it a
- * segment goes when it is older than `maxAgeMs` and every device has it. A record in the stream names what a device had
- * not received.
+ * Deletes old segments. A segment goes when it is older than `maxAgeMs` and every device has it. Above `maxBytes`
+ * segments go in any case, because a full disk stops the node: the oldest of the party that is furthest above its share.
+ * The shared streams may keep half, and the owners of surplus streams equal parts of the rest (ADR 42). A record in the
+ * stream names what a device had not received.
  */
 import type { Clock } from "@strongroom/runtime";
 import type { SaltSource } from "../salt.ts";
 import { markExpired } from "../signing/expiry-marker.ts";
+import { MAX_HEADS } from "../signing/heads.ts";
 import { parseLink } from "../stream/chain.ts";
 import type { ControlEvent } from "../stream/control-record.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
+import { markOwner, ownerMarkers, streamOwners } from "../stream/owners.ts";
 import { segmentTail } from "../stream/tail.ts";
 import type { DeviceStatus } from "./device-consumer.ts";
 
@@ -29,8 +32,20 @@ export interface RetentionConsumer {
 interface Candidate extends SegmentName {
   readonly bytes: number;
   readonly changedMs: number;
+  /** True if it is the newest segment of its stream. */
+  readonly isLast: boolean;
 }
 
+/** The segments of one owner's surplus streams, or those of the shared streams. */
+interface Holding {
+  readonly owner: string | undefined;
+  bytes: number;
+  /** The segments to which nothing more is written, the oldest first. */
+  complete: readonly Candidate[];
+}
+
+/** The time that a worker may take between the marker of a stream and its first segment. */
+const CREATION_MS = 60_000;
 const FIRST_LINE_BYTES = 64 * 1024;
 
 /** Runs one pass over all devices' `consumers`. Returns the number of records that devices lost. */
@@ -46,30 +61,68 @@ export function enforceRetention(
   },
 ): number {
   const { disk, clock, consumers } = parts;
-  const all = segmentsOf(disk.list()).flatMap((segment): Candidate[] => {
-    const stat = disk.stat(segment.name);
-    return stat === undefined ? [] : [{ ...segment, ...stat }];
-  });
-  let total = all.reduce((sum, { bytes }) => sum + bytes, 0);
+  const names = disk.list();
+  const holdings = holdingsOf(disk, names);
+  const laggingAt = (segment: Candidate): readonly RetentionConsumer[] =>
+    consumers.filter((consumer) => !consumer.hasConsumed(segment, segment.bytes, segment.changedMs));
   let lost = 0;
-  const complete = all.filter((segment) => isComplete(disk, segment, all)).sort((a, b) => a.changedMs - b.changedMs);
-  for (const segment of complete) {
-    const lagging = consumers.filter((consumer) => !consumer.hasConsumed(segment, segment.bytes, segment.changedMs));
-    const tooMuch = total > options.maxBytes;
-    const old = clock.wallMs() - segment.changedMs > options.maxAgeMs;
-    if (!tooMuch && !(old && lagging.length === 0)) continue;
+  const remove = (holding: Holding, segment: Candidate): void => {
+    const lagging = laggingAt(segment);
     if (lagging.length > 0) lost += recordDropped(parts, segment, lagging);
-    removeSegment(disk, segment, parts.keys);
-    total -= segment.bytes;
+    removeSegment(disk, segment, { keys: parts.keys, owner: holding.owner });
+    holding.bytes -= segment.bytes;
+    holding.complete = holding.complete.filter((other) => other !== segment);
+  };
+  for (const holding of holdings) {
+    for (const segment of holding.complete) {
+      const isOld = clock.wallMs() - segment.changedMs > options.maxAgeMs;
+      if (isOld && laggingAt(segment).length === 0) remove(holding, segment);
+    }
   }
+  for (let over = aboveShare(holdings, options); over?.complete[0]; over = aboveShare(holdings, options)) {
+    remove(over, over.complete[0]);
+  }
+  removeSpentMarkers(disk, names, clock);
   return lost;
 }
 
-/** The marker comes first, so that a crash leaves no unexplained gap. On a full disk it may have to come second. */
-function removeSegment(disk: AuditDisk, { name, stream }: SegmentName, keys: SaltSource | undefined): void {
+function holdingsOf(disk: AuditDisk, names: readonly string[]): readonly Holding[] {
+  const owners = streamOwners(names);
+  const segments = segmentsOf(names).flatMap((segment, index, all): Candidate[] => {
+    const stat = disk.stat(segment.name);
+    return stat === undefined ? [] : [{ ...segment, ...stat, isLast: all[index + 1]?.stream !== segment.stream }];
+  });
+  return [...Map.groupBy(segments, ({ stream }) => owners.get(stream))].map(([owner, own]) => ({
+    owner,
+    bytes: own.reduce((sum, { bytes }) => sum + bytes, 0),
+    complete: own
+      .filter(({ name, isLast }) => !isLast || segmentTail(disk, name).head?.ended === true)
+      .sort((a, b) => a.changedMs - b.changedMs),
+  }));
+}
+
+/** While the files are too large: the largest holding that is above its share and has a segment to delete. */
+function aboveShare(holdings: readonly Holding[], { maxBytes }: RetentionOptions): Holding | undefined {
+  if (holdings.reduce((sum, { bytes }) => sum + bytes, 0) <= maxBytes) return undefined;
+  const sharedBytes = Math.min(maxBytes / 2, holdings.find(({ owner }) => owner === undefined)?.bytes ?? 0);
+  const owners = holdings.filter(({ owner, bytes }) => owner !== undefined && bytes > 0).length;
+  const excess = ({ owner, bytes }: Holding): number =>
+    bytes - (owner === undefined ? sharedBytes : (maxBytes - sharedBytes) / owners);
+  return holdings
+    .filter((holding) => holding.complete.length > 0 && excess(holding) > 0)
+    .sort((a, b) => excess(b) - excess(a))[0];
+}
+
+/** The markers come first, so that a crash leaves no unexplained gap. On a full disk they may have to come second. */
+function removeSegment(
+  disk: AuditDisk,
+  { name, stream, isLast, changedMs }: Candidate,
+  { keys, owner }: { readonly keys: SaltSource | undefined; readonly owner: string | undefined },
+): void {
   const toSeq = segmentTail(disk, name).head?.link.seq;
   const mark = (): void => {
     if (keys !== undefined && toSeq !== undefined) markExpired(disk, keys, { stream, toSeq });
+    if (owner !== undefined && isLast) markOwner(disk, { stream, owner, untilMs: changedMs });
   };
   try {
     mark();
@@ -81,10 +134,13 @@ function removeSegment(disk: AuditDisk, { name, stream }: SegmentName, keys: Sal
   }
 }
 
-/** True if nothing more is written to the segment. */
-function isComplete(disk: AuditDisk, segment: Candidate, all: readonly Candidate[]): boolean {
-  if (all.some((other) => other.stream === segment.stream && other.segment > segment.segment)) return true;
-  return segmentTail(disk, segment.name).head?.ended === true;
+/** Keeps the markers of streams that exist or are just being created, and of the newest deleted ones. */
+function removeSpentMarkers(disk: AuditDisk, names: readonly string[], clock: Clock): void {
+  const streams = new Set(segmentsOf(names).map(({ stream }) => stream));
+  const spent = ownerMarkers(names).filter(({ stream }) => !streams.has(stream));
+  const isSettled = (name: string): boolean => clock.wallMs() - (disk.stat(name)?.changedMs ?? 0) > CREATION_MS;
+  for (const { name, untilMs } of spent) if (untilMs === undefined && isSettled(name)) disk.remove(name);
+  for (const { name } of spent.filter(({ untilMs }) => untilMs !== undefined).slice(0, -MAX_HEADS)) disk.remove(name);
 }
 
 function recordDropped(

@@ -1,7 +1,8 @@
 /**
  * Continues reading all streams of a node from a device's position: whole lines only, stream by stream, each in order.
  * It leaves a segment when the next one exists and everything in it was read. A stream with few new records waits for
- * the next round, so that a busy node's records travel in large batches.
+ * the next round, so that a busy node's records travel in large batches. So does one that has had many batches in this
+ * round, so that a flood in it holds up no other stream.
  */
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentFile, segmentsOf } from "../stream/names.ts";
@@ -18,6 +19,7 @@ export interface Batch {
 const CHUNK_BYTES = 256 * 1024;
 /** The size of a batch whose stream probably has more. */
 const LARGE_BATCH_BYTES = CHUNK_BYTES / 2;
+const BATCHES_A_ROUND = 64;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
 
@@ -25,6 +27,8 @@ export class StreamReader {
   readonly #disk: AuditDisk;
   /** The remaining streams of this round; undefined between two rounds. */
   #round: string[] | undefined;
+  /** The batches that the first stream of the round has had. */
+  #batches = 0;
   #segments: ReadonlyMap<string, readonly SegmentName[]> = new Map();
 
   constructor(disk: AuditDisk) {
@@ -42,7 +46,8 @@ export class StreamReader {
     for (let stream = this.#round[0]; stream !== undefined; stream = this.#round[0]) {
       const batch = this.#nextOf(stream, positions.get(stream));
       const large = batch !== undefined && bytesOf(batch) >= LARGE_BATCH_BYTES;
-      if (!large) this.#round.shift();
+      this.#batches = large ? (this.#batches + 1) % BATCHES_A_ROUND : 0;
+      if (this.#batches === 0) this.#round.shift();
       if (batch !== undefined) return batch;
     }
     this.#round = undefined;

@@ -2,15 +2,10 @@
 import { wholeLines } from "../consumer/stream-reader.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
-import { segmentTail } from "../stream/tail.ts";
 import { Collector, RECORD_START } from "./collector.ts";
+import { Expiry, type Segment } from "./expiry.ts";
 import { TIME_LENGTH } from "./page.ts";
-import type { SearchGap, SearchPage, SearchQuery } from "./types.ts";
-
-interface Segment extends SegmentName {
-  readonly firstMs: number;
-  readonly changedMs: number;
-}
+import type { SearchPage, SearchQuery } from "./types.ts";
 
 /** Small enough to stay in the processor's cache between the read and the search. */
 const CHUNK_BYTES = 256 * 1024;
@@ -23,24 +18,20 @@ const RESPONSE_MS = 600_000;
 export function searchStreams(disk: AuditDisk, query: SearchQuery): SearchPage {
   const collector = new Collector(query);
   const sinceMs = collector.since === "" ? 0 : Date.parse(collector.since);
-  const names = segmentsOf(disk.list());
-  const streams = [...Map.groupBy(described(disk, names), ({ stream }) => stream).values()];
-  let expiredMs = expiredUntilMs(disk, names, streams);
+  const files = disk.list();
+  const streams = [...Map.groupBy(described(disk, segmentsOf(files)), ({ stream }) => stream).values()];
+  const expiry = new Expiry(disk, files, streams);
   for (const segments of streams) {
     for (const [i, segment] of segments.entries()) {
       if (isPast(collector, segment.firstMs)) break;
       const lastMs = segments[i + 1]?.firstMs ?? lastTimeMs(disk, segment);
       if (lastMs + CLOCK_STEP_MS < sinceMs) continue;
-      if (!readSegment(disk, segment.name, collector)) expiredMs = Math.max(expiredMs, lastMs);
+      if (!readSegment(disk, segment.name, collector)) expiry.add(segment.stream, lastMs);
     }
     collector.settle();
   }
   const page = collector.page();
-  return expiredMs > sinceMs ? { ...page, gaps: [...page.gaps, expired(expiredMs)] } : page;
-}
-
-function expired(untilMs: number): SearchGap {
-  return { node: "", kind: "expired", message: `records before ${new Date(untilMs).toISOString()} have expired` };
+  return { ...page, gaps: [...page.gaps, ...expiry.gaps(sinceMs, query.tenant)] };
 }
 
 /** Leaves out the segments that have no record yet, or that retention has just deleted. */
@@ -51,22 +42,6 @@ function described(disk: AuditDisk, names: readonly SegmentName[]): Segment[] {
     if (start === undefined || stat === undefined || start.length === 0) return [];
     return [{ ...segment, firstMs: timeMsOf(start), changedMs: stat.changedMs }];
   });
-}
-
-/** Returns a time before which segments were deleted, or 0 if none was. Streams and segments are numbered from 1. */
-function expiredUntilMs(disk: AuditDisk, names: readonly SegmentName[], streams: readonly Segment[][]): number {
-  const times = streams.flatMap((segments) =>
-    segments.filter(({ segment }, i) => segment > (segments[i - 1]?.segment ?? 0) + 1).map(({ firstMs }) => firstMs),
-  );
-  if (new Set(names.map(({ number }) => number)).size < (names.at(-1)?.number ?? 0)) {
-    // Retention deletes the complete segment with the oldest last write first, so a deleted stream ended before these.
-    const complete = streams.flatMap((segments) =>
-      segmentTail(disk, segments.at(-1)?.name ?? "").head?.ended === true ? segments : segments.slice(0, -1),
-    );
-    const oldestMs = complete.reduce((ms, { changedMs }) => Math.min(ms, changedMs), Number.POSITIVE_INFINITY);
-    times.push(complete.length > 0 ? oldestMs : (streams.at(-1)?.[0]?.firstMs ?? 0));
-  }
-  return times.reduce((latest, ms) => (ms > latest ? ms : latest), 0);
 }
 
 /** Returns false if retention deleted the segment before all of it was read. */

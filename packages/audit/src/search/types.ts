@@ -25,7 +25,14 @@ export interface SearchQuery {
   readonly after: string;
   readonly limit: number;
   /** Limits the search to a namespace and those below it. It has their ids, because a path can change its owner. */
-  readonly tenant?: { readonly path: string; readonly ids: readonly string[] } | undefined;
+  readonly tenant?:
+    | {
+        readonly path: string;
+        readonly ids: readonly string[];
+        /** The id of the namespace directly below the root that is or contains it. */
+        readonly outermostId?: string;
+      }
+    | undefined;
 }
 
 export type RequestResult = "ok" | "wrapped" | "not found" | "denied" | "error" | "unknown";

@@ -1,5 +1,5 @@
 /**
- * Reports the head of a worker's stream to the cluster every few seconds, if it has moved. The worker with the devices
+ * Reports the heads of a worker's streams to the cluster every few seconds, if they have moved. The worker with the devices
  * also reports finished streams and what each device has received. No request waits for this, and a
  * report that fails is repeated by the next pass.
  */
@@ -47,8 +47,7 @@ export class HeadKeeper extends PeriodicDuty {
     const { log, node, canCommit, commit } = this.#parts;
     if (!canCommit()) return;
     const ofNode = node === undefined ? [] : [...(await this.#findEnds(node.disk)), ...node.deviceMarks()];
-    const { head } = log;
-    const all = [...(head === undefined ? [] : [{ stream: head.stream, head }]), ...ofNode];
+    const all = [...log.heads.map((head) => ({ stream: head.stream, head })), ...ofNode];
     const moved = all.filter((update) => !this.#committed.has(JSON.stringify(update)));
     // Otherwise a power failure could leave a stream shorter than its head in the cluster.
     if (moved.some((update) => "head" in update)) await log.sync();

@@ -6,11 +6,19 @@ export interface StreamEnd {
   readonly stream: string;
   readonly seq: number;
   readonly hash: string;
+  /** Set for a surplus stream. */
+  readonly owner?: string | undefined;
 }
 
 export type ControlEvent =
   /** The first record of a stream, with the ends of earlier ones, newest first. */
-  | { readonly event: "start"; readonly node: string; readonly worker: string; readonly after: readonly StreamEnd[] }
+  | {
+      readonly event: "start";
+      readonly node: string;
+      readonly worker: string;
+      readonly owner?: string | undefined;
+      readonly after: readonly StreamEnd[];
+    }
   | { readonly event: "end"; readonly reason: "closed" | "recovered"; readonly tornBytes?: number }
   /** The disk accepts records again. Counts the requests refused meanwhile. */
   | { readonly event: "resumed"; readonly error: string; readonly refused: number }
@@ -29,9 +37,9 @@ export function controlRecord(time: string, control: ControlEvent): string {
   switch (control.event) {
     case "start": {
       const after = control.after.map(
-        ({ stream, seq, hash }) => `{"stream":"${stream}","seq":${seq},"hash":"${hash}"}`,
+        ({ stream, seq, hash, owner }) => `{"stream":"${stream}","seq":${seq},"hash":"${hash}"${ownerJson(owner)}}`,
       );
-      return `${open},"node":${quote(control.node)},"worker":${quote(control.worker)},"after":[${after.join(",")}]`;
+      return `${open},"node":${quote(control.node)},"worker":${quote(control.worker)}${ownerJson(control.owner)},"after":[${after.join(",")}]`;
     }
     case "end":
       return `${open},"reason":"${control.reason}"${control.tornBytes === undefined ? "" : `,"torn_bytes":${control.tornBytes}`}`;
@@ -42,4 +50,8 @@ export function controlRecord(time: string, control: ControlEvent): string {
       return `${open},"dropped":{"stream":"${control.stream}","from_seq":${control.fromSeq},"to_seq":${control.toSeq},"devices":[${devices}]}`;
     }
   }
+}
+
+function ownerJson(owner: string | undefined): string {
+  return owner === undefined ? "" : `,"owner":${quote(owner)}`;
 }

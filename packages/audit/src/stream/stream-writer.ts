@@ -9,6 +9,7 @@ import { closeLine, lineHash, NO_RECORD } from "./chain.ts";
 import { type ControlEvent, controlRecord, type StreamEnd } from "./control-record.ts";
 import type { AuditDisk, AuditFile } from "./disk.ts";
 import { segmentFile, segmentsOf, streamName } from "./names.ts";
+import { markOwner, streamOwners } from "./owners.ts";
 import { streamHead } from "./tail.ts";
 
 export interface StreamWriterOptions {
@@ -19,6 +20,8 @@ export interface StreamWriterOptions {
   readonly segmentAgeMs: number;
   /** `sync` will be called for everything written, so a file stays open until it was synced. Default: false. */
   readonly fsync?: boolean;
+  /** Set for a surplus stream. */
+  readonly owner?: string;
 }
 
 interface OpenStream {
@@ -229,18 +232,22 @@ export class StreamWriter {
   }
 
   #begin(): { stream: OpenStream; first: string } {
-    const segments = segmentsOf(this.#disk.list());
+    const { owner } = this.#options;
+    const names = this.#disk.list();
+    const segments = segmentsOf(names);
     let number = (segments.at(-1)?.number ?? 0) + 1;
     for (let attempt = 1; ; attempt++) {
       const name = streamName(number, this.#entropy);
       try {
+        if (owner !== undefined) markOwner(this.#disk, { stream: name, owner, untilMs: undefined });
         const file = this.#create(segmentFile(name, 1));
         const openedMs = this.#clock.monotonicMs();
         const first = controlRecord(this.time(), {
           event: "start",
           node: this.#options.node,
           worker: this.#options.worker,
-          after: this.#ends(segments),
+          owner,
+          after: this.#ends(segments, streamOwners(names)),
         });
         return { stream: { name, segment: 1, file, bytes: 0, openedMs, seq: 0, prev: NO_RECORD, signedSeq: 0 }, first };
       } catch (error) {
@@ -251,7 +258,7 @@ export class StreamWriter {
   }
 
   /** The positions of the newest streams, so that later streams reveal the loss of their ends. */
-  #ends(segments: ReturnType<typeof segmentsOf>): StreamEnd[] {
+  #ends(segments: ReturnType<typeof segmentsOf>, owners: ReadonlyMap<string, string>): StreamEnd[] {
     const ends: StreamEnd[] = this.#abandoned === undefined ? [] : [this.#abandoned];
     const streams = [...new Set(segments.map(({ stream }) => stream))].reverse();
     for (const stream of streams.slice(0, 4 * NAMED_ENDS)) {
@@ -259,7 +266,7 @@ export class StreamWriter {
         this.#disk,
         segments.filter((segment) => segment.stream === stream),
       );
-      if (head?.ended === true) ends.push({ stream, seq: head.link.seq, hash: head.hash });
+      if (head?.ended === true) ends.push({ stream, seq: head.link.seq, hash: head.hash, owner: owners.get(stream) });
       if (ends.length === NAMED_ENDS) break;
     }
     return ends;

@@ -4,7 +4,7 @@
  */
 import type { Pacer } from "@strongroom/logical";
 import type { Clock, Metrics, Timers } from "@strongroom/runtime";
-import { type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { type Namespace, outermost, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { deadlinePassed } from "./budget-error.ts";
 import { type BudgetLimits, DEFAULT_BUDGET_LIMITS } from "./limits.ts";
 import { type Account, Pool } from "./pool.ts";
@@ -79,9 +79,7 @@ export class Budgets {
 
 /** The account of a client in a namespace. Namespaces inside another one count with the outermost. */
 export function accountIn(namespace: Namespace, client: string): Account {
-  let outermost = namespace;
-  while (outermost.parent?.parent !== undefined) outermost = outermost.parent;
-  return { tenant: outermost.id, client };
+  return { tenant: outermost(namespace).id, client };
 }
 
 /**

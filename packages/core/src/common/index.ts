@@ -12,6 +12,7 @@ export {
   lockedBy,
   type Namespace,
   namespaceOf,
+  outermost,
   ownedBy,
   ownerId,
   ROOT_NAMESPACE,

@@ -101,3 +101,8 @@ export function isSealable(namespace: Namespace): namespace is SealableNamespace
 export function isBehindSeal({ parent, seal }: Namespace): boolean {
   return seal?.keyId === "" || (parent !== undefined && isBehindSeal(parent));
 }
+
+/** The namespace directly below the root that is or contains `namespace`: its tenant. The root is its own. */
+export function outermost(namespace: Namespace): Namespace {
+  return namespace.parent?.parent === undefined ? namespace : outermost(namespace.parent);
+}
