@@ -18,7 +18,13 @@ import {
   type StoredServerCertificates,
   type WorkerToReplica,
 } from "@strongroom/cluster";
-import { type Core, type CoreRequest, randomUuid, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
+import {
+  type Core,
+  type CoreRequest,
+  DEFAULT_BUDGET_LIMITS,
+  randomUuid,
+  SYSTEM_LEASE_TTL_SECONDS,
+} from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS, encodeJson } from "@strongroom/logical";
 import { asError, fromUtf8, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
@@ -299,6 +305,7 @@ function settingsOf({
     // The temporary directory needs no reserve.
     disk: { lowBytes: 0, reserveBytes: 0 },
     workers: 1,
+    limits: DEFAULT_BUDGET_LIMITS,
     bodyMemoryBytes: 4 * listener.maxRequestBytes,
     sharesPorts: false,
     logLevel,

@@ -19,6 +19,20 @@ describe("the share of a token", () => {
     expect(workers[0].hold("greedy").take(1000)).toBe(true);
   });
 
+  it("is not multiplied by the other tokens of its tenant", () => {
+    const memory = node()(0);
+    const takes = (token: string, tenant: string, bytes: number): boolean => {
+      const hold = memory.hold(token);
+      hold.chargeTo(tenant);
+      const isTaken = hold.take(bytes);
+      if (!isTaken) hold.release();
+      return isTaken;
+    };
+    for (let index = 0; index < 100; index++) takes(`token-${index}`, "greedy", MIB);
+    expect(memory.usedBytes).toBe(84 * MIB);
+    expect(takes("token", "other", 8 * MIB)).toBe(true);
+  });
+
   it("is whole again when its requests have ended, or their worker was replaced", () => {
     const worker = node();
     const [first, second] = [worker(0), worker(1)];

@@ -14,6 +14,8 @@ const SMALL_SHARE = 0.25;
  * three quarters, and several tokens together still leave a rest.
  */
 const TOKEN_TO_FREE = 3;
+/** The same for all tokens of a tenant together, which get seven eighths. */
+const TENANT_TO_FREE = 7;
 /** The number of counters for tokens if the workers share none. */
 const OWN_TOKEN_COUNTERS = 1024;
 
@@ -29,6 +31,12 @@ export interface BodyMemoryOptions {
   readonly slot: number;
   /** Less than 2 GiB. */
   readonly limitBytes: number;
+}
+
+interface Share {
+  /** Even for a token and odd for a tenant, so that a token never has its tenant's counter. */
+  readonly hash: number;
+  readonly heldToFree: number;
 }
 
 export class BodyMemory {
@@ -56,13 +64,13 @@ export class BodyMemory {
     return new BodyHold(this, token);
   }
 
-  /** Adds `bytes`, which may be negative, to a token's counter. Returns false if the token is then above its share. */
-  countFor(tokenHash: number, bytes: number): boolean {
+  /** Adds `bytes`, which may be negative, to a counter. Returns false if its token or tenant is then above its share. */
+  countFor({ hash, heldToFree }: Share, bytes: number): boolean {
     const [counts, step] = [this.#tokenCounts, this.#countersOfSlot];
-    Atomics.add(counts, this.#slot * step + (tokenHash % step), bytes);
+    Atomics.add(counts, this.#slot * step + (hash % step), bytes);
     let held = 0;
-    for (let at = tokenHash % step; at < counts.length; at += step) held += Atomics.load(counts, at);
-    return held <= TOKEN_TO_FREE * (this.#limitBytes * (1 - SMALL_SHARE) - this.usedBytes);
+    for (let at = hash % step; at < counts.length; at += step) held += Atomics.load(counts, at);
+    return held <= heldToFree * (this.#limitBytes * (1 - SMALL_SHARE) - this.usedBytes);
   }
 
   /**
@@ -94,30 +102,44 @@ export class BodyHold {
   readonly #memory: BodyMemory;
   readonly #token: Uint8Array | string;
   #bytes = 0;
-  /** The hash is computed when the body becomes large. */
-  #tokenHash: number | undefined;
+  /** The shares that a large body counts in, and its bytes there. */
+  readonly #shares: Share[] = [];
+  #counted = 0;
+  #hasTokenShare = false;
 
   constructor(memory: BodyMemory, token: Uint8Array | string) {
     this.#memory = memory;
     this.#token = token;
   }
 
-  /** Returns false if the bodies of the node or of the token occupy too much memory. The request must then end. */
+  /** Returns false if the bodies of the node, the tenant or the token occupy too much memory. The request must then end. */
   take(bytes: number): boolean {
     if (!this.#memory.take(bytes, this.#bytes + bytes)) return false;
     this.#bytes += bytes;
     if (this.#bytes <= SMALL_BODY_BYTES) return true;
-    const uncounted = this.#tokenHash === undefined ? this.#bytes : bytes;
-    this.#tokenHash ??= crc32(this.#token);
-    return this.#memory.countFor(this.#tokenHash, uncounted);
+    if (!this.#hasTokenShare) this.#join({ hash: 2 * crc32(this.#token), heldToFree: TOKEN_TO_FREE });
+    this.#hasTokenShare = true;
+    const uncounted = this.#bytes - this.#counted;
+    this.#counted = this.#bytes;
+    return this.#shares.map((share) => this.#memory.countFor(share, uncounted)).every(Boolean);
+  }
+
+  /** Counts a large body for its token's tenant too. Call it once, when the token was checked. */
+  chargeTo(tenant: string): void {
+    this.#join({ hash: 2 * crc32(tenant) + 1, heldToFree: TENANT_TO_FREE });
+  }
+
+  #join(share: Share): void {
+    this.#shares.push(share);
+    this.#memory.countFor(share, this.#counted);
   }
 
   /** Idempotent. */
   release(): void {
     if (this.#bytes > 0) this.#memory.give(this.#bytes);
-    if (this.#tokenHash !== undefined) this.#memory.countFor(this.#tokenHash, -this.#bytes);
+    if (this.#counted > 0) for (const share of this.#shares) this.#memory.countFor(share, -this.#counted);
     this.#bytes = 0;
-    this.#tokenHash = undefined;
+    this.#counted = 0;
   }
 }
 

@@ -13,6 +13,8 @@ export interface LiveConnection {
   readonly closed: Promise<unknown>;
 }
 
+/** Unsent bytes from which on a stream waits for its client. */
+export const BUFFERED_BYTES: number = 16 * 1024;
 /** How long a client may take to read the end of a stream. */
 const FINISH_MS = 2_000;
 

@@ -125,7 +125,7 @@ describe.each(["plain", "tls"] as const)("a gRPC listener behind a load balancer
   it("takes the client's address from the header", async () => {
     const clients: unknown[] = [];
     const core = {
-      checkToken: async () => {},
+      checkToken: async () => ({ tenant: "root", client: "" }),
       refused: async (_request: unknown, error: unknown) => error,
       handle: async ({ remoteAddress, remotePort }: CoreRequest): Promise<CoreResult> => {
         clients.push({ address: remoteAddress, port: remotePort });

@@ -42,7 +42,7 @@ const STARTS: Readonly<Record<string, (tls: HttpTlsOptions) => Promise<Listener>
   },
   gRPC: async (tls) => {
     const node = {
-      checkToken: async () => {},
+      checkToken: async () => ({ tenant: "root", client: "" }),
       refused: async () => undefined,
       handle: async () => ({ kind: "empty" }),
     };

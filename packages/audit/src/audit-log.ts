@@ -33,7 +33,7 @@ import type { ControlEvent, StreamEnd } from "./stream/control-record.ts";
 import type { AuditDisk } from "./stream/disk.ts";
 import { REFUSED_OWNER } from "./stream/owners.ts";
 import type { StreamWriter } from "./stream/stream-writer.ts";
-import { WorkerStreams } from "./stream/worker-streams.ts";
+import { type Placement, WorkerStreams } from "./stream/worker-streams.ts";
 
 export interface AuditLogOptions {
   readonly node: string;
@@ -66,16 +66,13 @@ export interface MemberUnsealRecord {
 }
 
 /** A request whose record was added. Its response's record shares the text. */
-export interface RecordedRequest {
+export interface RecordedRequest extends Placement {
   readonly auth: string;
   readonly request: string;
   readonly mount: AuditMount | undefined;
   readonly isList: boolean;
   /** The batch in which it is written. */
   readonly batch: number;
-  readonly owner: string;
-  /** True if both records go to the surplus stream of the owner. */
-  readonly isSurplus: boolean;
   /** The size of its records so far. */
   bytes: number;
 }
@@ -210,8 +207,8 @@ export class AuditLog {
     };
     recorded.bytes = this.#streams.add(
       `{"time":"${this.#writer.time()}","type":"request"${recorded.auth}${recorded.request}${errorJson(error)}`,
-      owner,
-      recorded.isSurplus,
+      recorded,
+      "request",
     );
     this.#metrics.requests.observe(this.#clock.monotonicMs() - startMs);
     return recorded;
@@ -234,8 +231,8 @@ export class AuditLog {
     const auth = to.auth !== "" || given === "" ? to.auth : `,"auth":${given}`;
     to.bytes += this.#streams.add(
       `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}`,
-      to.owner,
-      to.isSurplus,
+      to,
+      "response",
     );
     this.#metrics.responses.observe(this.#clock.monotonicMs() - startMs);
   }
@@ -380,8 +377,8 @@ export class AuditLog {
       const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
       this.#streams.add(
         `{"time":"${this.#writer.time()}","type":"refused",${subject},"count":${total},"errors":{${members}}`,
-        REFUSED_OWNER,
-        this.#streams.isSurplus(REFUSED_OWNER),
+        { owner: REFUSED_OWNER, isSurplus: this.#streams.isSurplus(REFUSED_OWNER) },
+        "other",
       );
     }
     this.recorded().catch(() => undefined);

@@ -9,6 +9,7 @@ import { type Cancel, type Histogram, StrongroomError } from "@strongroom/runtim
 import { type Invalidation, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
+import type { Account } from "./budgets/pool.ts";
 import { readLocally } from "./common/read-locally.ts";
 import { createServices } from "./create-services.ts";
 import { isOpenedByListener, withCeremonyAdvice } from "./endpoint/ceremony-access.ts";
@@ -148,14 +149,14 @@ export class Core {
   }
 
   /**
-   * Checks the token of a request. Throws `PermissionDeniedError` unless it is valid, and `SealedError` on a sealed
+   * Returns the account of a request's token. Throws `PermissionDeniedError` unless it is valid, and `SealedError` on a sealed
    * node.
    */
-  async checkToken(request: Pick<CoreRequest, "token" | "remoteAddress" | "deadlineMs" | "signal">): Promise<void> {
+  async checkToken(request: Pick<CoreRequest, "token" | "remoteAddress" | "deadlineMs" | "signal">): Promise<Account> {
     this.#enter();
     try {
       if (this.#dependencies.barrier.sealed) throw new SealedError();
-      await this.#pipeline.checkToken(request);
+      return await this.#pipeline.checkToken(request);
     } finally {
       this.#leave();
     }

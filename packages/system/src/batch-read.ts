@@ -1,7 +1,7 @@
 /** `sys/batch-read`: reads many KV secrets on one state. Each read is a request of its own, with the caller's token. */
 
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Batch, CoreRequest, CoreResult } from "@strongroom/core/request";
 import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
@@ -9,8 +9,12 @@ import type { SnapshotReader } from "@strongroom/storage";
 
 const MAX_READS = 1000;
 const MAX_DATA_MIB = 8;
+/** A record has an HMAC for each value, so it can be several times as large as its secret. */
+const MAX_AUDIT_MIB = 16;
 /** The reads of a group share a write of the audit stream. The worker serves other requests while they wait for it. */
 const GROUP_READS = 64;
+/** The charge for what a read costs before it draws on the budgets itself. */
+const START_MS = 0.025;
 const NO_QUERY: CoreRequest["query"] = new Map();
 
 /** The errors that concern one path. Any other is a failure of the node, and the client should ask another one. */
@@ -56,14 +60,17 @@ export function batchReadPath(services: CoreServices): SystemPath {
     operations: {
       update: {
         summary: "Read many secrets on one state.",
-        handler: async ({ request, bearer }, fields) => {
+        handler: async ({ request, bearer, account }, fields) => {
           // Spending a use and wrapping are writes, which cannot share a state.
           if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot read a batch");
           if (request.wrapTtlSeconds !== undefined) throw invalid("a batch cannot be wrapped");
           const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"));
           const snapshot = await services.dependencies.store.linearizableSnapshot(request);
           try {
-            return { kind: "data", data: { results: await new BatchRead(services, request, snapshot).of(reads) } };
+            return {
+              kind: "data",
+              data: { results: await new BatchRead(services, request, snapshot).of(reads, account) },
+            };
           } finally {
             snapshot.release();
           }
@@ -73,7 +80,7 @@ export function batchReadPath(services: CoreServices): SystemPath {
     synopsis: "Many secrets as they were at one moment.",
     description:
       "It needs no rule of its own. Each path is authorized, limited and audited like a single read, and fails alone. " +
-      `The results have at most ${MAX_DATA_MIB} MiB of data.`,
+      `The results have at most ${MAX_DATA_MIB} MiB of data, and their audit records ${MAX_AUDIT_MIB} MiB.`,
   });
 }
 
@@ -91,6 +98,7 @@ class BatchRead implements Batch {
   readonly #services: CoreServices;
   readonly #request: CoreRequest;
   #freeBytes = MAX_DATA_MIB * 1024 * 1024;
+  #freeAuditBytes = MAX_AUDIT_MIB * 1024 * 1024;
 
   constructor(services: CoreServices, request: CoreRequest, snapshot: SnapshotReader) {
     const { body: _, answerHeaders: __, idempotencyKey: ___, ...shared } = request;
@@ -100,11 +108,14 @@ class BatchRead implements Batch {
     this.path = request.path;
   }
 
-  async of(reads: readonly Read[]): Promise<JsonValue[]> {
+  async of(reads: readonly Read[], account: SystemContext["account"]): Promise<JsonValue[]> {
     const results: JsonValue[] = [];
     while (results.length < reads.length) {
       const start = results.length;
-      const group = reads.slice(start, start + GROUP_READS).map((read, index) => this.#read(read, start + index + 1));
+      const next = reads.slice(start, start + GROUP_READS);
+      const turn = this.#services.budgets.turns.take(account, next.length * START_MS);
+      if (turn !== undefined) await turn;
+      const group = next.map((read, index) => this.#read(read, start + index + 1));
       // All reads must have ended before a failure releases the snapshot.
       await Promise.allSettled(group);
       results.push(...(await Promise.all(group)));
@@ -113,20 +124,25 @@ class BatchRead implements Batch {
   }
 
   accept(result: CoreResult): void {
-    if (result.kind === "data") this.#freeBytes -= encodeJson(result.data).length;
-    this.#requireRoom();
+    if (result.kind === "data" && this.#freeBytes >= 0) this.#freeBytes -= encodeJson(result.data).length;
+    this.requireRoom();
   }
 
-  #requireRoom(): void {
-    if (this.#freeBytes >= 0) return;
-    throw new LogicalError("value_too_large", `the batch exceeds ${MAX_DATA_MIB} MiB: read this path in another one`);
+  audited(bytes: number): void {
+    this.#freeAuditBytes -= bytes;
+  }
+
+  requireRoom(): void {
+    if (this.#freeBytes >= 0 && this.#freeAuditBytes >= 0) return;
+    const limit = this.#freeBytes < 0 ? `${MAX_DATA_MIB} MiB` : `${MAX_AUDIT_MIB} MiB of audit records`;
+    throw new LogicalError("value_too_large", `the batch exceeds ${limit}: read this path in another one`);
   }
 
   async #read({ path, version }: Read, number: number): Promise<JsonValue> {
     const id = `${this.#request.id}.${number}`;
     const query = version === 0 ? NO_QUERY : new Map([["version", [String(version)]]]);
     try {
-      this.#requireRoom();
+      this.requireRoom();
       const result = await this.#services.handle({ ...this.#request, id, path, query });
       return { path, data: result.kind === "data" ? result.data : null };
     } catch (error) {

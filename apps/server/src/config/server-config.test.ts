@@ -303,6 +303,21 @@ describe("configurations of Vault and OpenBao", () => {
   });
 });
 
+describe("limits", () => {
+  it("replaces only the defaults that it names", () => {
+    const { limits } = parseServerConfig(`${MINIMAL}limits { streams = 500 }`);
+    expect(limits).toEqual({ ...parseServerConfig(MINIMAL).limits, streams: 500 });
+  });
+
+  it.each([
+    ["limits { response_memory = 1024 }", "response_memory"],
+    ["limits { stream = 500 }", "stream"],
+    ["limits {}\nlimits {}", "only one"],
+  ])("refuses %j", (block, text) => {
+    expect(errorOf(MINIMAL + block)).toContain(text);
+  });
+});
+
 describe("audit_stream", () => {
   it("has defaults, and accepts its keys", () => {
     expect(parseServerConfig(MINIMAL).audit).toEqual({

@@ -5,12 +5,13 @@
 
 import { isAbsolute } from "node:path";
 import { DEFAULT_DISK, DEFAULT_PACE } from "@strongroom/cluster/node";
-import type { ConfiguredAuditDevice } from "@strongroom/core";
+import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
 import type { HclObject, Position } from "@strongroom/hcl";
 import { ConfigError, interpretSources, ObjectReader, parseConfigSource } from "@strongroom/hcl/config";
 import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
 import { readAuditDevices } from "./audit-devices.ts";
 import { type InitialRequest, readInitialRequests } from "./initialize-config.ts";
+import { readLimits } from "./limits-config.ts";
 import { type ListenerConfig, readAddress, readListeners } from "./listener-config.ts";
 import { type LockoutDefaults, readUserLockout } from "./lockout-config.ts";
 import {
@@ -75,6 +76,7 @@ export interface ServerConfig {
   readonly joinFile: string | undefined;
   /** Number of request workers (default: the number of cores). */
   readonly workers: number | undefined;
+  readonly limits: BudgetLimits;
   readonly logLevel: LogLevel;
   readonly logFormat: "standard" | "json";
   readonly pidFile: string | undefined;
@@ -159,6 +161,7 @@ function serverConfigOf(trees: readonly HclObject[], overrides: ConfigOverrides)
     join: reader.string("join"),
     joinFile: reader.string("join_file"),
     workers: reader.integer("workers", 1, 256),
+    limits: readLimits(reader, warnings),
     logLevel: readLogLevel(reader),
     logFormat: reader.choice("log_format", ["standard", "json"]) ?? "standard",
     pidFile: reader.string("pid_file"),

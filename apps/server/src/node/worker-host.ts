@@ -102,7 +102,15 @@ export class WorkerHost {
     const audit = openAudit({ ...parts, barrier, store });
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
-    const auditMembers = new NodeAuditMembers({ ...parts, cluster, nodeId: store.nodeId, disk: audit.disk, barrier });
+    const budgets = new Budgets(parts, settings.limits);
+    const auditMembers = new NodeAuditMembers({
+      ...parts,
+      budgets,
+      cluster,
+      nodeId: store.nodeId,
+      disk: audit.disk,
+      barrier,
+    });
     const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
     const dependencies: CoreDependencies = {
       store,
@@ -119,7 +127,7 @@ export class WorkerHost {
       },
       backups,
       backends: BACKENDS,
-      budgets: new Budgets(parts),
+      budgets,
       clock,
       timers,
       entropy,

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, hostname } from "node:os";
 import { join, resolve as resolvePath } from "node:path";
 import { type DiskThresholds, NodeIdentity, type Pace } from "@strongroom/cluster/node";
-import type { ConfiguredAuditDevice } from "@strongroom/core";
+import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
 import type { Clock, Entropy, LogLevel } from "@strongroom/runtime";
 import type { Environment } from "@strongroom/seal";
 import type {
@@ -64,6 +64,7 @@ export interface NodeSettings {
   readonly workers: number;
   /** Limit for the bodies of all unfinished requests together. */
   readonly bodyMemoryBytes: number;
+  readonly limits: BudgetLimits;
   /** True if several threads can listen on one port (SO_REUSEPORT). */
   readonly sharesPorts: boolean;
   readonly logLevel: LogLevel;
@@ -142,6 +143,7 @@ export function resolveSettings(
       BODY_MEMORY_BYTES_MIN,
       ...config.listeners.map(({ maxRequestBytes }) => BODIES_AT_ONCE * maxRequestBytes),
     ),
+    limits: config.limits,
     sharesPorts: SHARES_PORTS,
     logLevel: overrides.logLevel ?? config.logLevel,
     logFormat: overrides.logFormat ?? config.logFormat,

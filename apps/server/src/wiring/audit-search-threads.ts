@@ -2,47 +2,49 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { SearchQuery } from "@strongroom/audit";
+import type { Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import type { Timers } from "@strongroom/runtime";
+import { Slots, type Timers } from "@strongroom/runtime";
 
 /** Includes the wait for a thread. It ends before the command line's own timeout of a minute. */
 export const SEARCH_TIMEOUT_MS = 45_000;
 const RUNNING_MAX = 2;
-const WAITING_MAX = 16;
 const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 192, maxYoungGenerationSizeMb: 8 };
 
 export class AuditSearchThreads {
   readonly #directory: string;
   readonly #timers: Timers;
   readonly #closing = new AbortController();
-  readonly #waiting: (() => void)[] = [];
-  #running = 0;
+  readonly #searches: Budgets["searches"];
+  /** Separate for the root namespace and for tenants, so that tenants cannot keep an operator's search waiting. */
+  readonly #threads = new Slots(RUNNING_MAX);
+  /** A tenant's further searches wait here, and not before those of other tenants. */
+  readonly #tenants = new Slots(1);
 
-  constructor(directory: string, timers: Timers) {
+  constructor(directory: string, timers: Timers, { searches }: Pick<Budgets, "searches">) {
+    this.#searches = searches;
     this.#directory = directory;
     this.#timers = timers;
   }
 
   /** Resolves with a page as JSON. Rejects with `LogicalError` if the node is busy or the search takes too long. */
   async search(query: SearchQuery): Promise<string> {
-    if (this.#waiting.length >= WAITING_MAX) throw new LogicalError("overloaded", "it runs too many searches");
+    const { tenant } = query;
+    const account = { tenant: tenant === undefined ? "root" : (tenant.outermostId ?? ""), client: tenant?.path ?? "" };
+    this.#searches.draw(account, 1);
     const late = new AbortController();
     const cancel = this.#timers.after(SEARCH_TIMEOUT_MS, () => late.abort());
     const signal = AbortSignal.any([late.signal, this.#closing.signal]);
-    // The searches ahead of this one began earlier, so they also time out earlier.
-    if (this.#running < RUNNING_MAX) this.#running++;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    const run = (): Promise<string> => this.#threads.use(signal, () => this.#run(query, signal), tenant === undefined);
     try {
-      return await this.#run(query, signal);
+      return await (tenant === undefined ? run() : this.#tenants.use(signal, run, account.tenant));
     } catch (error) {
       if (!signal.aborted) throw error;
       const why = late.signal.aborted ? "the search took too long; choose a shorter period" : "it is shutting down";
       throw new LogicalError("overloaded", why);
     } finally {
       cancel();
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
+      this.#searches.add(account, -1);
     }
   }
 

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeAuditDisk, type SearchQuery } from "@strongroom/audit";
 import { ClusterRequestError } from "@strongroom/cluster";
-import { present, SecretBytes } from "@strongroom/runtime";
+import { Budgets } from "@strongroom/core";
+import { MetricsRegistry, present, SecretBytes } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeAuditMembers } from "./node-audit-members.ts";
@@ -38,6 +39,7 @@ async function twoMembers() {
     index: 0,
     disk,
     barrier,
+    budgets: new Budgets({ clock: nodeClock, timers: nodeTimers, metrics: new MetricsRegistry() }),
     clock: nodeClock,
     timers: nodeTimers,
   });
@@ -68,7 +70,7 @@ describe("the audit streams of the members", { timeout: 60_000 }, () => {
     const searches = Array.from({ length: 19 }, () => own.search({ ...QUERY, tenant: { path: "t/", ids: ["t"] } }));
     const operators = own.search(QUERY);
     expect((await searches.at(-1))?.gaps).toMatchObject([
-      { kind: "failed", message: expect.stringContaining("too many") },
+      { kind: "failed", message: expect.stringContaining("limits.audit_searches") },
     ]);
     expect((await operators).gaps).toEqual([]);
     node.close();

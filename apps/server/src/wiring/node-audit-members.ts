@@ -16,7 +16,7 @@ import {
 } from "@strongroom/audit";
 import { SealedError } from "@strongroom/barrier";
 import type { ClusterClient } from "@strongroom/cluster";
-import type { AuditMembers } from "@strongroom/core";
+import type { AuditMembers, Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { asError, type Clock, concatBytes, fromUtf8, StrongroomError, type Timers, utf8 } from "@strongroom/runtime";
 import { AuditSearchThreads, SEARCH_TIMEOUT_MS } from "./audit-search-threads.ts";
@@ -28,6 +28,7 @@ interface NodeAuditMembersParts {
   readonly index: number;
   readonly disk: AuditDisk & { readonly directory: string };
   readonly barrier: SaltSource;
+  readonly budgets: Budgets;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -45,14 +46,12 @@ const TIMEOUTS_MS = { ping: 5_000, tail: 10_000, search: SEARCH_TIMEOUT_MS + 2_0
 export class NodeAuditMembers {
   readonly #parts: NodeAuditMembersParts;
   readonly #salt: AuditSalt;
-  /** Separate, so that tenants cannot keep an operator's search waiting. */
-  readonly #threads: Readonly<Record<"root" | "tenants", AuditSearchThreads>>;
+  readonly #threads: AuditSearchThreads;
 
   constructor(parts: NodeAuditMembersParts) {
     this.#parts = parts;
     this.#salt = new AuditSalt(parts.barrier);
-    const threads = (): AuditSearchThreads => new AuditSearchThreads(parts.disk.directory, parts.timers);
-    this.#threads = { root: threads(), tenants: threads() };
+    this.#threads = new AuditSearchThreads(parts.disk.directory, parts.timers, parts.budgets);
     if (parts.index === 0) parts.cluster.serve(METHOD, (payload, { nodeId }) => this.#answer(payload, nodeId));
   }
 
@@ -68,7 +67,7 @@ export class NodeAuditMembers {
   }
 
   close(): void {
-    for (const threads of Object.values(this.#threads)) threads.close();
+    this.#threads.close();
   }
 
   async #search(nodeId: number, node: string, query: SearchQuery): Promise<SearchPage> {
@@ -105,7 +104,7 @@ export class NodeAuditMembers {
       case "ping":
         return utf8("{}");
       case "search":
-        return utf8(await this.#threads[question.query.tenant ? "tenants" : "root"].search(question.query));
+        return utf8(await this.#threads.search(question.query));
       case "tail":
         return utf8(JSON.stringify(await tailBatch(question, { ...this.#parts, salt: this.#salt })));
     }

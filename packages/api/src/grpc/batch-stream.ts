@@ -3,6 +3,7 @@
  * costs both sides more CPU time than a read of a secret does (ADR 41).
  */
 import type { ServerDuplexStream } from "@grpc/grpc-js";
+import { type ResponseHold, releaseAll } from "@strongroom/core";
 import {
   BATCH_CALLS_MAX,
   type BatchedCall,
@@ -21,8 +22,10 @@ export type BatchResult = NonNullable<Response["results"]>[number];
 
 export interface BatchStreamParts {
   readonly timers: Timers;
-  /** Runs one call. Never rejects. */
-  readonly run: (call: BatchedCall, signal: AbortSignal) => Promise<BatchResult>;
+  /** Charges the start of some calls. Returns a promise if they must wait for a later turn of the event loop. */
+  readonly pace: (calls: number) => Promise<void> | undefined;
+  /** Runs one call, and adds the holds on the memory of its result to `holds`. Never rejects. */
+  readonly run: (call: BatchedCall, signal: AbortSignal, holds: ResponseHold[]) => Promise<BatchResult>;
   /** Ends the stream with the error. */
   readonly refuse: (error: GrpcRefusal) => void;
 }
@@ -30,11 +33,16 @@ export interface BatchStreamParts {
 /** Further results go into another message, well below the 4 MiB that gRPC clients accept by default. */
 const MESSAGE_BYTES = 256 * 1024;
 
+const GROUP_CALLS = 32;
+
 export class BatchStream {
   readonly #stream: BatchGrpcCall;
   readonly #parts: BatchStreamParts;
   readonly #running = new Map<number, AbortController>();
   #results: BatchResult[] = [];
+  /** The results that are not written yet. */
+  readonly #unsent = new Map<BatchResult, ResponseHold[]>();
+  #isGone = false;
   /** Calls count until their results are written, so a client that does not read cannot start more. */
   #unanswered = 0;
   #state: "open" | "ending" | "ended" = "open";
@@ -47,7 +55,11 @@ export class BatchStream {
   start(): void {
     this.#stream.on("data", (request: RunRequest) => this.#receive(request));
     this.#stream.once("end", () => this.#endWhenIdle());
-    this.#stream.once("cancelled", () => this.#abandon());
+    this.#stream.once("cancelled", () => {
+      this.#isGone = true;
+      this.#abandon();
+      this.#release([...this.#unsent.keys()]);
+    });
     this.#send({});
   }
 
@@ -64,22 +76,29 @@ export class BatchStream {
       this.#fail(`a stream may have ${BATCH_CALLS_MAX} calls without a result`);
       return;
     }
-    for (const call of calls) {
+    let turn: Promise<void> | undefined;
+    for (const [index, call] of calls.entries()) {
+      if (index % GROUP_CALLS === 0) turn = this.#parts.pace(Math.min(GROUP_CALLS, calls.length - index));
       if (this.#running.has(call.id)) {
         this.#fail(`the id ${call.id} belongs to a running call`);
         return;
       }
-      void this.#run(call);
+      void this.#run(call, turn);
     }
     for (const id of cancel) this.#running.get(id)?.abort(CANCELLED);
   }
 
-  async #run(call: BatchedCall): Promise<void> {
+  async #run(call: BatchedCall, turn: Promise<void> | undefined): Promise<void> {
     const abort = new AbortController();
     this.#running.set(call.id, abort);
     this.#unanswered++;
-    const result = await this.#parts.run(call, abort.signal);
+    if (turn !== undefined) await turn;
+    if (this.#isGone) return;
+    const holds: ResponseHold[] = [];
+    const result = await this.#parts.run(call, abort.signal, holds);
     this.#running.delete(call.id);
+    if (this.#isGone) return releaseAll(holds);
+    this.#unsent.set(result, holds);
     if (this.#results.push(result) === 1) this.#parts.timers.immediate(() => this.#flush());
   }
 
@@ -103,10 +122,18 @@ export class BatchStream {
   }
 
   #send(response: Response): void {
-    const message = create(RunResponseSchema, response);
-    this.#stream.write(message, () => {
-      this.#unanswered -= message.results.length;
+    const { results = [] } = response;
+    this.#stream.write(create(RunResponseSchema, response), () => {
+      this.#unanswered -= results.length;
+      this.#release(results);
     });
+  }
+
+  #release(results: readonly BatchResult[]): void {
+    for (const result of results) {
+      releaseAll(this.#unsent.get(result) ?? []);
+      this.#unsent.delete(result);
+    }
   }
 
   #endWhenIdle(): void {

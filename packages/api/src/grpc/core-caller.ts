@@ -1,6 +1,6 @@
 /** Calls the core for the gRPC services. */
 import type { Metadata } from "@grpc/grpc-js";
-import { type Core, type CoreRequest, type CoreResult, randomUuid } from "@strongroom/core";
+import { type Core, type CoreRequest, type CoreResult, type ResponseHold, randomUuid } from "@strongroom/core";
 import type { Clock, Entropy } from "@strongroom/runtime";
 import type { ForwardedFor } from "../forwarded-for.ts";
 import type { PeerCertificates } from "../peer-certificates.ts";
@@ -21,6 +21,8 @@ export interface Call {
   method: string;
   /** True once the core has received the request; from then on the core records it. */
   forwarded: boolean;
+  /** The memory of a unary call's response, which counts until it is sent. */
+  readonly holds?: ResponseHold[];
 }
 
 export interface CoreCallerParts {
@@ -29,7 +31,7 @@ export interface CoreCallerParts {
   readonly entropy: Entropy;
 }
 
-export interface RequestParts extends Pick<CoreRequest, "contentType" | "wrapTtlSeconds" | "answerHeaders"> {
+export interface RequestParts extends Pick<CoreRequest, "contentType" | "wrapTtlSeconds" | "answerHeaders" | "holds"> {
   readonly operation: CoreRequest["operation"];
   readonly path: string;
   readonly query?: CoreRequest["query"];
@@ -124,6 +126,7 @@ export class CoreCaller {
       deadlineMs: call.deadlineMs,
       signal: call.signal,
       ...rest,
+      ...(call.holds && { holds: call.holds }),
       ...(token === undefined ? undefined : { token }),
       ...(body === undefined ? undefined : { body }),
       ...(engine === undefined ? undefined : { engine }),

@@ -1,5 +1,5 @@
 /** Connects typed handlers to grpc-js: creates each call's context, and turns errors into statuses. */
-import { type EventEmitter, once } from "node:events";
+import type { EventEmitter } from "node:events";
 import {
   type Server,
   type ServerDuplexStream,
@@ -9,6 +9,7 @@ import {
   status,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
+import { type ResponseHold, releaseAll, Turns } from "@strongroom/core";
 import {
   BATCH_REQUEST_BYTES,
   type BatchedCall,
@@ -24,7 +25,15 @@ import {
   methodName,
   toBinary,
 } from "@strongroom/proto";
-import { asError, type Logger, present, type Timers } from "@strongroom/runtime";
+import {
+  asError,
+  type Clock,
+  type Logger,
+  type Metrics,
+  MetricsRegistry,
+  present,
+  type Timers,
+} from "@strongroom/runtime";
 import { type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import { GRPC_RESPONSE_BYTES } from "../http/limits.ts";
@@ -55,12 +64,17 @@ type StreamCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<un
 
 export interface DispatcherParts {
   readonly bodies: BodyMemory;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
+  readonly metrics?: Metrics;
 }
 
 /** Leaves room in the longest message for the other fields of a result. */
 const BATCHED_RESPONSE_BYTES = GRPC_RESPONSE_BYTES - 64 * 1024;
+
+/** The charge for what a call of a batch costs before it draws on the budgets of its token. */
+const CALL_START_MS = 0.03;
 
 export class Dispatcher {
   /** The registered services. */
@@ -69,6 +83,8 @@ export class Dispatcher {
   readonly #core: CoreCaller;
   readonly #parts: DispatcherParts;
   readonly #count: CountResponse;
+  /** Paces the calls of batches by address and connection, because their tokens are not checked yet. */
+  readonly #turns: Turns;
   /** For each open stream, the function that ends it. */
   readonly #streams = new Set<() => void>();
   /** The methods that a batch can call, by their full names. */
@@ -79,6 +95,7 @@ export class Dispatcher {
     this.#core = core;
     this.#parts = parts;
     this.#count = count;
+    this.#turns = new Turns(parts.clock, parts.timers, parts.metrics ?? new MetricsRegistry());
   }
 
   /** Registers a service under its own name, or under `name`. */
@@ -131,7 +148,8 @@ export class Dispatcher {
     output: DescMessage,
     run: Run<Promise<Response>>,
   ): Promise<void> {
-    const call = this.#callOf(grpcCall, new AbortController());
+    const holds: ResponseHold[] = [];
+    const call = Object.assign(this.#callOf(grpcCall, new AbortController()), { holds });
     try {
       this.#core.identifyClient(call);
       reply(null, create(output, await run(grpcCall.request, call)), requestIdMetadata(call.id));
@@ -139,9 +157,12 @@ export class Dispatcher {
     } catch (thrown) {
       reply(await this.#refusal(call, thrown));
     }
+    // grpc-js cancels each call at its end, which is after its response was written.
+    if (call.signal.aborted) releaseAll(holds);
+    else grpcCall.once("cancelled", () => releaseAll(holds));
   }
 
-  /** Sends each response when the client has room for it. */
+  /** Sends each response when the one before is written. grpc-js would buffer sixteen, whatever their size. */
   async #stream(grpcCall: StreamCall, output: DescMessage, run: Run<AsyncIterable<Response>>): Promise<void> {
     const abort = new AbortController();
     const call = this.#callOf(grpcCall, abort);
@@ -153,12 +174,16 @@ export class Dispatcher {
       grpcCall.emit("error", refusalStatus(closing, call.id, this.#parts.logger));
     };
     this.#streams.add(end);
+    let written: PromiseWithResolvers<unknown> | undefined;
+    signal.addEventListener("abort", () => written?.resolve(undefined));
     try {
       this.#core.identifyClient(call);
       const request = "request" in grpcCall ? grpcCall.request : grpcCall.iterator({ destroyOnReturn: false });
       for await (const response of run(request, call)) {
         signal.throwIfAborted();
-        if (!grpcCall.write(create(output, response))) await once(grpcCall, "drain", { signal });
+        written = Promise.withResolvers();
+        grpcCall.write(create(output, response), written.resolve);
+        await written.promise;
       }
       if (signal.aborted) return;
       grpcCall.end(requestIdMetadata(call.id));
@@ -181,11 +206,13 @@ export class Dispatcher {
       return;
     }
     const streamDeadline = Number(grpcCall.getDeadline());
-    const run = (batched: BatchedCall, signal: AbortSignal): Promise<BatchResult> => {
+    const run = (batched: BatchedCall, signal: AbortSignal, holds: ResponseHold[]): Promise<BatchResult> => {
       const deadlineMs = this.#core.deadlineFrom(streamDeadline, batched.timeoutMs || undefined);
-      return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal });
+      return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal, holds });
     };
-    const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, run, refuse });
+    const account = { tenant: stream.remoteAddress, client: String(stream.remotePort) };
+    const pace = (calls: number): Promise<void> | undefined => this.#turns.take(account, calls * CALL_START_MS);
+    const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, pace, run, refuse });
     const end = (): void => batch.close();
     this.#streams.add(end);
     grpcCall.once("close", () => this.#streams.delete(end));

@@ -1,4 +1,5 @@
 /** `LogicalService`: any path of the HTTP API, with the same request and response bodies. */
+import { LiveStream, type ResponseHold, releaseAll } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import { type ExecuteRequest, type LogicalService, Operation } from "@strongroom/proto";
 import { parseQuery } from "../http/request-target.ts";
@@ -41,12 +42,24 @@ export function logicalHandlers(core: CoreCaller): Handlers<typeof LogicalServic
     },
 
     async *download({ path, query }, call) {
-      const reply = await send(call, { operation: "read", path: checkedPath(path), query: parseQuery(query) });
-      if (reply.status >= 400) {
-        throw new LogicalError("invalid_request", `this path returned status ${reply.status}: use the method Execute`);
-      }
-      for await (const piece of reply.stream ?? [reply.body ?? NO_BODY]) {
-        for (let at = 0; at < piece.length; at += CHUNK_BYTES) yield { chunk: piece.subarray(at, at + CHUNK_BYTES) };
+      const holds: ResponseHold[] = [];
+      try {
+        const asked = { operation: "read", path: checkedPath(path), query: parseQuery(query), holds } as const;
+        const { status, stream, body = NO_BODY } = await send(call, asked);
+        if (status >= 400) {
+          throw new LogicalError("invalid_request", `this path returned status ${status}: use the method Execute`);
+        }
+        if (stream instanceof LiveStream) {
+          // It has a share of its own, which must return as soon as the client has gone.
+          releaseAll(holds);
+          call.signal.throwIfAborted();
+          call.signal.addEventListener("abort", () => stream.end());
+        }
+        for await (const piece of stream ?? [body]) {
+          for (let at = 0; at < piece.length; at += CHUNK_BYTES) yield { chunk: piece.subarray(at, at + CHUNK_BYTES) };
+        }
+      } finally {
+        releaseAll(holds);
       }
     },
   };

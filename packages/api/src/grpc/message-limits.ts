@@ -163,8 +163,10 @@ class MessageWatch {
     const { core, clock } = this.#parts;
     const { remoteAddress = "" } = this.#call.getConnectionInfo();
     const deadlineMs = clock.monotonicMs() + this.#maxDurationMs;
-    const check = async (): Promise<void> =>
-      core.checkToken({ token: tokenOf(this.#metadata), remoteAddress, deadlineMs });
+    const check = async (): Promise<void> => {
+      const { tenant } = await core.checkToken({ token: tokenOf(this.#metadata), remoteAddress, deadlineMs });
+      this.#hold.chargeTo(tenant);
+    };
     check().then(
       () => this.#stream.resume(),
       (error: unknown) => void this.#refuse(error),

@@ -42,7 +42,7 @@ async function start(
     { host: "127.0.0.1", port: 0, ...options },
     {
       core: {
-        checkToken: async () => {},
+        checkToken: async () => ({ tenant: "root", client: "" }),
         refused: async (_request, error) => error,
         handle: async (request) => {
           requests.push({ ...request, text: request.body === undefined ? undefined : fromUtf8(request.body) });

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { type Core, type CoreRequest, type IncomingRequest, LiveStream, randomUuid } from "@strongroom/core";
+import { type Core, type CoreRequest, LiveStream, randomUuid, releaseAll } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import {
   asError,
@@ -31,7 +31,8 @@ import { corsHeaders } from "./cors.ts";
 import { ClientGoneError, ListenerRefusalError } from "./errors.ts";
 import { formToJson, isForm } from "./form-body.ts";
 import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from "./headers.ts";
-import { SMALL_BODY_BYTES } from "./limits.ts";
+import { type Incoming, incomingOf } from "./incoming.ts";
+import { SMALL_BODY_BYTES, SMALL_RESPONSE_BYTES } from "./limits.ts";
 import { liveResponse } from "./live-response.ts";
 import { oidcLoginPage } from "./oidc-login-page.ts";
 import { operationOf } from "./operation.ts";
@@ -153,6 +154,9 @@ export class HttpHandler {
     // The status of a health check reports a state, not a failed request.
     if (incoming.path !== "sys/health") this.#count(String(reply.status));
     else if (headers?.idempotencyKey !== undefined) reply = withHeaders(reply, HONORS_KEYS);
+    // A connection has one response at a time, so small ones need no account.
+    if ((reply.body?.length ?? 0) <= SMALL_RESPONSE_BYTES || response.destroyed) releaseAll(incoming.holds);
+    else response.once("close", () => releaseAll(incoming.holds));
     this.#send(response, reply, id, close, headers?.namespaceHeader);
   }
 
@@ -295,8 +299,9 @@ export class HttpHandler {
     return coreRequest;
   }
 
-  async #forward(coreRequest: CoreRequest, incoming: Incoming): Promise<Reply> {
+  async #forward(coreRequest: MutableCoreRequest, incoming: Incoming): Promise<Reply> {
     incoming.forwarded = true;
+    coreRequest.holds = incoming.holds;
     return resultReply(await this.#core.handle(coreRequest), incoming.id);
   }
 
@@ -321,7 +326,7 @@ export class HttpHandler {
     if (rule === "ignored" || rule === "streamed") return NO_BODY;
     let admitted: Promise<number> | undefined;
     const maxBytes = (): Promise<number> => {
-      admitted ??= rule === "public" ? Promise.resolve(SMALL_BODY_BYTES) : this.#admit(coreRequest, incoming);
+      admitted ??= rule === "public" ? Promise.resolve(SMALL_BODY_BYTES) : this.#admit(coreRequest, incoming, hold);
       return admitted;
     };
     checkBodyHeaders(headers, rule === "public" ? SMALL_BODY_BYTES : this.#options.maxRequestBytes);
@@ -333,11 +338,13 @@ export class HttpHandler {
   }
 
   /** Returns the maximum length of the body. Rejects if the request is refused regardless of its body. */
-  async #admit(coreRequest: CoreRequest, incoming: Incoming): Promise<number> {
+  async #admit(coreRequest: CoreRequest, incoming: Incoming, hold: BodyHold): Promise<number> {
     incoming.forwarded = true;
     const admission = await this.#core.admitBody(coreRequest);
     incoming.forwarded = false;
-    return admission === "login" ? SMALL_BODY_BYTES : this.#options.maxRequestBytes;
+    if (admission === "login") return SMALL_BODY_BYTES;
+    hold.chargeTo(admission.tenant);
+    return this.#options.maxRequestBytes;
   }
 
   /** Discards the rest of a body if it arrives soon, so that the connection can be reused. */
@@ -432,36 +439,6 @@ const RETRY_SOON: ReadonlyMap<string, string> = new Map([["Retry-After", "1"]]);
 
 type MutableCoreRequest = { -readonly [K in keyof CoreRequest]: CoreRequest[K] };
 
-/** Properties that the audit records for a request that the listener refuses. */
-interface Incoming extends IncomingRequest {
-  operation: IncomingRequest["operation"];
-  path: string;
-  namespace: string;
-  remoteAddress: string;
-  readonly remotePort: number;
-  readonly header: (name: string) => readonly string[];
-  token?: Uint8Array;
-  /** True once the core has received the request; from then on the core records it. */
-  forwarded: boolean;
-  /** From the core, for whatever response the request gets. */
-  answerHeaders?: ReadonlyMap<string, string>;
-}
-
-function incomingOf(id: string, request: IncomingMessage): Incoming {
-  const { socket, rawHeaders } = request;
-  return {
-    id,
-    operation: "",
-    // Without the query, since some clients send tokens there.
-    path: (request.url ?? "").split("?", 1)[0]?.slice(0, MAX_REFUSED_PATH) ?? "",
-    namespace: "",
-    remoteAddress: clientAddress(socket.remoteAddress),
-    remotePort: socket.remotePort ?? 0,
-    header: (name) => headerValues(rawHeaders, name),
-    forwarded: false,
-  };
-}
-
 function withHeaders(reply: Reply, added: Reply["headers"]): Reply {
   return added === undefined ? reply : { ...reply, headers: new Map([...(reply.headers ?? []), ...added]) };
 }
@@ -475,8 +452,6 @@ function isDropped(method: string, headers: RequestHeaders): boolean {
   if (method === "POST" || method === "PUT" || method === "PATCH") return false;
   return hasBody(headers) && (headers.contentLength ?? 0) <= SMALL_BODY_BYTES;
 }
-
-const MAX_REFUSED_PATH = 1024;
 
 /** Time for a client to read a response that was sent before its request was complete: several round trips. */
 const LINGER_MS = 500;

@@ -16,6 +16,11 @@ export const GRPC_REQUEST_BYTES: number = 4 * MIB;
 /** Longest message of a gRPC response. */
 export const GRPC_RESPONSE_BYTES: number = 64 * MIB;
 
+/** Longest response that waits for its client without counting against the client's share of the memory. */
+export const SMALL_RESPONSE_BYTES: number = 4 * KIB;
+/** Requests that may wait on one connection for the responses before them. */
+export const PIPELINED_REQUESTS = 100;
+
 /** All headers of a request together. The launcher sets the same limit for Node. */
 export const HEADER_BYTES: number = 16 * KIB;
 export const HEADER_COUNT = 200;

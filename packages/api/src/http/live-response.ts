@@ -1,7 +1,7 @@
 /** A response that stays open, with one message a line. */
 import type { ServerResponse } from "node:http";
 import { lineOf } from "@strongroom/core";
-import { errorMessage, type LiveConnection } from "../live-delivery.ts";
+import { BUFFERED_BYTES, errorMessage, type LiveConnection } from "../live-delivery.ts";
 
 /** Detects a client that has vanished while there is nothing to send. */
 const KEEP_ALIVE_MS = 30_000;
@@ -17,14 +17,17 @@ export function liveResponse(response: ServerResponse): LiveConnection {
   // The connection ends with the response.
   if (socket.destroyed) onClose();
   else socket.setKeepAlive(true, KEEP_ALIVE_MS).once("close", onClose);
-  response.on("drain", () => room.resolve());
   response.flushHeaders();
   return {
     closed: closed.promise,
     send: (message) => {
-      if (socket.destroyed || response.write(lineOf(message))) return undefined;
-      room = Promise.withResolvers();
-      return room.promise;
+      if (socket.destroyed) return undefined;
+      const line = lineOf(message);
+      if (response.writableLength + line.length < BUFFERED_BYTES) return void response.write(line);
+      const sent = Promise.withResolvers<void>();
+      response.write(line, () => sent.resolve());
+      room = sent;
+      return sent.promise;
     },
     finish: (failure) => response.end(failure && lineOf(errorMessage(failure))),
     destroy: () => socket.destroy(),

@@ -18,6 +18,7 @@ import { ConnectionLimit } from "./connection-limit.ts";
 import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
 import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
 import { settleObjectLayouts } from "./object-layouts.ts";
+import { afterEarlierResponses } from "./pipelining.ts";
 import { sendRaw } from "./raw-response.ts";
 import { errorReply } from "./response-body.ts";
 import { isUploading } from "./snapshot-requests.ts";
@@ -94,6 +95,8 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const admission = shimOf(request.socket).admit(request, response);
     if ("refusal" in admission) void handler.refuse(request, response, admission.refusal);
+    else if (response.socket === null)
+      afterEarlierResponses(response, () => handler.handle(request, response, admission.method));
     else void handler.handle(request, response, admission.method);
   };
   server.on(options.tls === undefined ? "connection" : "secureConnection", (socket: Socket) => {

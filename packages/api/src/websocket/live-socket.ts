@@ -2,12 +2,10 @@
 import { encodeMessage, type LiveMessage } from "@strongroom/core";
 import type { Timers } from "@strongroom/runtime";
 import type { WebSocket } from "ws";
-import { errorMessage, type LiveConnection } from "../live-delivery.ts";
+import { BUFFERED_BYTES, errorMessage, type LiveConnection } from "../live-delivery.ts";
 import type { WireStatus } from "../status.ts";
 
 const PING_MS = 30_000;
-/** Unsent bytes from which on the stream waits for the client. */
-const BUFFERED_BYTES = 16 * 1024;
 const TEXT = { binary: false };
 
 /** RFC 6455 §7.4.1 and its registry. */

@@ -63,7 +63,7 @@ function concerns(owner: string, tenant: SearchQuery["tenant"]): boolean {
 
 function recordsOf(owner: string | undefined): string {
   if (owner === undefined) return "records";
-  if (owner === REFUSED_OWNER) return "records of refusals without a valid token";
+  if (owner === REFUSED_OWNER) return "counted refusals and those without a valid token";
   const id = owner.startsWith(LOGINS_OWNER) ? owner.slice(LOGINS_OWNER.length) : owner;
   const namespace = id === "root" ? "the root namespace" : `the namespace with the id ${id}`;
   return `records of the ${id === owner ? "tokens" : "logins"} of ${namespace}`;

@@ -4,7 +4,7 @@
  */
 import type { AuditDisk } from "./disk.ts";
 
-/** The owner of the records of requests that were refused without a valid token. */
+/** The owner of the records of requests that were refused without a valid token, and of all counts of refusals. */
 export const REFUSED_OWNER = "refused";
 /** Followed by a tenant's id, it is the owner of the tenant's requests that need no token. */
 export const LOGINS_OWNER = "logins-";

@@ -11,6 +11,12 @@ export interface WorkerStreamsOptions extends StreamWriterOptions {
   readonly shareBytes: number;
 }
 
+/** The stream of a record. A search finds a response only in the stream of its request. */
+export interface Placement {
+  readonly owner: string;
+  readonly isSurplus: boolean;
+}
+
 interface Sizes {
   readonly segmentBytes: number;
   readonly segmentAgeMs: number;
@@ -25,6 +31,8 @@ type Parts = { readonly disk: AuditDisk; readonly clock: Clock; readonly entropy
 const SURPLUS_SEGMENT_SHARE = 1 / 4;
 /** The length from which a record's bytes are counted exactly. Shorter ones are mostly ASCII. */
 const LONG_RECORD = 4096;
+const UNANSWERED_MAX = 128;
+const UNANSWERED_CHANGE = { request: 1, response: -1, other: 0 } as const;
 
 /**
  * The share that keeps one owner below an eighth of what is retained, whether segments end by size or by age. The lower
@@ -44,6 +52,8 @@ export class WorkerStreams {
   readonly #surplus = new Map<string, { readonly writer: StreamWriter; isUsed: boolean }>();
   /** The bytes that each owner has in the shared stream, less its shares of earlier periods. */
   readonly #taken = new Map<string, number>();
+  /** The requests of each owner in the shared stream whose responses are still to come. */
+  readonly #unanswered = new Map<string, number>();
   #periodBytes = 0;
   #periodStartMs: number;
 
@@ -61,18 +71,21 @@ export class WorkerStreams {
     return false;
   }
 
-  /** True if the owner has used its share of the shared stream. */
+  /** True if the owner has used its share of the shared stream, or the responses that are to come there might. */
   isSurplus(owner: string): boolean {
-    return (this.#taken.get(owner) ?? 0) >= this.#options.shareBytes;
+    const { shareBytes } = this.#options;
+    const isCrowded = Number.isFinite(shareBytes) && (this.#unanswered.get(owner) ?? 0) >= UNANSWERED_MAX;
+    return isCrowded || (this.#taken.get(owner) ?? 0) >= shareBytes;
   }
 
   /** Adds a record to the owner's surplus stream or to the shared one, and returns its size in bytes. */
-  add(record: string, owner: string, isSurplus: boolean): number {
+  add(record: string, { owner, isSurplus }: Placement, kind: keyof typeof UNANSWERED_CHANGE): number {
     const bytes = record.length < LONG_RECORD ? record.length : Buffer.byteLength(record);
     if (isSurplus) this.#surplusWriter(owner).add(record);
     else {
       this.shared.add(record);
       this.#taken.set(owner, (this.#taken.get(owner) ?? 0) + bytes);
+      this.#unanswered.set(owner, Math.max(0, (this.#unanswered.get(owner) ?? 0) + UNANSWERED_CHANGE[kind]));
       this.#periodBytes += bytes;
     }
     return bytes;
@@ -106,6 +119,7 @@ export class WorkerStreams {
     if (this.#periodBytes < segmentBytes && nowMs - this.#periodStartMs < segmentAgeMs) return;
     const shares = Math.max(1, Math.floor(this.#periodBytes / segmentBytes));
     [this.#periodBytes, this.#periodStartMs] = [0, nowMs];
+    this.#unanswered.clear();
     // A response follows its request into the shared stream, so an owner can exceed its share. It keeps that debt.
     for (const [owner, bytes] of this.#taken) {
       if (bytes > shares * shareBytes) this.#taken.set(owner, bytes - shares * shareBytes);

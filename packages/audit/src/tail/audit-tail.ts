@@ -9,7 +9,7 @@ import { type Batch, StreamReader } from "../consumer/stream-reader.ts";
 import type { AuditSalt } from "../salt.ts";
 import type { AuditDisk } from "../stream/disk.ts";
 import { type SegmentName, segmentsOf } from "../stream/names.ts";
-import { lastRecords } from "./last-records.ts";
+import { lastRecords, type TailBudget } from "./last-records.ts";
 import { type RecordFilter, selects, summaryOf } from "./record-filter.ts";
 import { endOf, seek } from "./seek.ts";
 import { formatTailCursor, type TailCursor } from "./tail-cursor.ts";
@@ -28,6 +28,7 @@ export interface AuditTailParts {
   readonly salt: AuditSalt;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly budget?: TailBudget;
 }
 
 export type AuditTailEvent =
@@ -93,7 +94,7 @@ export class AuditTail {
 
   /** Without `follow` it stops at `ends`, however busy the node is. */
   async *#readOn(ends: Positions): AsyncGenerator<AuditTailEvent, void> {
-    const { disk, clock, timers } = this.#parts;
+    const { disk, clock, timers, budget } = this.#parts;
     const { follow, signal } = this.#options;
     const reader = new StreamReader(disk);
     let bookmarkMs = clock.monotonicMs();
@@ -106,7 +107,7 @@ export class AuditTail {
         bookmarkMs = clock.monotonicMs();
         yield this.#bookmark();
       }
-      await sleep(timers, batch === undefined ? POLL_MS : 0, signal);
+      await (batch === undefined ? sleep(timers, POLL_MS, signal) : (budget?.pause() ?? sleep(timers, 0, signal)));
     }
     yield this.#bookmark();
   }

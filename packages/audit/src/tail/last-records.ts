@@ -6,6 +6,14 @@ import type { SegmentName } from "../stream/names.ts";
 import { type RecordFilter, selects, summaryOf } from "./record-filter.ts";
 import { linesBefore } from "./seek.ts";
 
+/** The account of the client. */
+export interface TailBudget {
+  /** Counts bytes that are kept until the next bookmark. Throws if the client may hold no more. */
+  draw(bytes: number): void;
+  /** Resolves at the client's next turn on the CPU. */
+  pause(): Promise<void>;
+}
+
 interface Search {
   readonly streams: ReadonlyMap<string, readonly SegmentName[]>;
   readonly ends: Positions;
@@ -34,7 +42,7 @@ const SEARCHED_BYTES_MAX = 128 * 1024 * 1024;
 const TURN_BYTES = 256 * 1024;
 
 export async function lastRecords(
-  { disk, timers }: { readonly disk: AuditDisk; readonly timers: Timers },
+  { disk, timers, budget }: { readonly disk: AuditDisk; readonly timers: Timers; readonly budget?: TailBudget },
   search: Search,
 ): Promise<LastRecords> {
   const { streams, ends, filter, count, signal } = search;
@@ -52,6 +60,7 @@ export async function lastRecords(
     const { line, isSelected } = newest.next;
     newest.next = newest.rest.next().value;
     if (isSelected) {
+      budget?.draw(line.length);
       found.push(copyBytes(line));
       foundBytes += line.length;
     }
@@ -59,7 +68,7 @@ export async function lastRecords(
     if (turnBytes < TURN_BYTES) continue;
     searchedBytes += turnBytes;
     turnBytes = 0;
-    await sleep(timers, 0, signal);
+    await (budget?.pause() ?? sleep(timers, 0, signal));
   }
   return { lines: found.reverse(), isCutShort: false };
 }

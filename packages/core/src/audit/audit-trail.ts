@@ -8,12 +8,14 @@ import {
   AuditOutcomeError,
   type AuditRequest,
   AuditUnavailableError,
+  LOGINS_OWNER,
+  REFUSED_OWNER,
   type RecordedRequest,
 } from "@strongroom/audit";
 import type { JsonObject, Operation } from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
-import { ownerId } from "../common/namespace.ts";
+import { outermost, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
@@ -66,6 +68,8 @@ export class AuditTrail {
   identity: Identity = EMPTY_IDENTITY;
   body: JsonObject | undefined;
   grantedBy: readonly string[] = [];
+  /** The size of the request's records, once its response or its error is recorded. */
+  bytes = 0;
 
   constructor({ dependencies, auditTable }: AuditTrailServices, incoming: IncomingRequest) {
     this.#log = dependencies.audit;
@@ -130,6 +134,7 @@ export class AuditTrail {
       this.#recorded ??= this.#log.request(this.#request(this.#table.latest), this.#who(true));
       for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined);
       this.#log.response(this.#recorded, auditResponse(result, wrap), undefined, auditOutcome(result, this.mount));
+      this.#count();
       await this.#log.recorded();
     } catch (error) {
       this.#log.responseFailed();
@@ -146,8 +151,9 @@ export class AuditTrail {
       if (this.#recorded !== undefined) {
         for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined, message, { status: code });
         this.#log.response(this.#recorded, undefined, message, { status: code });
+        this.#count();
         await this.#log.recorded();
-      } else if (this.#log.refusal(this.#request(this.#table.latest), { code, message }, this.#who(false))) {
+      } else if (this.#log.refusal(this.#request(this.#table.latest, true), { code, message }, this.#who(false))) {
         await this.#log.recorded();
       }
       return thrown;
@@ -157,11 +163,22 @@ export class AuditTrail {
     }
   }
 
-  #request({ headers }: AuditSettings): AuditRequest {
+  #count(): void {
+    this.bytes = this.#recorded?.bytes ?? 0;
+    if (this.#reads !== undefined) for (const { bytes } of this.#reads.values()) this.bytes += bytes;
+  }
+
+  /** `isRefused`: the request is rejected before it is executed. */
+  #request({ headers }: AuditSettings, isRefused = false): AuditRequest {
     const { id, path, namespace, query, token, wrapTtlSeconds, remoteAddress, remotePort, header } = this.#incoming;
     const { place, mount, body, entry } = this;
+    // A token of the root namespace is charged there, wherever it acts.
+    const isOfRoot = place === undefined || (entry !== undefined && entry.namespaceId === undefined);
+    const tenant = (isOfRoot ? ROOT_NAMESPACE : outermost(place.namespace)).id;
+    const anonymous = isRefused ? REFUSED_OWNER : LOGINS_OWNER + tenant;
     return {
       id,
+      owner: entry === undefined ? anonymous : tenant,
       operation: this.operation,
       path: place?.path ?? path,
       namespace: place?.namespace.path.slice(0, -1) ?? namespace,

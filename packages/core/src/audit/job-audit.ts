@@ -5,7 +5,7 @@
 import type { AuditAuth, AuditRequest } from "@strongroom/audit";
 import type { AuditedStep } from "@strongroom/logical";
 import { asError, type Entropy, randomUuid } from "@strongroom/runtime";
-import type { Namespace } from "../common/namespace.ts";
+import { type Namespace, outermost } from "../common/namespace.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import { auditMount } from "./audit-records.ts";
 import type { AuditTrailServices } from "./audit-trail.ts";
@@ -23,6 +23,7 @@ export async function auditStep<T>(
   const namespaceId = namespace.id;
   const request: AuditRequest = {
     id: randomUuid(entropy),
+    owner: outermost(namespace).id,
     operation,
     path: mount.path + path,
     namespace: namespace.path.slice(0, -1),

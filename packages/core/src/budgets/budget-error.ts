@@ -5,7 +5,11 @@ import { RESOURCES, type Resource } from "./limits.ts";
 /** The account that has no room. `request`: the amount would not fit even into an idle worker. */
 export type BudgetScope = "request" | "client" | "namespace" | "worker";
 
-const HOLDERS = { client: "this client", namespace: "this namespace", worker: "this node" } as const;
+const REASONS = {
+  client: "this client has used its share of",
+  namespace: "this namespace has used its share of",
+  worker: "the clients of this node have used up",
+} as const;
 
 /** Has the status 429, or 413 if another try cannot succeed. */
 export class BudgetError extends LogicalError {
@@ -13,12 +17,12 @@ export class BudgetError extends LogicalError {
   readonly scope: BudgetScope;
 
   constructor(resource: Resource, scope: BudgetScope) {
-    const { noun, setting } = RESOURCES[resource];
+    const { noun, key } = RESOURCES[resource];
     super(
       scope === "request" ? "value_too_large" : "overloaded",
       scope === "request"
-        ? `this needs more ${noun} than one client may use (${setting}); ask for less at a time`
-        : `${HOLDERS[scope]} has used its share of the ${noun} (${setting}); try again later or on another node`,
+        ? `this needs more ${noun} than one client may use (limits.${key}); ask for less at a time`
+        : `${REASONS[scope]} the ${noun} (limits.${key}); try again later or on another node`,
     );
     this.resource = resource;
     this.scope = scope;

@@ -16,8 +16,5 @@ export function budgetRefusals(metrics: Metrics, resource: Resource, scope: Budg
 }
 
 export function budgetWaits(metrics: Metrics): Counter {
-  return metrics.counter(
-    "strongroom_budget_waits_total",
-    "Times that work waited for its namespace's turn on the CPU.",
-  );
+  return metrics.counter("strongroom_budget_waits_total", "Times that work waited for its tenant's turn on the CPU.");
 }

@@ -3,11 +3,11 @@
  * no client can take what the others need.
  */
 import type { Pacer } from "@strongroom/logical";
-import type { Clock, Metrics, Timers } from "@strongroom/runtime";
+import { type Clock, type Metrics, Slots, type Timers } from "@strongroom/runtime";
 import { type Namespace, outermost, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { deadlinePassed } from "./budget-error.ts";
 import { type BudgetLimits, DEFAULT_BUDGET_LIMITS } from "./limits.ts";
-import { type Account, Pool } from "./pool.ts";
+import { type Account, Pool, RatePool } from "./pool.ts";
 import { SLICE_MS, Turns } from "./turns.ts";
 
 interface BudgetsParts {
@@ -38,16 +38,24 @@ export class Budgets {
   readonly responses: Pool;
   readonly streams: Pool;
   readonly jobs: Pool;
+  readonly audit: RatePool;
+  readonly passwords: Pool;
+  readonly searches: Pool;
+  /** The passwords of each tenant that are at the hashing thread. The others wait here, and not before other tenants'. */
+  readonly passwordSlots: Slots = new Slots(2);
   readonly turns: Turns;
-  readonly #clock: Clock;
+  readonly clock: Clock;
 
   constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}) {
     const limits = { ...DEFAULT_BUDGET_LIMITS, ...given };
     this.responses = new Pool("responses", limits.responses, metrics);
     this.streams = new Pool("streams", limits.streams, metrics);
     this.jobs = new Pool("jobs", limits.jobs, metrics);
-    this.turns = new Turns(timers, metrics);
-    this.#clock = clock;
+    this.audit = new RatePool("audit", limits.audit, metrics);
+    this.passwords = new Pool("passwords", limits.passwords, metrics);
+    this.searches = new Pool("searches", limits.searches, metrics);
+    this.turns = new Turns(clock, timers, metrics);
+    this.clock = clock;
   }
 
   /** Returns the pacer for one long computation of a request. A `SystemContext` is such a computation. */
@@ -58,7 +66,7 @@ export class Budgets {
     let sliceMs = SLICE_MS;
     const check = (): void => {
       request.signal?.throwIfAborted();
-      sinceMs = this.#clock.monotonicMs();
+      sinceMs = this.clock.monotonicMs();
       if (sinceMs > request.deadlineMs) throw deadlinePassed();
     };
     check();

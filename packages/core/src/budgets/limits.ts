@@ -10,15 +10,31 @@ export interface BudgetLimits {
   readonly streams: number;
   /** Bytes that running jobs keep. */
   readonly jobs: number;
+  /** Bytes of audit records in one second. */
+  readonly audit: number;
+  /** The number of passwords that are being hashed or wait for it. */
+  readonly passwords: number;
+  /** The number of audit searches that run or wait. */
+  readonly searches: number;
 }
 
 export type Resource = keyof BudgetLimits;
 
-export const DEFAULT_BUDGET_LIMITS: BudgetLimits = { responses: 128 * MIB, streams: 24_000, jobs: 256 * MIB };
+export const DEFAULT_BUDGET_LIMITS: BudgetLimits = {
+  responses: 128 * MIB,
+  streams: 24_000,
+  jobs: 256 * MIB,
+  audit: 128 * MIB,
+  passwords: 128,
+  searches: 32,
+};
 
-/** The words for a resource in errors, and its key in the server's configuration. */
-export const RESOURCES: Readonly<Record<Resource, { readonly noun: string; readonly setting: string }>> = {
-  responses: { noun: "memory for responses", setting: "limits.response_memory" },
-  streams: { noun: "open streams", setting: "limits.streams" },
-  jobs: { noun: "memory for jobs", setting: "limits.job_memory" },
+/** The words for each resource in errors, and its key in the block `limits` of the server's configuration. */
+export const RESOURCES: Readonly<Record<Resource, { readonly noun: string; readonly key: string }>> = {
+  responses: { noun: "memory for responses", key: "response_memory" },
+  streams: { noun: "open streams", key: "streams" },
+  jobs: { noun: "memory for jobs", key: "job_memory" },
+  audit: { noun: "audit bytes of this second", key: "audit_rate" },
+  passwords: { noun: "queue for password hashes", key: "password_hashes" },
+  searches: { noun: "queue for audit searches", key: "audit_searches" },
 };

@@ -50,6 +50,12 @@ export class Pool {
 
   /** Counts `amount` more for the account. Throws `BudgetError` and counts nothing if that exceeds a share. */
   draw(account: Account, amount: number): void {
+    this.require(account, amount);
+    this.add(account, amount);
+  }
+
+  /** Throws `BudgetError` unless the account could draw `amount`. */
+  require(account: Account, amount: number): void {
     const holdings = this.#tenants.get(account.tenant);
     const free = this.#limit - this.#used - amount;
     const ofTenant = (holdings?.total ?? 0) + amount;
@@ -58,9 +64,10 @@ export class Pool {
     const tenantRoom = (HELD_TO_FREE * free - ofTenant) / (HELD_TO_FREE + 1);
     const reserve = account.tenant === ROOT_NAMESPACE.id ? 0 : this.#limit * ROOT_RESERVE;
     if (amount > this.#limit * LONE_SHARE * LONE_SHARE) throw this.#refusal("request");
-    if (free < reserve) throw this.#refusal("worker");
-    if (ofClient > HELD_TO_FREE * tenantRoom) throw this.#refusal(ofClient * 2 > ofTenant ? "client" : "namespace");
-    this.add(account, amount);
+    if (ofClient > HELD_TO_FREE * tenantRoom || free < reserve) {
+      const holdsMost = ofTenant * 2 > this.#used + amount;
+      throw this.#refusal(holdsMost ? (ofClient * 2 > ofTenant ? "client" : "namespace") : "worker");
+    }
   }
 
   /** Counts an amount without a check: one that is already in use, or a negative one that is returned. */
@@ -79,9 +86,29 @@ export class Pool {
     this.#gauge.set(this.#used);
   }
 
+  /** Forgets all that was counted. */
+  protected clear(): void {
+    this.#tenants.clear();
+    this.#used = 0;
+  }
+
   #refusal(scope: BudgetScope): BudgetError {
     budgetRefusals(this.#metrics, this.#resource, scope).add();
     return new BudgetError(this.#resource, scope);
+  }
+}
+
+/** A pool of an amount for each second. An account is charged after its work, and refused for the rest of the second. */
+export class RatePool extends Pool {
+  #untilMs = 0;
+
+  /** Throws `BudgetError` if the account has used its share of the second. */
+  check(account: Account, nowMs: number): void {
+    if (nowMs >= this.#untilMs) {
+      this.#untilMs = nowMs + 1000;
+      this.clear();
+    }
+    this.require(account, 0);
   }
 }
 

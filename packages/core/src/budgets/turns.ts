@@ -2,7 +2,7 @@
  * Divides a worker's CPU time. Each tenant may work for a few milliseconds in one turn of the event loop. Its further
  * work waits for a later turn, in which the tenants that wait alternate, and so do the clients of each.
  */
-import { asError, type Counter, type Metrics, type Timers } from "@strongroom/runtime";
+import { asError, type Clock, type Counter, type Metrics, type Timers } from "@strongroom/runtime";
 import { budgetWaits } from "./budget-metrics.ts";
 import type { Account } from "./pool.ts";
 
@@ -16,6 +16,7 @@ const RESUME_MS = 0.02;
 type Queues = Map<string, (() => void)[]>;
 
 export class Turns {
+  readonly #clock: Clock;
   readonly #timers: Pick<Timers, "immediate">;
   readonly #waits: Counter;
   /** The time that each tenant has worked since the last turn began. */
@@ -25,7 +26,8 @@ export class Turns {
   readonly #waiting = new Map<string, Queues>();
   #isScheduled = false;
 
-  constructor(timers: Pick<Timers, "immediate">, metrics: Metrics) {
+  constructor(clock: Clock, timers: Pick<Timers, "immediate">, metrics: Metrics) {
+    this.#clock = clock;
     this.#timers = timers;
     this.#waits = budgetWaits(metrics);
   }
@@ -39,14 +41,14 @@ export class Turns {
    * Resolves when the account may work. `onResume` runs just before, and the promise rejects with what it throws. Await
    * the promise directly, so that the work is charged before more is resumed.
    */
-  wait({ tenant, client }: Account, onResume: () => void): Promise<void> {
+  wait({ tenant, client }: Account, onResume: () => void, place: "first" | "last" = "last"): Promise<void> {
     const clients: Queues = this.#waiting.get(tenant) ?? new Map();
     const queue = clients.get(client) ?? [];
     this.#waiting.set(tenant, clients.set(client, queue));
     this.#waits.add();
     this.#schedule();
     return new Promise((resolve, reject) => {
-      queue.push(() => {
+      queue[place === "first" ? "unshift" : "push"](() => {
         try {
           resolve(onResume());
         } catch (error) {
@@ -54,6 +56,13 @@ export class Turns {
         }
       });
     });
+  }
+
+  /** Charges work whose time is known in advance. Returns a promise if it must wait. */
+  take(account: Account, ms: number): Promise<void> | undefined {
+    if (this.isBusy(account)) return this.wait(account, () => this.spend(account, ms));
+    this.spend(account, ms);
+    return undefined;
   }
 
   /** Charges work that was done. A new turn is begun early, so that a tenant with a light load never waits for one. */
@@ -90,10 +99,11 @@ export class Turns {
     for (const [client, queue] of clients) {
       if (this.#totalMs >= untilMs) return;
       while (queue.length > 0 && this.#totalMs < untilMs) {
+        const [beforeMs, startMs] = [this.#totalMs, this.#clock.monotonicMs()];
         queue.shift()?.();
-        this.#totalMs += RESUME_MS;
         // The resumed work runs before this continues.
         await Promise.resolve();
+        this.#totalMs = Math.max(this.#totalMs, beforeMs + this.#clock.monotonicMs() - startMs) + RESUME_MS;
       }
       clients.delete(client);
       if (queue.length > 0) clients.set(client, queue);

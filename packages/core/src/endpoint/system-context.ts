@@ -2,6 +2,8 @@
 import type { LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
+import { accountOfToken } from "../budgets/budgets.ts";
+import type { Account } from "../budgets/pool.ts";
 import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
@@ -76,6 +78,11 @@ export class SystemContext implements RequestContext {
 
   get token(): TokenEntry {
     return this.bearer.entry;
+  }
+
+  /** The token's account in the worker's budgets. */
+  get account(): Account {
+    return accountOfToken(this.namespace, this.token);
   }
 
   /** For an endpoint that follows its capture `path`: the namespaces at the start of that path. */

@@ -10,6 +10,8 @@ import {
   type Transaction,
   UnavailableError,
 } from "@strongroom/storage";
+import type { Budgets } from "../budgets/budgets.ts";
+import type { Account } from "../budgets/pool.ts";
 import { readLocally } from "../common/read-locally.ts";
 import { CHANGE_FEED, type ClusterView } from "../node/cluster-view.ts";
 import { resyncCounter } from "./feed-metrics.ts";
@@ -18,13 +20,13 @@ import { FeedTail, type Subscriber } from "./feed-tail.ts";
 import { endOfEntry, type Position } from "./position.ts";
 import { keepRecording, type Recordings } from "./recordings.ts";
 import { Revisions } from "./revisions.ts";
-import { TurnBudget } from "./turn-budget.ts";
 
 export interface Subscription extends Subscriber {
   /** The UUID of a mount, or `ALL_MOUNTS`. */
   readonly subject: string;
   /** A revision; empty for the changes from now on. */
   readonly after: string;
+  readonly account: Account;
 }
 
 export type FeedEvent =
@@ -40,12 +42,13 @@ interface ChangeFeedParts {
   readonly barrier: Barrier;
   readonly cluster: Pick<ClusterView, "status">;
   readonly recordings: Recordings;
+  readonly budgets: Pick<Budgets, "turns">;
   readonly metrics: Metrics;
 }
 
 const BOOKMARK_MS = 5_000;
-/** Deliveries in one turn of the event loop. A write with thousands of subscribers must not block the worker. */
-const CHANGES_PER_TURN = 256;
+/** The charge for delivering a change. A write with thousands of subscribers must not block the worker. */
+const DELIVERY_MS = 1 / 64;
 const RENEWAL_DEADLINE_MS = 10_000;
 const FOREIGN = "the revision belongs to another mount or cluster";
 const GONE = "the changes after the last revision are no longer kept";
@@ -53,7 +56,6 @@ const GONE = "the changes after the last revision are no longer kept";
 export class ChangeFeed {
   readonly #parts: ChangeFeedParts;
   readonly #resyncs: Counter;
-  readonly #budget: TurnBudget;
   /** By subject, so that subscribers that arrive together share one command. */
   readonly #renewals = new Map<string, Promise<number>>();
   /** Exists while there are subscribers. */
@@ -63,7 +65,6 @@ export class ChangeFeed {
 
   constructor(parts: ChangeFeedParts) {
     this.#parts = parts;
-    this.#budget = new TurnBudget(parts.store.timers, CHANGES_PER_TURN);
     this.#resyncs = resyncCounter(parts.metrics);
   }
 
@@ -106,7 +107,7 @@ export class ChangeFeed {
       yield start.first;
       while (!signal.aborted) {
         const page = await tail.next(subscription, position);
-        await this.#budget.spend(page?.changes.length ?? 0);
+        await this.#parts.budgets.turns.take(subscription.account, (page?.changes.length ?? 0) * DELIVERY_MS);
         signal.throwIfAborted();
         if (page === undefined || !this.#isRecorded(subject, position)) {
           renewAtMs = await this.#renew(subject);

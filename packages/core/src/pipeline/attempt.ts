@@ -1,15 +1,18 @@
 /**
  * One run of a request's transaction, as a line of stages:
  *
- *     route → identify → resolve → authorize → audit → admit → handler → grant → wrap → token use
+ *     route → identify → budget → resolve → authorize → audit → admit → handler → grant → wrap → token use
  *
  * A stage refuses the request by throwing. Every other end is an `Outcome`.
  */
 import { callOf, PreparedStaleError } from "@strongroom/logical";
 import { NEXT_STAGE, StrongroomError } from "@strongroom/runtime";
+import { accountIn, accountOfToken } from "../budgets/budgets.ts";
+import { Meter } from "../budgets/meter.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { Target } from "../endpoint/target.ts";
 import type { ResolvedRequest } from "../idempotency/answer-seal.ts";
+import { resultBytes } from "../request/result.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
@@ -28,7 +31,20 @@ export function runAttempt({ services, systems, state, tx, mode, preparing }: Ru
   const place = enterRoute(services, tx, state);
   if (place !== undefined) return { kind: "restart", reason: "moved", place };
   const { target, bearer, nowMs } = identify(services, tx, state, mode);
-  const attempt = { services, systems, state, tx, mode, preparing, target, bearer, nowMs };
+  const { namespace, request } = state;
+  const isFirst = state.meter === undefined;
+  state.meter ??= new Meter(
+    services.budgets,
+    bearer === undefined ? accountIn(namespace, request.remoteAddress) : accountOfToken(namespace, bearer.entry),
+    request,
+  );
+  const attempt = { services, systems, state, tx, mode, preparing, target, bearer, nowMs, meter: state.meter };
+  const turn = isFirst ? state.meter.begin() : undefined;
+  return turn === undefined ? begin(attempt) : turn.then(() => begin(attempt));
+}
+
+function begin(attempt: Attempt): Outcome | Promise<Outcome> {
+  const { state, bearer, preparing } = attempt;
   if (bearer === undefined || !bearer.useLimited || preparing) return serve(attempt);
   // The response commits together with the token use, so rows that are read without a guard must be fresh too.
   return state.writes ? serveAndSpendUse(attempt, bearer) : MUST_WRITE;
@@ -57,7 +73,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
 
 /** Runs the handler and what follows from its response, unless an idempotency key shows that it has run before. */
 async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
-  const { state, tx } = attempt;
+  const { state, tx, meter } = attempt;
   const { target, asked, context } = admitted;
   const resolved = state.once && resolvedRequest(state, target);
   const stored = state.once?.stored(tx, resolved);
@@ -66,9 +82,19 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
   await NEXT_STAGE;
-  const response = callHandler(attempt, admitted, call);
+  const turn = meter.startStage();
+  if (turn !== undefined) await turn;
+  let response: ReturnType<typeof callHandler>;
+  try {
+    state.request.batch?.requireRoom();
+    response = callHandler(attempt, admitted, call);
+  } finally {
+    meter.endStage();
+  }
   const outcome = grant(attempt, admitted, response instanceof Promise ? await response : response);
   if (outcome.kind !== "answer") return outcome;
+  // A refusal would spend a use of a limited token.
+  meter.holdResult(resultBytes(outcome.result), attempt.bearer?.useLimited === true);
   const result = state.request.wrapTtlSeconds === undefined ? outcome.result : wrap(attempt, outcome.result);
   state.once?.store(tx, result, resolved);
   return { kind: "answer", result, afterCommit: context instanceof SystemContext ? context.afterCommit : undefined };

@@ -13,7 +13,7 @@ export interface FilteredListParts {
   /** Runs the handler. */
   readonly list: (query: LogicalRequest["query"]) => LogicalResponse | Promise<LogicalResponse>;
   readonly shows: (key: string) => boolean;
-  readonly timers: Timers;
+  readonly timers: Pick<Timers, "immediate">;
 }
 
 interface Listing {

@@ -18,11 +18,15 @@ export function unmetNeed({ state, mode }: Attempt, { definition }: Call): Resta
 }
 
 /** Runs the operation's `prepare`, which may call other systems, once the request is in the audit log. */
-export async function prepare({ services, state }: Attempt, { target, asked, context }: Admitted): Promise<Restart> {
+export async function prepare(
+  { services, state, meter }: Attempt,
+  { target, asked, context }: Admitted,
+): Promise<Restart> {
   await state.trail.written();
   const { definition, fields } = callOf(target.match, asked);
   const { deadlineMs, signal } = state.request;
-  const { kdf, logger } = services.dependencies;
+  const { logger } = services.dependencies;
+  const kdf = meter.hasher(services.dependencies.kdf);
   const value = await definition.prepare?.(Object.assign(context, { kdf, logger, deadlineMs, signal }), asked, fields);
   return { kind: "restart", reason: "prepared", value };
 }
@@ -58,7 +62,7 @@ function filtered(
     limit: "after" in declared && "limit" in declared ? Number(fields.get("limit") ?? 0) : 0,
     list: (query) => callHandler(attempt, unfiltered, callOf(match, { ...request, query })),
     shows,
-    timers: attempt.services.dependencies.timers,
+    timers: attempt.meter,
   });
 }
 

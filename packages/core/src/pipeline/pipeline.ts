@@ -6,7 +6,9 @@ import { NamespaceSealedError } from "@strongroom/barrier";
 import { LogicalError, PreparedStaleError } from "@strongroom/logical";
 import { readSnapshot, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
-import { enterNamespace } from "../common/namespace.ts";
+import { accountOfToken } from "../budgets/budgets.ts";
+import type { Account } from "../budgets/pool.ts";
+import { enterNamespace, namespaceOf } from "../common/namespace.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import { takesPolicy } from "../endpoint/target.ts";
@@ -15,6 +17,7 @@ import { ApprovalNeeded } from "../identity/mfa/approvals.ts";
 import { QuotaError } from "../quotas/quota-error.ts";
 import { quotaViolations } from "../quotas/quota-metrics.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
+import { resultBytes } from "../request/result.ts";
 import type { Presented } from "../token/authenticator.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -31,8 +34,8 @@ import { changesState, type RequestState } from "./request-state.ts";
 import { enterRoute, type Route, routeTo } from "./route.ts";
 import { runEffect } from "./run-effect.ts";
 
-/** `login`: the path needs no token. `bearer`: the token may write to it. */
-export type BodyAdmission = "login" | "bearer";
+/** `login`: the path needs no token. Otherwise the token may write to it, and is charged to this account. */
+export type BodyAdmission = "login" | Account;
 
 const NO_DATA: CoreResult = { kind: "empty" };
 
@@ -57,24 +60,38 @@ export class Pipeline {
     try {
       checkRate(this.#services, state);
       result = await this.#serve(state);
+      const turn = state.meter?.startStage();
+      if (turn !== undefined) await turn;
       state.request.batch?.accept(result);
     } catch (error) {
+      state.meter?.release();
       if (error instanceof QuotaError) {
         quotaViolations(this.#services.dependencies.metrics, error.violation).add();
         if (!error.violation.isAudited) throw error;
       }
       const { loginMethod } = state;
       if (loginMethod !== undefined) countFailedLogin(this.#services.dependencies.metrics, loginMethod, error);
-      throw await state.trail.refusal(error, state.tookEffect);
+      const refusal = state.trail.refusal(error, state.tookEffect);
+      state.meter?.audited(state.trail.bytes);
+      throw await refusal;
     }
     const wrap = result.kind === "data" ? result.wrap : undefined;
     const audited = state.system?.declared?.omitsAuditedData ? NO_DATA : (state.unwrapped ?? result);
+    const { meter, trail, request } = state;
     try {
-      await state.trail.response(audited, wrap, state.tookEffect);
+      const recorded = trail.response(audited, wrap, state.tookEffect);
+      meter?.endStage();
+      meter?.audited(trail.bytes);
+      request.batch?.audited(trail.bytes);
+      await recorded;
     } catch (error) {
+      meter?.release();
       if (result.kind === "stream") await result.body[Symbol.asyncIterator]().return?.();
       throw error;
     }
+    if (request.batch !== undefined) meter?.keepResultOnly();
+    if (request.holds === undefined) meter?.release();
+    else if (meter !== undefined) request.holds.push(meter);
     return result;
   }
 
@@ -92,7 +109,7 @@ export class Pipeline {
       if (bearer === undefined) return "login";
       if (takesPolicy(target, request.operation))
         checkWritable(this.#services, tx, { bearer, request, target, mode: "read" });
-      return "bearer";
+      return accountOfToken(routed.namespace, bearer.entry);
     };
     try {
       return (await runTransaction(dependencies.store, admit, { mode: "read", deadlineMs, signal })).result;
@@ -102,19 +119,20 @@ export class Pipeline {
     }
   }
 
-  /** Throws `PermissionDeniedError` unless the token is valid in its own namespace; does not use it up. */
-  async checkToken(request: Pick<CoreRequest, "token" | "remoteAddress" | "deadlineMs" | "signal">): Promise<void> {
+  /** Returns the token's account, and does not use it up. Throws `PermissionDeniedError` unless it is valid in its own namespace. */
+  async checkToken(request: Pick<CoreRequest, "token" | "remoteAddress" | "deadlineMs" | "signal">): Promise<Account> {
     const { store } = this.#services.dependencies;
     const { authenticator } = this.#services.tokens;
     const { remoteAddress, deadlineMs, signal } = request;
     const presented = this.#present(request);
-    const check = (tx: Transaction): void => {
+    const check = (tx: Transaction): Account => {
       const entry = presented && authenticator.find(tx, presented, "read", store.logTimeMs());
       const home = entry && this.#services.namespaces.tree(tx, "read").ownerOf(entry);
       if (home !== undefined) enterNamespace(tx, home);
-      authenticator.authenticate(tx, presented, "read", { remoteAddress, nowMs: store.logTimeMs() });
+      const bearer = authenticator.authenticate(tx, presented, "read", { remoteAddress, nowMs: store.logTimeMs() });
+      return accountOfToken(namespaceOf(tx), bearer.entry);
     };
-    await runTransaction(store, check, { mode: "read", deadlineMs, signal });
+    return (await runTransaction(store, check, { mode: "read", deadlineMs, signal })).result;
   }
 
   #begin(route: Route): RequestState {
@@ -127,6 +145,7 @@ export class Pipeline {
       presented: this.#present(request),
       body: new RequestBody(request.body),
       once: this.#once(route),
+      meter: undefined,
       trail: new AuditTrail(this.#services, request),
       writes: request.wrapTtlSeconds !== undefined,
       prepared: undefined,
@@ -154,7 +173,12 @@ export class Pipeline {
       try {
         end = await this.#transact(state, preparing);
         if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
-        if (end.kind !== "restart") return await this.#settle(state, end);
+        if (end.kind !== "restart") {
+          const result = await this.#settle(state, end);
+          // The reads of a batch hold their own results.
+          if (state.system?.declared?.batch !== true) state.meter?.holdResult(resultBytes(result), state.tookEffect);
+          return result;
+        }
       } catch (error) {
         end = restartAfter(error);
       }

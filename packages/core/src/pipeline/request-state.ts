@@ -1,6 +1,7 @@
 /** The state of one request, and of each run of its transaction. */
 import type { Operation } from "@strongroom/logical";
 import type { Revision, Transaction } from "@strongroom/storage";
+import type { Meter } from "../budgets/meter.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
@@ -13,6 +14,8 @@ import type { RoutedRequest } from "./route.ts";
 
 export interface RequestState extends RoutedRequest {
   readonly once: OnceOnly | undefined;
+  /** Set once the client is known. */
+  meter: Meter | undefined;
   /**
    * True if the request must commit even though its operation only reads: it uses up a limited token, or its response
    * is wrapped. Its state must then be fresh.
@@ -53,6 +56,7 @@ export interface Attempt extends Run {
   readonly bearer: Bearer | undefined;
   /** The log time, constant during a run. */
   readonly nowMs: number;
+  readonly meter: Meter;
 }
 
 export function changesState(operation: Operation | "help"): boolean {

@@ -69,9 +69,12 @@ function logicalRequest(
   return bearer === undefined ? asked : { ...asked, caller: callerOf(bearer) };
 }
 
-function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, target: EngineTarget): RequestContext {
+function engineContext(
+  { services, state, tx, mode, bearer, nowMs, meter }: Attempt,
+  target: EngineTarget,
+): RequestContext {
   const { dependencies, identities, mounts, passwordPolicies, policies } = services;
-  const { entropy, timers } = dependencies;
+  const { entropy } = dependencies;
   const entry = bearer?.entry;
   const isCubbyhole = target.engine.entry.type === CUBBYHOLE_MOUNT.type;
   const context: RequestContext = {
@@ -79,7 +82,7 @@ function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, ta
     nowMs,
     mount: target.mount,
     entropy,
-    timers,
+    timers: meter,
     generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
     renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
     others: otherPaths(

@@ -2,6 +2,7 @@
 import type { TokenLineage } from "@strongroom/audit";
 import type { ClientCertificates, JsonValue, Operation, RawJson } from "@strongroom/logical";
 import type { SnapshotReader } from "@strongroom/storage";
+import type { ResponseHold } from "../budgets/meter.ts";
 
 export type OpenCeremony = "generate-root" | "rekey";
 
@@ -49,6 +50,11 @@ export interface CoreRequest {
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
+  /**
+   * Receives the holds on the memory of the result. The caller releases them when the response is sent or the client has
+   * gone, also after an error. Without it the memory is returned when `handle` settles.
+   */
+  readonly holds?: ResponseHold[];
   /** Set by core if the request is one of the reads of a batch. */
   readonly batch?: Batch;
 }
@@ -59,8 +65,12 @@ export interface Batch {
   readonly path: string;
   /** A state that is at least as new as that request. */
   readonly snapshot: SnapshotReader;
+  /** Throws `LogicalError` if the batch can take no more results. */
+  requireRoom(): void;
   /** Receives a result before it is audited. Throws `LogicalError` if the client will not get it. */
   accept(result: CoreResult): void;
+  /** Receives the size of the audit records of a read that was answered. */
+  audited(bytes: number): void;
 }
 
 /** The request's namespace as the beginning of a path from the root. */

@@ -1,6 +1,7 @@
 /** Converts an engine's response into core's result, which the listeners format. */
 import { type LogicalResponse, RawJson } from "@strongroom/logical";
 import { assert, utf8 } from "@strongroom/runtime";
+import { jsonBytes } from "../budgets/json-bytes.ts";
 import type { CoreResult } from "./request.ts";
 
 /**
@@ -12,6 +13,13 @@ export type ReplyForm = "envelope" | "top-level" | "plain" | "text" | "verbatim"
 
 /** The characters of a header value: RFC 9110 §5.5 without bytes above ASCII, which programs interpret differently. */
 export const FIELD_VALUE: RegExp = /^[\t\x20-\x7e]*$/;
+
+/** Returns about the memory of a result. A stream is counted while it is sent. */
+export function resultBytes(result: CoreResult): number {
+  if (result.kind === "data") return jsonBytes(result.data);
+  if (result.kind === "plain") return jsonBytes(result.body);
+  return result.kind === "raw" ? result.body.length : 0;
+}
 
 export function engineResult(response: LogicalResponse, mountType: string): CoreResult {
   const { warnings } = response;

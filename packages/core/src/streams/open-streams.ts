@@ -4,10 +4,14 @@
  * proves to be recent.
  */
 import { type Barrier, SealedError } from "@strongroom/barrier";
-import { LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { type JobMemory, LogicalError, type LogicalResponse } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import { type Cancel, type Gauge, type Metrics, present } from "@strongroom/runtime";
 import { type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
+import type { Budgets } from "../budgets/budgets.ts";
+import { jsonBytes } from "../budgets/json-bytes.ts";
+import { type Account, Hold } from "../budgets/pool.ts";
+import { SLICE_MS } from "../budgets/turns.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import { readLocally } from "../common/read-locally.ts";
 import { NamespaceNotFoundError, requireAvailable } from "../namespaces/errors.ts";
@@ -16,16 +20,26 @@ import type { PolicyStore } from "../policies/policy-store.ts";
 import { ClosingError } from "../request/errors.ts";
 import { type CoreRequest, namespacePrefix } from "../request/request.ts";
 import type { Authenticator, Bearer } from "../token/authenticator.ts";
-import { type LiveMessage, type LiveSource, LiveStream } from "./live-stream.ts";
+import { type LiveMessage, LiveStream } from "./live-stream.ts";
 import { openStreamsGauge } from "./stream-metrics.ts";
 
 /** Calls `decide` with the token's current permissions, in the request's namespace. Throws if a new request would be refused. */
 export type WithAccess = <T>(decide: (acl: CompiledAcl, tx: Transaction, bearer: Bearer) => T) => T;
 
+/** What the source of a stream may draw on the account of its client. */
+export interface StreamBudget extends JobMemory {
+  /** Resolves at the client's next turn on the CPU. */
+  pause(): Promise<void>;
+}
+
 interface StreamOptions {
+  readonly account: Account;
+  /** The number of streams that it counts as (default 1). */
+  readonly weight?: number;
   /** Throws the error that ends the stream. */
   readonly authorize: () => unknown;
-  readonly source: LiveSource;
+  /** Produces the messages, and ends soon after `signal` is aborted. */
+  readonly source: (signal: AbortSignal, budget: StreamBudget) => AsyncIterable<LiveMessage>;
   readonly contentType?: string;
   /** The stream stays open while this node has no leader. */
   readonly outlivesLeader?: true;
@@ -37,10 +51,12 @@ interface OpenStreamsParts {
   readonly authenticator: Authenticator;
   readonly policies: PolicyStore;
   readonly namespaces: NamespaceStore;
+  readonly budgets: Budgets;
   readonly metrics: Metrics;
 }
 
-const STREAMS_MAX = 10_000;
+/** The limit of streams bounds the memory of such messages. */
+const SMALL_MESSAGE_BYTES = 4096;
 const CHECK_MS = 1_000;
 /** Longer than an election, so that a failover ends no stream on the surviving nodes. */
 const UNCONFIRMED_MS = 4_000;
@@ -64,9 +80,6 @@ export class OpenStreams {
       throw new LogicalError("invalid_request", "a token with a limited number of uses cannot open a stream");
     }
     if (request.wrapTtlSeconds !== undefined) throw new LogicalError("invalid_request", "a stream cannot be wrapped");
-    if (this.#open.size >= STREAMS_MAX) {
-      throw new LogicalError("overloaded", "this node has too many open streams; connect to another node");
-    }
     const { store, barrier, authenticator, policies, namespaces } = this.#parts;
     const presented = authenticator.present(present(request.token, "the request was authenticated"));
     const { remoteAddress } = request;
@@ -86,8 +99,10 @@ export class OpenStreams {
     };
   }
 
-  /** The response of a handler whose request was admitted. */
+  /** The response of a handler whose request was admitted. Throws `BudgetError` if its client has too many streams. */
   respond(options: StreamOptions): LogicalResponse {
+    // A stream holds nothing before its first read, where it draws again.
+    this.#parts.budgets.streams.require(options.account, options.weight ?? 1);
     const body: LiveStream = new LiveStream(() => this.#deliver(body, options));
     return { kind: "stream", contentType: options.contentType ?? "application/x-ndjson", body };
   }
@@ -103,15 +118,33 @@ export class OpenStreams {
     const { signal } = stream;
     if (this.#closed) throw new ClosingError();
     signal.throwIfAborted();
+    const { streams, responses, turns } = this.#parts.budgets;
+    const { account, weight = 1 } = options;
+    const [slot, unsent, buffers] = [
+      new Hold(streams, account),
+      new Hold(responses, account),
+      new Hold(responses, account),
+    ];
+    const budget: StreamBudget = {
+      draw: (bytes) => buffers.draw(bytes),
+      give: (bytes) => buffers.give(bytes),
+      pause: () => turns.wait(account, () => turns.spend(account, SLICE_MS)),
+    };
+    slot.draw(weight);
     this.#add(stream, options);
     try {
-      for await (const message of options.source(signal)) {
+      for await (const message of options.source(signal, budget)) {
         signal.throwIfAborted();
         options.authorize();
+        // The listener asks for the next message when the client has taken this one.
+        const bytes = jsonBytes(message);
+        if (bytes > SMALL_MESSAGE_BYTES) unsent.draw(bytes);
         yield message;
+        if (bytes > SMALL_MESSAGE_BYTES) unsent.give(bytes);
       }
       signal.throwIfAborted();
     } finally {
+      for (const hold of [slot, unsent, buffers]) hold.release();
       this.#remove(stream);
     }
   }

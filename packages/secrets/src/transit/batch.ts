@@ -95,6 +95,9 @@ function itemOf(node: JsonNode, index: number): Item {
 }
 
 export interface BatchOptions {
+  readonly timers: RequestContext["timers"];
+  /** True if each item takes long, as with a private key. */
+  readonly isSlow?: boolean;
   /** Members of a result that failed, before the error. */
   readonly failed?: Readonly<Record<string, JsonValue>>;
   /** The status if an item failed: 200, or 400 unless `partialStatus` replaces it. */
@@ -103,36 +106,27 @@ export interface BatchOptions {
   readonly partialStatus?: number | undefined;
 }
 
+const ITEMS_A_TURN = 256;
+
 type Result = Readonly<Record<string, JsonValue>>;
 
 /**
  * Runs `process` for each item. In a batch, an item that is refused gets the error as its result; alone, the error is
- * thrown.
+ * thrown. Other requests run between the slices of a long batch.
  */
 export function answerItems(
   { items, isBatch }: Items,
   options: BatchOptions,
-  process: (item: Item, index: number) => Result,
-): LogicalResponse {
-  if (!isBatch) return { kind: "data", data: process(items[0] as Item, 0) };
-  const results = new Results(items.length, options);
-  for (const [index, item] of items.entries()) results.add(item, () => process(item, index));
-  return results.response();
-}
-
-/** Works like `answerItems`, for items that each take long: other requests run in between. */
-export async function answerItemsInTurns(
-  { items, isBatch }: Items,
-  options: BatchOptions & { readonly timers: RequestContext["timers"] },
   process: (item: Item) => Result,
-): Promise<LogicalResponse> {
+): LogicalResponse | Promise<LogicalResponse> {
   if (!isBatch) return { kind: "data", data: process(items[0] as Item) };
   const results = new Results(items.length, options);
-  for (const item of items) {
-    results.add(item, () => process(item));
-    await nextTurn(options);
-  }
-  return results.response();
+  const count = options.isSlow === true ? 1 : ITEMS_A_TURN;
+  const from = (start: number): LogicalResponse | Promise<LogicalResponse> => {
+    for (const item of items.slice(start, start + count)) results.add(item, () => process(item));
+    return start + count < items.length ? nextTurn(options).then(() => from(start + count)) : results.response();
+  };
+  return from(0);
 }
 
 /** The results of a batch, in the order of its items. */

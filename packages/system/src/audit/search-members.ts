@@ -1,6 +1,6 @@
 /** Searches the audit records of all members, of which some may run the previous release. */
 import { EVERY_REQUEST, type FoundRequest, type SearchGap, type SearchPage, type SearchQuery } from "@strongroom/audit";
-import type { Namespace } from "@strongroom/core/common";
+import { type Namespace, outermost } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Client } from "../clients/client.ts";
 import { visibleNamespaces } from "./visible-namespaces.ts";
@@ -12,7 +12,7 @@ const GENERATIONS_MAX = 4;
 
 export function tenantOf({ namespaces }: CoreServices, namespace: Namespace): SearchQuery["tenant"] {
   const ids = visibleNamespaces(namespaces, namespace)();
-  return ids && { path: namespace.path, ids };
+  return ids && { path: namespace.path, ids, outermostId: outermost(namespace).id };
 }
 
 /** Returns a page of each member. */

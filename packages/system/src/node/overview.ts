@@ -23,6 +23,7 @@ export function overviewPath({ dependencies, streams }: CoreServices): SystemPat
           if (!fields.get("follow")) return { kind: "data", data: await overviewOf(dependencies) };
           const withAccess = streams.admit(context);
           return streams.respond({
+            account: context.account,
             authorize: () =>
               withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => overviews(dependencies, signal),

@@ -1,14 +1,11 @@
 /** `sys/capabilities`, `sys/capabilities-self` and `sys/capabilities-accessor`: a token's capabilities on paths. */
 
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { TokenEntry } from "@strongroom/core/token";
-import { type DataResponse, nextTurn } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import type { DataResponse } from "@strongroom/logical";
 import { withOpenOperations } from "./open-paths.ts";
 import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
-
-const PATHS_IN_A_TURN = 8;
 
 type Systems = () => readonly SystemBackend[];
 
@@ -35,7 +32,7 @@ export function capabilitiesPath(services: CoreServices, systems: Systems): Syst
           const paths = pathsOf(fields);
           const id = fields.get("token");
           const token = id === "" ? own : tokenOfId(services, transaction, id, context.nowMs);
-          return capabilitiesOf(services, systems(), transaction, { token, paths });
+          return capabilitiesOf(services, systems(), context, { token, paths });
         },
       },
     },
@@ -55,9 +52,9 @@ export function capabilitiesSelfPath(services: CoreServices, systems: Systems): 
       update: {
         summary: "Show the capabilities of this request's token on paths.",
         handler: (context, fields) => {
-          const { transaction, token } = context;
+          const { token } = context;
           const paths = pathsOf(fields);
-          return capabilitiesOf(services, systems(), transaction, { token, paths });
+          return capabilitiesOf(services, systems(), context, { token, paths });
         },
       },
     },
@@ -84,7 +81,7 @@ export function capabilitiesAccessorPath(services: CoreServices, systems: System
           const { transaction } = context;
           const paths = pathsOf(fields);
           const token = tokenOfAccessor(tokens, transaction, fields.get("accessor"), context.nowMs);
-          return capabilitiesOf(services, systems(), transaction, { token, paths });
+          return capabilitiesOf(services, systems(), context, { token, paths });
         },
       },
     },
@@ -97,13 +94,15 @@ export function capabilitiesAccessorPath(services: CoreServices, systems: System
 async function capabilitiesOf(
   services: CoreServices,
   systems: readonly SystemBackend[],
-  transaction: Transaction,
+  context: SystemContext,
   { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },
 ): Promise<DataResponse> {
+  const { transaction } = context;
+  const pacer = services.budgets.pacer(context);
   const byPath: (readonly [string, readonly string[]])[] = [];
   for (const path of paths) {
     // A path can take milliseconds against thousands of overlapping rules.
-    if (byPath.length % PATHS_IN_A_TURN === PATHS_IN_A_TURN - 1) await nextTurn(services.dependencies);
+    await pacer.step();
     const { acl, asked, target } = policyCheckOf(services, systems, transaction, { token, path });
     byPath.push([path, withOpenOperations(acl.capabilities(asked.path, asked.canonicalPath, asked.spelling), target)]);
   }

@@ -7,20 +7,38 @@ import {
   clusterTail,
   parseClusterCursor,
   parseTailCursor,
+  type TailedMember,
 } from "@strongroom/audit";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
-import { requireRequest } from "@strongroom/core/streams";
+import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { LogicalError, RawJson } from "@strongroom/logical";
-import { utf8 } from "@strongroom/runtime";
+import { asError, Slots, utf8 } from "@strongroom/runtime";
 import { visibleNamespaces } from "../audit/visible-namespaces.ts";
 
 const LAST_MAX = 1000;
+/** A tail polls the audit directory and reads it in large batches. */
+const TAIL_WEIGHT = 100;
 const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "stream"];
 
 export function auditTailPath({ streams, namespaces, dependencies }: CoreServices): SystemPath {
-  const { auditDisk: disk, auditMembers: members, barrier, clock, timers } = dependencies;
+  const { auditDisk: disk, auditMembers, barrier, clock, timers } = dependencies;
+  const questions = new Slots(1);
+  /** A tenant asks each member one question at a time, and an answer counts before the next is asked for. */
+  const metered = async (tenant: string, signal: AbortSignal, budget: StreamBudget): Promise<TailedMember[]> =>
+    (await auditMembers()).map((member) => ({
+      ...member,
+      tail: async (question) => {
+        const answer = await questions.use(signal, () => member.tail(question), `${tenant} ${member.nodeId}`);
+        try {
+          if ("records" in answer) budget.draw(answer.records.reduce((sum, { length }) => sum + length, 0));
+          return answer;
+        } catch (error) {
+          return { node: member.name, kind: "failed", message: asError(error).message };
+        }
+      },
+    }));
   return defineSystemPath({
     pattern: "audit-tail",
     access: "sudo",
@@ -72,15 +90,22 @@ export function auditTailPath({ streams, namespaces, dependencies }: CoreService
           if (fields.get("cluster")) {
             const options = { from: startOf(after, last, parseClusterCursor, "1/000001-9f2c41d0:120"), follow, filter };
             return streams.respond({
+              account: context.account,
+              weight: TAIL_WEIGHT,
               authorize,
-              source: (signal) => clusterMessages(clusterTail({ ...options, signal }, { members, clock, timers })),
+              source: (signal, budget) => {
+                const members = (): Promise<TailedMember[]> => metered(context.account.tenant, signal, budget);
+                return clusterMessages(clusterTail({ ...options, signal }, { members, clock, timers }), budget);
+              },
             });
           }
           const options = { from: startOf(after, last, parseTailCursor, "000001-9f2c41d0:120"), follow, filter };
           const parts = { disk, salt: new AuditSalt(barrier), clock, timers };
           return streams.respond({
+            account: context.account,
+            weight: TAIL_WEIGHT,
             authorize,
-            source: (signal) => messages(new AuditTail({ ...options, signal }, parts)),
+            source: (signal, budget) => messages(new AuditTail({ ...options, signal }, { ...parts, budget }), budget),
           });
         },
       },
@@ -91,14 +116,19 @@ export function auditTailPath({ streams, namespaces, dependencies }: CoreService
   });
 }
 
-async function* messages(tail: AuditTail): AsyncGenerator<JsonMembers, void> {
+async function* messages(tail: AuditTail, budget: StreamBudget): AsyncGenerator<JsonMembers, void> {
   for await (const event of tail.events()) {
+    if (event.type === "bookmark") budget.give(Number.POSITIVE_INFINITY);
     yield event.type === "record" ? { type: "record", record: new RawJson(event.json) } : event;
   }
 }
 
-async function* clusterMessages(events: AsyncIterable<ClusterTailEvent>): AsyncGenerator<JsonMembers, void> {
+async function* clusterMessages(
+  events: AsyncIterable<ClusterTailEvent>,
+  budget: StreamBudget,
+): AsyncGenerator<JsonMembers, void> {
   for await (const event of events) {
+    if (event.type === "bookmark") budget.give(Number.POSITIVE_INFINITY);
     yield event.type === "record"
       ? { type: "record", node: event.node, record: new RawJson(utf8(event.json)) }
       : { ...event };

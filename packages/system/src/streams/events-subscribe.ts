@@ -71,8 +71,14 @@ export function eventsSubscribePath(services: CoreServices): SystemPath {
             const metadata = { modified: "false", reason };
             return { type: "resync", timeMs: dependencies.store.logTimeMs(), metadata, namespace };
           };
-          const events = await feed.subscribe({ subject: ALL_MOUNTS, after: fields.get("after"), selects: () => true });
+          const events = await feed.subscribe({
+            account: context.account,
+            subject: ALL_MOUNTS,
+            after: fields.get("after"),
+            selects: () => true,
+          });
           return streams.respond({
+            account: context.account,
             authorize: () =>
               withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => messages(events(signal), describe, resync),

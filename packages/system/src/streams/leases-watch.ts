@@ -16,10 +16,11 @@ export function leasesWatchPath({ streams, leases, mounts, dependencies }: CoreS
     operations: {
       read: {
         summary: "Watch the leases of the token.",
-        handler: async ({ bearer, namespace, request }) => {
+        handler: async ({ account, bearer, namespace, request }) => {
           if (bearer.entry.type === "batch") throw refused("a batch token has no leases of its own");
           const withAccess = streams.admit({ request: { ...request, namespace: namespace.path.slice(0, -1) }, bearer });
           return streams.respond({
+            account,
             authorize: () => withAccess(() => undefined),
             source: (signal) => tokenLeases.follow(bearer.hash, signal),
           });

@@ -38,6 +38,7 @@ export function monitorPath({ streams, dependencies }: CoreServices): SystemPath
             throw new LogicalError("invalid_request", "unknown log format");
           const withAccess = streams.admit(context);
           return streams.respond({
+            account: context.account,
             authorize: () =>
               withAccess((acl) => requireRequest(acl, context.request, { sudo: false, fields: fields.schemas })),
             source: (signal) => logLines(dependencies, { level, json: format === "json" }, signal),

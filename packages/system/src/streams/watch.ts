@@ -33,13 +33,21 @@ export function watchPath(services: CoreServices): SystemPath {
         summary: "Watch secrets.",
         handler: async (context, fields) => {
           const { bearer, namespace, followedPrefix } = context;
-          const request = { ...context.request, namespace: namespace.path.slice(0, -1) };
+          // The listener releases the holds of this request long before the values are read.
+          const { holds: _, ...opening } = context.request;
+          const request = { ...opening, namespace: namespace.path.slice(0, -1) };
           const path = (fields.get("path") ?? "").slice(followedPrefix.length);
           const watched = new WatchedPath(path, { mounts, withAccess: streams.admit({ request, bearer }) });
           const selects = (change: FeedChange): boolean => watched.contains(change);
-          const events = await feed.subscribe({ subject: watched.mount.uuid, after: fields.get("after"), selects });
+          const events = await feed.subscribe({
+            account: context.account,
+            subject: watched.mount.uuid,
+            after: fields.get("after"),
+            selects,
+          });
           const read = fields.get("values") ? valueReader(services, request, watched) : undefined;
           return streams.respond({
+            account: context.account,
             authorize: () => watched.authorize(),
             source: (signal) => messages(events(signal), watched, { read, prefix: followedPrefix }),
           });

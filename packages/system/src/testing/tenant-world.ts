@@ -8,7 +8,7 @@ import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { PLAIN_KDF } from "./identity-world.ts";
 import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
-import { authOf, bodyOf, type CallOptions, TestNode } from "./test-node.ts";
+import { authOf, bodyOf, type CallOptions, TestNode, type TestNodeOptions } from "./test-node.ts";
 import { TestWorkerCalls } from "./test-worker-calls.ts";
 import { wireCode } from "./wire-code.ts";
 
@@ -30,11 +30,16 @@ export class TenantWorld {
   readonly store: MemoryStore = new MemoryStore({ clock: this.time, timers: this.time });
   readonly outside: OutsideWorld = new OutsideWorld();
   readonly workers: TestWorkerCalls = new TestWorkerCalls();
-  readonly node: TestNode = this.#node(1);
-  readonly other: TestNode = this.#node(2);
+  readonly node: TestNode;
+  readonly other: TestNode;
 
-  static async open(): Promise<TenantWorld> {
-    const world = new TenantWorld();
+  private constructor(options: TestNodeOptions) {
+    this.node = this.#node({ ...options, seed: 1 });
+    this.other = this.#node({ ...options, seed: 2 });
+  }
+
+  static async open(options: TestNodeOptions = {}): Promise<TenantWorld> {
+    const world = new TenantWorld(options);
     const { node, other } = world;
     await node.initialize();
     other.rootToken = node.rootToken;
@@ -88,14 +93,14 @@ export class TenantWorld {
     for (const task of TASKS) await node.core.background.run(task);
   }
 
-  #node(seed: number): TestNode {
+  #node(options: TestNodeOptions): TestNode {
     const backends = [kvFactory, cubbyholeFactory, userpassFactory, approleFactory, leaseEngine(this.outside)];
     const node = new TestNode(backends, {
       store: this.store,
       workers: this.workers,
-      seed,
       kdf: PLAIN_KDF,
       background: false,
+      ...options,
     });
     node.cluster.summary = { ...node.cluster.summary, clusterVersion: NAMESPACES };
     return node;

@@ -120,6 +120,8 @@ export interface TestNodeOptions {
   readonly store?: MemoryStore;
   readonly workers?: TestWorkerCalls;
   readonly limits?: Partial<BudgetLimits>;
+  /** The share of an owner in the shared audit stream (default: no limit). */
+  readonly auditShareBytes?: number;
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
@@ -199,7 +201,7 @@ export class TestNode {
       entropy,
       kdf: options.kdf ?? NO_KDF,
       audit: new AuditLog(
-        { node: "node-1", worker: "worker-0" },
+        { node: "node-1", worker: "worker-0", shareBytes: options.auditShareBytes ?? Number.POSITIVE_INFINITY },
         {
           disk: this.auditDisk,
           salt: new AuditSalt(this.barrier),

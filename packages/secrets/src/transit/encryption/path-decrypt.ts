@@ -1,14 +1,6 @@
 /** `decrypt/:name`. */
 import { definePath, type FieldSchemas, LogicalError, type PathDefinition } from "@strongroom/logical";
-import {
-  answerItems,
-  answerItemsInTurns,
-  BATCH_INPUT,
-  type Item,
-  type Items,
-  itemsOf,
-  PARTIAL_FAILURE,
-} from "../batch.ts";
+import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
 import { refuseSoftDeleted } from "../keys/rotation.ts";
@@ -45,9 +37,7 @@ export const pathDecrypt: PathDefinition = definePath({
         const decrypt = (item: Item): { readonly plaintext: string } => ({
           plaintext: encryption.decrypt(item.ciphertext ?? "", item).toString("base64"),
         });
-        return settings.type.family === "aead"
-          ? answerItems(items, options, decrypt)
-          : answerItemsInTurns(items, { ...options, timers }, decrypt);
+        return answerItems(items, { ...options, timers, isSlow: settings.type.family !== "aead" }, decrypt);
       },
     },
   },

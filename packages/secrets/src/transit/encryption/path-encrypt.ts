@@ -66,8 +66,8 @@ export const pathEncrypt: PathDefinition = definePath({
     "Returns text that begins with vault:v and the key's version. Nothing is stored: the client keeps the ciphertext.",
 });
 
-function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {
-  const { storage, entropy } = context;
+function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
+  const { storage, entropy, timers } = context;
   const name = nameOf(fields);
   const items = itemsOf(fields, fields.get("batch_input"), [
     "plaintext",
@@ -80,7 +80,7 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
   const isNew = readSettings(storage, name) === undefined;
   const settings = isNew ? newKey(context, name, fields, items) : settingsForUse(context, name, NO_KEY);
   const encryption = new Encryption({ storage, name, settings });
-  const options = { failureStatus: 400, partialStatus: fields.get("partial_failure_response_code") } as const;
+  const options = { timers, failureStatus: 400, partialStatus: fields.get("partial_failure_response_code") } as const;
   let encrypted = 0;
   const response = answerItems(items, options, (item) => {
     const plaintext = fromBase64(item.plaintext ?? "");
@@ -88,9 +88,13 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
     encrypted++;
     return result;
   });
+  if (!isNew) return response;
   // A request that encrypts nothing leaves no key behind.
-  if (isNew && encrypted === 0) deleteKey(storage, name, settings);
-  return response;
+  const finish = (answered: LogicalResponse): LogicalResponse => {
+    if (encrypted === 0) deleteKey(storage, name, settings);
+    return answered;
+  };
+  return response instanceof Promise ? response.then(finish) : finish(response);
 }
 
 /** Throws `LogicalError` for a request that is refused as a whole. */

@@ -1,6 +1,6 @@
 /** `rewrap/:name`: encrypts anew with the latest version, without showing the plaintext to the client. */
 import { definePath, type FieldSchemas, type PathDefinition } from "@strongroom/logical";
-import { answerItems, answerItemsInTurns, BATCH_INPUT, type Item, itemsOf } from "../batch.ts";
+import { answerItems, BATCH_INPUT, type Item, itemsOf } from "../batch.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
@@ -43,9 +43,7 @@ export const pathRewrap: PathDefinition = definePath({
           plaintext.fill(0);
           return result;
         };
-        return settings.type.family === "aead"
-          ? answerItems(items, { failureStatus: 200 }, rewrap)
-          : answerItemsInTurns(items, { failureStatus: 200, timers }, rewrap);
+        return answerItems(items, { failureStatus: 200, timers, isSlow: settings.type.family !== "aead" }, rewrap);
       },
     },
   },

@@ -60,14 +60,18 @@ export const pathHmacWith: PathDefinition = definePath({
   ...DESCRIPTION,
 });
 
-function hmac(context: RequestContext, fields: Fields<typeof FIELDS>, algorithm: string): LogicalResponse {
-  const { storage } = context;
+function hmac(
+  context: RequestContext,
+  fields: Fields<typeof FIELDS>,
+  algorithm: string,
+): LogicalResponse | Promise<LogicalResponse> {
+  const { storage, timers } = context;
   const name = nameOf(fields);
   const hash = hmacHash(algorithm);
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "key_version"]);
   const settings = settingsForUse(context, name, "encryption key not found");
   const key = { storage, name, settings };
-  return answerItems(items, { failureStatus: 200 }, (item) => {
+  return answerItems(items, { failureStatus: 200, timers }, (item) => {
     if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");
     const input = fromBase64(item.input, "unable to decode input as base64: ");
     return { hmac: hmacText(key, versionToUse(settings, item.key_version ?? 0, "HMAC"), hash, input) };

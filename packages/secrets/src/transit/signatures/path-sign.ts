@@ -9,7 +9,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
-import { answerItemsInTurns, BATCH_INPUT, itemsOf } from "../batch.ts";
+import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { CONTEXT, HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
@@ -67,7 +67,7 @@ async function sign(
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "context", "key_version"]);
   const settings = settingsForUse(context, name, "signing key not found");
   const signing = await Signing.of({ storage, name, settings }, options, "signing");
-  return answerItemsInTurns(items, { failureStatus: 200, failed: { key_version: 0 }, timers }, (item) => {
+  return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, timers, isSlow: true }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     const { publicKey, version, signature } = signing.sign(input, item.key_version ?? 0, item.context, entropy);

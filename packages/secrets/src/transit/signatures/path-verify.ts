@@ -9,7 +9,7 @@ import {
   type RequestContext,
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
-import { answerItemsInTurns, BATCH_INPUT, type Items, itemsOf } from "../batch.ts";
+import { answerItems, BATCH_INPUT, type Items, itemsOf } from "../batch.ts";
 import type { NamedKey } from "../encryption/encryption.ts";
 import { CONTEXT, HASH_IN_PATH, NAME, nameOf } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
@@ -68,7 +68,7 @@ async function verify(
   refuseSoftDeleted(settings);
   const key = { storage, name, settings };
   const check = subject === "hmac" ? checkHmac(key, fields, hashName) : await checkSignature(key, fields, hashName);
-  return answerItemsInTurns(items, { failureStatus: 200, failed: { valid: false }, timers }, (item) => {
+  return answerItems(items, { failureStatus: 200, failed: { valid: false }, timers, isSlow: true }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     return { valid: check(input, item[subject] ?? "", item.context) };
