@@ -25,6 +25,7 @@ import { pkiBench } from "./pki.ts";
 import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
 import { soakBench } from "./soak.ts";
+import { tenantSettingsBench } from "./tenant-settings.ts";
 import { tenantsBench } from "./tenants.ts";
 import { transitBench } from "./transit.ts";
 import { vaultBench } from "./vault.ts";
@@ -56,6 +57,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   policy: policyBench,
   raft: raftBench,
   soak: soakBench,
+  "tenant-settings": tenantSettingsBench,
   tenants: tenantsBench,
   transit: transitBench,
   vault: vaultBench,
