@@ -15,6 +15,8 @@ export interface AuditRecord {
   readonly request: { readonly operation: string; readonly path: string; readonly namespace?: Body };
 }
 
+type TestNodeOptions = NonNullable<ConstructorParameters<typeof TestNode>[1]>;
+
 export const rule = (path: string, ...capabilities: readonly string[]): string =>
   `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`;
 
@@ -24,14 +26,19 @@ export const LINK_ADMIN: string = rule("secret/links/*", "update", "sudo") + rul
 
 export class LinkWorld {
   readonly time: VirtualTime = new VirtualTime();
-  readonly node: TestNode = new TestNode(BACKENDS, {
-    kdf: PLAIN_KDF,
-    store: new MemoryStore({ clock: this.time, timers: this.time }),
-  });
+  readonly node: TestNode;
+
+  constructor(options: TestNodeOptions) {
+    this.node = new TestNode(BACKENDS, {
+      ...options,
+      kdf: PLAIN_KDF,
+      store: new MemoryStore({ clock: this.time, timers: this.time }),
+    });
+  }
 
   /** The mount is `secret/`, and the policy `link` allows all of its data. */
-  static async start(clusterVersion = 9): Promise<LinkWorld> {
-    const world = new LinkWorld();
+  static async start(clusterVersion = 9, options: TestNodeOptions = {}): Promise<LinkWorld> {
+    const world = new LinkWorld(options);
     await world.node.initialize();
     await setClusterVersion(world.node, clusterVersion);
     await world.write("sys/mounts/secret", { type: "kv-v2" });

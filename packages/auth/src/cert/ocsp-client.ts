@@ -10,6 +10,7 @@ import { type CertRole, certificatesOf, storedCertificates } from "./role-row.ts
 
 const LIMIT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 64 * 1024;
+const MAX_CACHED_BYTES = 16 * 1024 * 1024;
 const CACHED_MS = 5 * 60_000;
 /** Also the lifetime of a response without a nextUpdate. */
 const CLOCK_SKEW_MS = 5 * 60_000;
@@ -17,6 +18,7 @@ const CLOCK_SKEW_MS = 5 * 60_000;
 export class OcspClient {
   /** By responder and request, oldest first. A response is verified at each use, because roles trust different signers. */
   readonly #cache = new Map<string, { readonly body: Uint8Array; readonly untilMs: number }>();
+  #cachedBytes = 0;
 
   /** Throws `LogicalError` if the status is unknown, unless the role fails open. */
   async isRevoked(context: PrepareContext, role: CertRole, [certificate, ...above]: Chain): Promise<boolean> {
@@ -56,11 +58,13 @@ export class OcspClient {
     if (answer.isRevoked) return answer;
     if (nowMs > endMs || answer.thisUpdateMs > nowMs + CLOCK_SKEW_MS) throw refused("the response is not current");
     if (!isCached && answer.nextUpdateMs !== undefined) {
+      this.#cachedBytes += body.length - (this.#cache.get(key)?.body.length ?? 0);
       this.#cache.set(key, { body, untilMs: Math.min(endMs, nowMs + CACHED_MS) });
       const { ocsp_cache_size: size } = readConfig(storage);
-      for (const oldest of this.#cache.keys()) {
-        if (this.#cache.size <= size) break;
+      for (const [oldest, entry] of this.#cache) {
+        if (this.#cache.size <= size && this.#cachedBytes <= MAX_CACHED_BYTES) break;
         this.#cache.delete(oldest);
+        this.#cachedBytes -= entry.body.length;
       }
     }
     return answer;

@@ -35,6 +35,17 @@ describe("BucketStore", { timeout: 60_000 }, () => {
     );
   });
 
+  it("ends a listing that grows without end", async () => {
+    let pages = 0;
+    const { url } = await serve((_request, response) => {
+      const file = `<Contents><Key>${"x".repeat(2_000_000)}</Key></Contents>`;
+      const next = `<IsTruncated>true</IsTruncated><NextContinuationToken>${pages++}</NextContinuationToken>`;
+      response.end(`<ListBucketResult>${file}${next}</ListBucketResult>`);
+    });
+    await expect(open({ endpoint: url, pathPrefix: "" }).list("", NEVER)).rejects.toThrow("more than 32 MiB");
+    expect(pages).toBe(9);
+  });
+
   it("fails if the store is away, silent, or stops in the middle of a file", async () => {
     await expect(open({ endpoint: `127.0.0.1:${await freePort()}` }).list("", NEVER)).rejects.toThrow("refuses");
     const { url } = await serve((request, response) => request.url?.endsWith("/half") && response.write("half"));

@@ -11,6 +11,9 @@ export interface BucketLocation extends S3Bucket {
   readonly kmsKey?: string | undefined;
 }
 
+/** The memory of a listing: about 100,000 backups. */
+const MAX_LISTING_MIB = 32;
+const BYTES_PER_FILE = 200;
 /** S3 takes 10,000 parts of at least 5 MiB, so a file can have 78 GiB. */
 const PART_BYTES = 8 * 1024 * 1024;
 const ABORT_WAIT_MS = 5000;
@@ -76,10 +79,17 @@ export class BucketStore implements BackupStore {
     const query = { "list-type": "2", prefix: this.#folder + prefix, delimiter: "/" };
     const markers = { "continuation-token": "NextContinuationToken" };
     const files: StoredFile[] = [];
+    let listedBytes = 0;
     for await (const page of this.#pages("list the files", { query, markers, signal })) {
       for (const file of xmlList(page, "Contents")) {
         const name = this.#nameOf(file);
-        if (name?.startsWith(prefix)) files.push({ name, bytes: Number(xmlText(file, "Size")) });
+        if (!name?.startsWith(prefix)) continue;
+        listedBytes += 2 * name.length + BYTES_PER_FILE;
+        if (listedBytes > MAX_LISTING_MIB * 2 ** 20) {
+          throw new BackupStoreError(`cannot list the files: their names take more than ${MAX_LISTING_MIB} MiB`);
+        }
+        // A part of the page's text would keep all of it in memory.
+        files.push({ name: Buffer.from(name).toString(), bytes: Number(xmlText(file, "Size")) });
       }
     }
     return files;

@@ -149,6 +149,7 @@ async function explained<T>(
   try {
     return await Promise.race([calls(awsRequestHandler(send)), late.promise]);
   } catch (thrown) {
+    if (thrown instanceof AwsError) throw thrown;
     const error: Error & { $metadata?: { httpStatusCode?: number; attempts?: number } } = asError(thrown);
     if (error.name === "CredentialsProviderError") {
       throw new AwsError("no access key is configured, and the AWS SDK finds no credentials", { refused: true });

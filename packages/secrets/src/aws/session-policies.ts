@@ -1,5 +1,5 @@
 /** The policies that limit a session of STS. A session cannot join groups, so it gets their policies. */
-import { type AwsConnection, type Iam, withIam } from "@strongroom/cloud/aws";
+import { type AwsConnection, AwsError, type Iam, withIam } from "@strongroom/cloud/aws";
 import { LogicalError } from "@strongroom/logical";
 import type { RoleRow } from "./role-row.ts";
 
@@ -11,6 +11,8 @@ export interface SessionPolicies {
 
 /** More than the quotas of IAM allow a group. */
 const MAX_ITEMS = 1000;
+/** STS takes 2,048 characters. The endpoint may be a tenant's, so its answers are not collected without a limit. */
+const MAX_LENGTH = 256 * 1024;
 
 /** Collects the policies that limit the sessions of a role. Throws `LogicalError` if it needs one and has none. */
 export async function sessionPolicies(
@@ -20,8 +22,14 @@ export async function sessionPolicies(
 ): Promise<SessionPolicies> {
   const documents = role.policy_document === "" ? [] : [role.policy_document];
   const arns = [...role.policy_arns];
+  let length = 0;
+  const counted = (text: string): string => {
+    length += text.length + 1;
+    if (length <= MAX_LENGTH) return text;
+    throw new AwsError(`the policies of the role's groups have more than ${MAX_LENGTH} characters`, { refused: true });
+  };
   for (const group of role.iam_groups) {
-    const found = await withIam(connection, signal, (iam) => groupPolicies(iam, group));
+    const found = await withIam(connection, signal, (iam) => groupPolicies(iam, group, counted));
     documents.push(...found.documents);
     arns.push(...found.arns);
   }
@@ -39,15 +47,19 @@ export async function sessionPolicies(
   };
 }
 
-async function groupPolicies(iam: Iam, GroupName: string): Promise<{ documents: string[]; arns: string[] }> {
+async function groupPolicies(
+  iam: Iam,
+  GroupName: string,
+  counted: (text: string) => string,
+): Promise<{ documents: string[]; arns: string[] }> {
   const { AttachedPolicies = [] } = await iam.listAttachedGroupPolicies({ GroupName, MaxItems: MAX_ITEMS });
   const { PolicyNames = [] } = await iam.listGroupPolicies({ GroupName, MaxItems: MAX_ITEMS });
   const documents: string[] = [];
   for (const PolicyName of PolicyNames) {
     const { PolicyDocument = "" } = await iam.getGroupPolicy({ GroupName, PolicyName });
-    documents.push(JSON.stringify(JSON.parse(decodeURIComponent(PolicyDocument))));
+    documents.push(counted(JSON.stringify(JSON.parse(decodeURIComponent(PolicyDocument)))));
   }
-  return { documents, arns: AttachedPolicies.flatMap(({ PolicyArn }) => PolicyArn ?? []) };
+  return { documents, arns: AttachedPolicies.flatMap(({ PolicyArn }) => PolicyArn ?? []).map(counted) };
 }
 
 /** The IDs of statements are dropped, because they must be unique within a policy. */
