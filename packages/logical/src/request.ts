@@ -43,6 +43,8 @@ export interface UserLockout {
 export interface OtherPaths {
   /** Whether the request's token has a capability on a path, which includes the mount's. */
   permission(path: string, capability: Operation | "sudo"): Permission;
+  /** False if a list filter hides `entry`, a key or a folder with its slash, in the list of `folder`. */
+  shows(folder: string, entry: string): boolean;
   /** The mount that serves `path`, with its rows in the same transaction. Its engine checks nothing of what is written. */
   mountAt(path: string): { readonly mount: MountInfo; readonly storage: LogicalStorage } | undefined;
   /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */

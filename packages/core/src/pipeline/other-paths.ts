@@ -1,10 +1,10 @@
 /** The other paths of the server as a request's token may use them. */
 import type { OtherPaths } from "@strongroom/logical";
-import type { Acl } from "@strongroom/policy";
+import type { CompiledAcl } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount, type Mounts } from "../mounts/mounts.ts";
-import { permissionIn } from "../policies/permission.ts";
+import { permissionIn, shows } from "../policies/permission.ts";
 import type { Mode } from "../token/token-store.ts";
 
 /** `loadAcl` returns the token's policies. */
@@ -12,17 +12,18 @@ export function otherPaths(
   mounts: Mounts,
   tx: Transaction,
   mode: Mode,
-  loadAcl: () => Acl,
+  loadAcl: () => CompiledAcl,
   recordRead: OtherPaths["recordRead"],
 ): OtherPaths {
-  let loaded: Acl | undefined;
-  const acl = (): Acl => {
+  let loaded: CompiledAcl | undefined;
+  const acl = (): CompiledAcl => {
     loaded ??= loadAcl();
     return loaded;
   };
   return {
     recordRead,
     permission: (path, capability) => permissionIn(acl(), path, capability),
+    shows: (folder, entry) => shows(acl(), folder, entry),
     mountAt(path) {
       const mount = findMount(mounts.table(tx, mode), path);
       if (mount === undefined || mount.entry.type === CUBBYHOLE_MOUNT.type) return undefined;

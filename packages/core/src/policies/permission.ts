@@ -35,3 +35,8 @@ export function keyFilter(
     );
   };
 }
+
+/** Works like `keyFilter`, for one entry of a folder whose names have one spelling. */
+export function shows(acl: CompiledAcl, folder: string, entry: string): boolean {
+  return keyFilter(acl, { path: folder, operation: "list" }, folder, (path) => ({ path }))?.(entry) ?? true;
+}

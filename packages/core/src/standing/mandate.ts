@@ -6,7 +6,7 @@ import type { Transaction } from "@strongroom/storage";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { enclosingOwner, type Namespace, namespaceOf, ownerId } from "../common/namespace.ts";
 import { allPolicies } from "../identity/token-identity.ts";
-import { keyFilter, permissionIn } from "../policies/permission.ts";
+import { permissionIn, shows } from "../policies/permission.ts";
 import type { PolicyHolder, PolicyStore } from "../policies/policy-store.ts";
 import type { Mode } from "../token/token-store.ts";
 import { checkOwner, type OwnerParts, ownerOf } from "./owner-check.ts";
@@ -89,8 +89,4 @@ function mayList(acl: CompiledAcl, path: string): boolean {
 
 function deniesList(acl: CompiledAcl, path: string): boolean {
   return acl.deciding({ path, operation: "list" }).some((rule) => rule.denies);
-}
-
-function shows(acl: CompiledAcl, folder: string, entry: string): boolean {
-  return keyFilter(acl, { path: folder, operation: "list" }, folder, (path) => ({ path }))?.(entry) ?? true;
 }

@@ -27,6 +27,13 @@ export function requireList(others: OtherPaths, folder: Place): void {
   requireCapability(others, "list", at(folder, "metadata"));
 }
 
+/** Throws `LogicalError` permission_denied if a list filter hides a secret or a subfolder, since the copy would show its name. */
+export function requireShown(others: OtherPaths, { mount, name, shownAs }: Place): void {
+  const folder = name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
+  if (others.shows(`${mount}metadata/${folder}`, name.slice(folder.length))) return;
+  throw denied(`a list filter hides a part of "${mount}metadata/${shownAs}" from this token`);
+}
+
 /** Throws `LogicalError` permission_denied unless a request for this secret alone would have been admitted. */
 export function requireEndpoint(others: OtherPaths, { kind, source }: Route): void {
   requireCapability(others, "update", at(source, kind));

@@ -1,5 +1,5 @@
 /** `copy/` and `move/` in a whole core, since they depend on policies and on other mounts. */
-import { bodyOf, TestNode } from "@strongroom/system/testing";
+import { bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { kvFactory } from "./backend.ts";
@@ -166,6 +166,20 @@ describe("the steps by hand", () => {
     expect(await revealed(reader, "a")).toBeNull();
     expect(await revealed(reader + rule("secret/copy/hr/*", "update", "sudo"), "b")).toBeNull();
     expect(await revealed(reader + rule("secret/undelete/hr/*", "update"), "c")).toEqual({ value: "old" });
+  });
+
+  it("keep a folder from a token whose lists of it are filtered", async () => {
+    await setClusterVersion(node, 9);
+    const filtered = `path "secret/metadata/hr/*" {
+      capabilities = ["list"]
+      list_scan_response_keys_filter_path = "secret/shown/{{ .key }}"
+    }\n`;
+    const copier = OWN + filtered + rule("secret/data/hr/*", "read") + rule("secret/copy/*", "update");
+    const copy = (shown: string) =>
+      refusal(copier + shown, "secret/copy/hr", { destination: "secret/me/all", recursive: true });
+    expect(await copy("")).toContain("a list filter hides");
+    expect(await copy(rule("secret/shown/*", "list"))).toContain("a list filter hides");
+    expect(await copy(rule("secret/shown/*", "list", "read"))).toBe("allowed");
   });
 
   it("keep a move from destroying deleted versions", async () => {

@@ -12,7 +12,7 @@ import {
 } from "@strongroom/logical";
 import { present, trimAround } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
-import { requireList } from "./copy-access.ts";
+import { requireList, requireShown } from "./copy-access.ts";
 import { copySecrets, type Transfer, versionedMountAt } from "./copy-secrets.ts";
 import { KvRows } from "./kv-rows.ts";
 import { checkKey, PATH_FIELD } from "./secret-key.ts";
@@ -95,6 +95,9 @@ function destinationOf(
   const { names, folders, complete } = prepared as Listing;
   for (const name of folders) {
     requireList(policies, { mount: source.path, name, shownAs: name === folder ? name : `${folder}*` });
+  }
+  for (const name of [...folders.slice(1), ...names]) {
+    requireShown(policies, { mount: source.path, name, shownAs: `${folder}*` });
   }
   if (!complete) {
     throw new LogicalError("value_too_large", "the folder has too many secrets for one request", { fromState: true });
