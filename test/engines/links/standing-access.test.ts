@@ -301,6 +301,17 @@ describe("a locked namespace", () => {
     expect([vault.value("a"), receiver.calls.length]).toEqual(["queued", 1]);
   });
 
+  it("rotates no secret, while its tokens still end", async () => {
+    await world.write(ROTATION, { webhook_url: "" }, team);
+    await world.write("auth/token/create", { policies: ["link"], ttl: "1h" }, team);
+    await lock();
+    await world.pass(7200);
+    await world.node.core.background.run("lease-expiry");
+    await unlock();
+    expect(await world.call("read", "secret/metadata/db", team)).toMatchObject({ current_version: 1 });
+    expect(await world.call("list", "sys/leases/lookup/auth/token/create/", team)).toBeUndefined();
+  });
+
   it("sends nothing more if the lock comes in the middle of a run", async () => {
     vault.beforeAnswer = async ({ method, url }) => {
       if (method === "POST" && url.searchParams.has("secretId")) await lock();
