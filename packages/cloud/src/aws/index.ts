@@ -1,6 +1,6 @@
 /** IAM, STS and S3 of AWS. */
 export type { Iam, Sts } from "./clients.ts";
-export { AwsError, ignoreMissing, keysOf, withIam, withSts } from "./clients.ts";
+export { AwsError, ignoreMissing, keysOf, signerFor, withIam, withSts } from "./clients.ts";
 export type { AwsConnection, ConnectionRows } from "./connection.ts";
 export {
   CONNECTION_FIELDS,
@@ -10,6 +10,7 @@ export {
   DEFAULT_CONNECTION,
   endpointUrl,
   isRegion,
+  serviceUrl,
   stsUrl,
 } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";

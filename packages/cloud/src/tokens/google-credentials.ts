@@ -7,6 +7,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { AccessToken } from "./access-token.ts";
 import { KeyServiceError } from "./errors.ts";
+import type { tokenFromFile } from "./google-library.ts";
 import type { KeyServiceSettings } from "./key-service-settings.ts";
 import { requestMetadataToken } from "./metadata.ts";
 
@@ -19,7 +20,7 @@ const METADATA_PATH = "computeMetadata/v1/instance/service-accounts/default/toke
  */
 export async function requestGoogleToken(settings: KeyServiceSettings, signal: AbortSignal): Promise<AccessToken> {
   const file = readCredentials(settings);
-  if (file !== undefined) return (await import("./google-library.ts")).tokenFromFile(file, signal);
+  if (file !== undefined) return googleTokenFrom(file, signal);
   // The library would ask the metadata server with its own HTTP client. The variables have the meaning that it gives them.
   const { METADATA_SERVER_DETECTION: detection, GCE_METADATA_HOST: host } = settings.environment;
   if (detection === "none")
@@ -40,4 +41,9 @@ function readCredentials(settings: KeyServiceSettings): object | undefined {
   } catch {
     throw new KeyServiceError("misconfigured", "credentials are not JSON");
   }
+}
+
+/** Works like `tokenFromFile`, and loads Google's library at its first use. */
+export async function googleTokenFrom(...request: Parameters<typeof tokenFromFile>): Promise<AccessToken> {
+  return (await import("./google-library.ts")).tokenFromFile(...request);
 }

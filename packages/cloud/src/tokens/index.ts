@@ -1,6 +1,7 @@
 /** Access tokens of Google Cloud and Azure, and the client for the JSON APIs that take them. */
+export { serverUrl } from "../server-url.ts";
 export { AccessTokens } from "./access-token.ts";
 export { azureCloud } from "./azure-clouds.ts";
 export { requestAzureToken } from "./azure-credentials.ts";
-export { requestGoogleToken } from "./google-credentials.ts";
-export { JsonClient, type JsonResponse, problemOf } from "./json-client.ts";
+export { googleTokenFrom, requestGoogleToken } from "./google-credentials.ts";
+export { JsonClient, type JsonResponse, parseObject, problemOf } from "./json-client.ts";

@@ -1,12 +1,13 @@
 /** The scheduled jobs of links. A link has one job, so its secrets reach the target in order. */
 import { isDeepStrictEqual } from "node:util";
-import { type CloudVault, connectVault } from "@strongroom/cloud/vaults";
 import { type JobContext, type JobKind, LogicalError, refused } from "@strongroom/logical";
 import { STOPPED_CHECK_MS } from "../ownership.ts";
 import { linkSyncs } from "./link-metrics.ts";
 import { failureOf, LEFTOVERS, LINKS, type Link, QUEUE, SECRETS, STATES } from "./link-rows.ts";
 import { LinkChangedError, LinkRun } from "./link-run.ts";
 import { LinkSync } from "./link-sync.ts";
+import type { CloudVault } from "./vaults/cloud-vault.ts";
+import { connectVault } from "./vaults/connect.ts";
 
 const LIMIT_MS = 15 * 60_000;
 const ROWS_PER_COMMAND = 256;

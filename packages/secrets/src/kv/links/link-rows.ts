@@ -1,8 +1,8 @@
 /** The rows of links to cloud vaults; see docs/formats/kv.md. */
 import { createHash } from "node:crypto";
-import type { VaultAccess } from "@strongroom/cloud/vaults";
 import { type Delegation, type LogicalStorage, NamedRows, SingleRow } from "@strongroom/logical";
 import { formatFor } from "../ownership.ts";
+import type { VaultAccess } from "./vaults/vault-access.ts";
 
 export interface Link {
   /** Random. It names the folders of the link's other rows. */

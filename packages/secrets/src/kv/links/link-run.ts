@@ -1,5 +1,5 @@
 /** What both directions need during one run of a link: its transactions, its policies and its audit records. */
-import { type CloudVault, type Listed, NAME_RULES, type Session } from "@strongroom/cloud/vaults";
+
 import {
   type JobContext,
   LogicalError,
@@ -14,6 +14,8 @@ import type { KeyMetadata } from "../key-metadata.ts";
 import { KvRows } from "../kv-rows.ts";
 import { isListed, keepsKnownNames } from "./link-access.ts";
 import { digestOf, LINKS, type Link, type LinkedSecret, type Outcome, SECRETS } from "./link-rows.ts";
+import type { CloudVault, Listed, Session } from "./vaults/cloud-vault.ts";
+import { NAME_RULES } from "./vaults/vault-access.ts";
 
 /** One secret under its names at both ends. */
 export interface Pair {

@@ -1,5 +1,5 @@
 /** The settings of a link: as declared, checked and shown. */
-import { checkAccess, NAME_RULES, VAULT_SERVICES, type VaultAccess, type VaultService } from "@strongroom/cloud/vaults";
+
 import {
   checkPath,
   type Fields,
@@ -12,6 +12,7 @@ import {
 import { present, toHex, trimAround } from "@strongroom/runtime";
 import { checkKey } from "../secret-key.ts";
 import type { Link } from "./link-rows.ts";
+import { checkAccess, NAME_RULES, VAULT_SERVICES, type VaultAccess, type VaultService } from "./vaults/vault-access.ts";
 
 export const LINK_FIELDS = {
   name: { type: "string", description: "The name of the link." },

@@ -2,7 +2,7 @@
  * One run of a link: the queue of a push, and a full sync if one is due. The full sync stores its position after each batch,
  * so throttling or a new leader repeats little. Every step compares before it writes, so a repetition adds no version.
  */
-import { heapBytesOf, VaultError } from "@strongroom/cloud/vaults";
+
 import type { LogicalStorage, NamedRows } from "@strongroom/logical";
 import { linkSecrets } from "./link-metrics.ts";
 import {
@@ -19,6 +19,7 @@ import {
 import { DeniedError, type Direction, type LinkRun, type Listing, type Pair, SecretProblem } from "./link-run.ts";
 import { Mirror } from "./mirror.ts";
 import { Push } from "./push.ts";
+import { heapBytesOf, VaultError } from "./vaults/cloud-vault.ts";
 
 const BATCH = 64;
 const CALLS_AT_ONCE = 4;

@@ -1,5 +1,5 @@
 /** Copies the secrets of a cloud vault into a folder. */
-import type { Listed } from "@strongroom/cloud/vaults";
+
 import { checkPath } from "@strongroom/logical";
 import { asError, equalBytes } from "@strongroom/runtime";
 import { changeVersions } from "../change-versions.ts";
@@ -20,6 +20,7 @@ import {
   type Seen,
 } from "./link-run.ts";
 import { toLocal } from "./link-values.ts";
+import type { Listed } from "./vaults/cloud-vault.ts";
 
 export class Mirror implements Direction {
   readonly #run: LinkRun;

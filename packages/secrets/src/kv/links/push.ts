@@ -1,5 +1,5 @@
 /** Copies the secrets of a folder to a cloud vault. */
-import { type Described, MAX_SECRETS, NAME_RULES } from "@strongroom/cloud/vaults";
+
 import { refused } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 import { KvRows } from "../kv-rows.ts";
@@ -15,6 +15,8 @@ import {
   type Seen,
 } from "./link-run.ts";
 import { toRemote } from "./link-values.ts";
+import { type Described, MAX_SECRETS } from "./vaults/cloud-vault.ts";
+import { NAME_RULES } from "./vaults/vault-access.ts";
 
 export class Push implements Direction {
   readonly #run: LinkRun;

@@ -1,11 +1,10 @@
 /** The HTTP calls to a vault: their limits, the pauses that throttling asks for, and paging. */
 import { createHash } from "node:crypto";
+import { type AccessTokens, parseObject } from "@strongroom/cloud/tokens";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import type { AccessTokens } from "../tokens/access-token.ts";
-import { parseObject } from "../tokens/json-client.ts";
 import { heapBytesOf, type Listed, MAX_SECRETS, type Session, VaultError } from "./cloud-vault.ts";
 
 export interface Call {

@@ -1,10 +1,9 @@
 /** Google Secret Manager, over version 1 of its REST API. */
+
+import { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
+import { AccessTokens, googleTokenFrom, requestGoogleToken, serverUrl } from "@strongroom/cloud/tokens";
 import { trimEnd } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { serverUrl } from "../server-url.ts";
-import { AccessTokens } from "../tokens/access-token.ts";
-import { requestGoogleToken } from "../tokens/google-credentials.ts";
-import { KeyServiceSettings, withEnvironment } from "../tokens/key-service-settings.ts";
 import {
   type CloudVault,
   type Described,
@@ -29,7 +28,7 @@ export class GoogleVault implements CloudVault {
     this.#secrets = `${base}/v1/projects/${project}/secrets`;
     const tokens = new AccessTokens(nodeClock, async (signal) => {
       if (usesNode) return requestGoogleToken(nodeSettings(), signal);
-      return (await import("../tokens/google-library.ts")).tokenFromFile(serviceAccountOf(secret), signal, vaultHttp);
+      return googleTokenFrom(serviceAccountOf(secret), signal, vaultHttp);
     });
     this.#api = new VaultApi({
       name: "Google Secret Manager",

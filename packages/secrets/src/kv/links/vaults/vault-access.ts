@@ -1,10 +1,10 @@
 /** The address and credentials of a vault, and the names that each service accepts. */
+
+import { isRegion } from "@strongroom/cloud/aws";
+import { azureCloud, serverUrl } from "@strongroom/cloud/tokens";
 import { invalidField } from "@strongroom/logical";
 import { isLinkLocal } from "@strongroom/network";
 import { asError, endpointOf } from "@strongroom/runtime";
-import { isRegion } from "../aws/connection.ts";
-import { serverUrl } from "../server-url.ts";
-import { azureCloud } from "../tokens/azure-clouds.ts";
 
 export const VAULT_SERVICES = ["aws", "gcp", "azure"] as const;
 export type VaultService = (typeof VAULT_SERVICES)[number];

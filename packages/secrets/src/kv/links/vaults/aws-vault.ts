@@ -1,9 +1,8 @@
 /** AWS Secrets Manager, over its JSON protocol. */
 import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
+import { endpointUrl, serviceUrl, signerFor } from "@strongroom/cloud/aws";
 import { asError } from "@strongroom/runtime";
-import { signerFor } from "../aws/clients.ts";
-import { endpointUrl, serviceUrl } from "../aws/connection.ts";
 import {
   type CloudVault,
   type Described,

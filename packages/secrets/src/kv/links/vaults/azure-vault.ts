@@ -1,13 +1,9 @@
 /** The secrets of Azure Key Vault, over its REST API. */
 import { isUtf8 } from "node:buffer";
+import { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
+import { AccessTokens, azureCloud, JsonClient, requestAzureToken, serverUrl } from "@strongroom/cloud/tokens";
 import { trimEnd } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { serverUrl } from "../server-url.ts";
-import { AccessTokens } from "../tokens/access-token.ts";
-import { azureCloud } from "../tokens/azure-clouds.ts";
-import { requestAzureToken } from "../tokens/azure-credentials.ts";
-import { JsonClient } from "../tokens/json-client.ts";
-import { KeyServiceSettings, withEnvironment } from "../tokens/key-service-settings.ts";
 import {
   type CloudVault,
   type Described,
