@@ -15,6 +15,7 @@ interface Schedule {
   readonly period: string;
   readonly password_policy: string;
   readonly webhook_url: string;
+  readonly owner?: string;
   readonly due_time: string;
   readonly last_rotation_time: string;
   readonly last_error: string;
@@ -74,6 +75,7 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
                 "Last error": schedule.last_error,
                 "Password policy": schedule.password_policy,
                 Webhook: schedule.webhook_url,
+                "Webhook owner": schedule.owner ?? "",
               }}
             />
           )}
@@ -101,6 +103,12 @@ function ScheduleButton({ entry, schedule }: { readonly entry: Entry; readonly s
       command={["kv", "rotation", "set", ...flags, entry.path]}
       run={() => write(apiPath(entry, "rotation"), { period, key, password_policy: policy })}
     >
+      {schedule?.webhook_url && (
+        <p>
+          The rotation keeps its webhook, and you become its owner. Each new value goes to{" "}
+          <code>{schedule.webhook_url}</code>.
+        </p>
+      )}
       <TextField label="Period" hint="A duration, such as 720h." required value={period} onChange={setPeriod} />
       <TextField
         label="Key"
