@@ -46,6 +46,7 @@ describe.each(SERVICES)("a listing of %s", (_service, Server, pageOf) => {
   it.each([
     ["a name is too long", () => [HUGE], "", "a name of over 1024 characters", 1],
     ["a position is too long", () => ["a"], HUGE, "a position of over 8192 characters", 1],
+    ["a page has too many values", () => Array(60_000).fill(""), "", "more than 100000 JSON values", 1],
     ["a page is too large", () => Array(5).fill(HUGE), "", "larger than", 1],
     ["its pages exceed the memory of jobs", long, "", "limits.job_memory", 200],
   ])("ends when %s", async (name, namesOf, padding, error, mostPages) => {

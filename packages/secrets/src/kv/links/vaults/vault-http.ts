@@ -48,6 +48,8 @@ const MAX_SECRET_BYTES = 512 * 1024;
 const BYTES_PER_RESPONSE_BYTE = 4;
 /** Names have up to 512 characters in AWS. The ids of Google and Azure also contain a path or a URL. */
 const MAX_NAME_LENGTH = 1024;
+/** A parsed value takes far more memory than its text: 4 MiB of empty objects would take over 100 MiB. */
+const MAX_VALUES = 100_000;
 const MAX_POSITION_LENGTH = 8192;
 const MAX_PAGES = 5_000;
 const THROTTLED = /^(?:Throttl|TooManyRequests|RequestLimitExceeded)/;
@@ -138,6 +140,9 @@ export class VaultApi {
   }
 
   #answerOf({ status, body }: HttpResponse): Answer {
+    if (hasTooManyValues(body)) {
+      throw new VaultError("vault", `${this.#dialect.name} answered with more than ${MAX_VALUES} JSON values`);
+    }
     const json = parseObject(body);
     if (status === 200) return { status, code: "", json };
     const code = textOf(this.#dialect.codeOf(json));
@@ -187,6 +192,15 @@ export async function allPages(
     return next;
   });
   return all;
+}
+
+/** Counts the characters that can begin a further value. Those inside of texts count too, which no real answer notices. */
+function hasTooManyValues(body: Uint8Array): boolean {
+  let count = 0;
+  for (const byte of Buffer.from(",[{")) {
+    for (let at = body.indexOf(byte); at >= 0; at = body.indexOf(byte, at + 1)) if (++count > MAX_VALUES) return true;
+  }
+  return false;
 }
 
 function digestOf(position: string): string {
