@@ -28,7 +28,8 @@ export class DevServer {
     // Only the banner counts: a response on the port could come from another server that took it first.
     const close = await startProgram(
       [...program, ...options, ...flags],
-      (output) => assert.match(output, /^Root Token: /m),
+      // Users of Testcontainers wait for this last line.
+      (output) => assert.match(output, /^Development mode should NOT be used in production installations!$/m),
       env,
     );
     return new DevServer(close, `http://${listen}`);

@@ -103,7 +103,8 @@ describe("a JWT login", () => {
     }
     await mount.write("role/ci", { bound_audiences: [], bound_subject: "ada" });
     await login(signed({ aud: undefined }));
-    for (const aud of ["other", ["other"]]) await expect(login(signed({ aud }))).rejects.toThrow("no audiences bound");
+    for (const aud of ["other", ["other"]])
+      await expect(login(signed({ aud }))).rejects.toThrow("needs bound_audiences");
   });
 
   it.each([
@@ -111,7 +112,7 @@ describe("a JWT login", () => {
     [{}, { exp: undefined, iat: 1 }, "expired"],
     [{}, { nbf: 1e11 }, "not yet valid"],
     [{}, { exp: "never" }, "not a number"],
-    [{}, { exp: undefined, iat: undefined }, "no issued at"],
+    [{}, { exp: undefined, iat: undefined }, "has no lifetime"],
     [{}, { sub: "" }, 'claim "sub" not found'],
     [{ bound_subject: "bob" }, {}, "invalid subject"],
     [{ bound_claims: { ref: "main" } }, {}, "is missing"],
@@ -225,7 +226,7 @@ describe("invalid settings", () => {
     ["config", { jwks_pairs: [1] }, "list of objects"],
     ["config", { jwt_validation_pubkeys: "x" }, "error parsing public key"],
     ["config", { jwt_validation_pubkeys: pem, jwt_supported_algs: "HS256" }, "invalid jwt_supported_algs"],
-    ["role/ci", { bound_audiences: [] }, "at least one bound constraint"],
+    ["role/ci", { bound_audiences: [] }, "would admit every JWT"],
     ["role/ci", { claim_mappings: { a: "role" } }, "reserved"],
     ["role/ci", { bound_claims: { id: 2 ** 60 } }, "below 2^53"],
     ["role/ci", { bound_claims_type: "regex" }, "string, glob"],

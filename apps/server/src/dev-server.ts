@@ -349,18 +349,17 @@ function banner(
 ): string {
   const grpc = grpcAddress === "" ? "off, as its port is in use" : grpcAddress;
   const http = caFile === undefined ? ", over plain HTTP" : "";
-  return `WARNING! dev mode is enabled! This server keeps everything in a temporary directory
+  return `WARNING! This development server keeps everything in a temporary directory
 and starts unsealed${http}. Never use it for a secret that matters.
 
-You may need to set the following environment variables:
+Point commands and clients at it with:
 
     $ export VAULT_ADDR='${apiAddress}'${caFile === undefined ? "" : `\n    $ export VAULT_CACERT='${caFile}'`}
 
 Console: ${apiAddress}/ui/
 gRPC, for the client library: ${grpc}
 
-The unseal key and root token are displayed below in case you want to
-seal/unseal the server or re-authenticate.
+Log in with the root token. You need the key only after you seal the server.
 
 Unseal Key: ${unsealKey}
 Root Token: ${rootToken}

@@ -88,7 +88,7 @@ export function checkConnection(settings: ConnectionSettings): void {
   checkChoice(settings, "tls_min_version", Object.keys(TLS_VERSIONS));
   checkChoice(settings, "tls_max_version", Object.keys(TLS_VERSIONS));
   if (settings.tls_max_version < settings.tls_min_version) {
-    throw invalidField("'tls_max_version' must be greater than or equal to 'tls_min_version'");
+    throw invalidField("tls_max_version is older than tls_min_version");
   }
   if (settings.max_page_size >= 2 ** 31) throw invalidField("max_page_size must be below 2147483648");
   if ((cert === "") !== (key === "")) throw invalidField("both client_tls_cert and client_tls_key must be set");

@@ -158,7 +158,7 @@ describe("dispatch", () => {
     expect(response).toMatchObject({
       warnings: [
         "Endpoint ignored these unrecognized parameters: [__proto__ constructor zeta]",
-        "Endpoint replaced the value of these parameters with the values captured from the endpoint's path: [name]",
+        "The path already sets these parameters, so their other values were ignored: [name]",
       ],
     });
   });

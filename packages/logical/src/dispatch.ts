@@ -137,10 +137,7 @@ function collectFields(
     warnings.push(`Endpoint ignored these unrecognized parameters: ${nameList(unrecognized)}`);
   }
   if (replaced.length > 0) {
-    warnings.push(
-      "Endpoint replaced the value of these parameters with the values captured from the endpoint's path: " +
-        nameList(replaced),
-    );
+    warnings.push(`The path already sets these parameters, so their other values were ignored: ${nameList(replaced)}`);
   }
   return { fields: new Fields(route.fields, values, nulls), warnings };
 }

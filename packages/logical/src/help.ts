@@ -43,7 +43,7 @@ export function openApiDocument(
     openapi: "3.0.2",
     info: {
       title: "Strongroom API",
-      description: "HTTP API that gives you full access to Strongroom. All API routes are prefixed with `/v1/`.",
+      description: "The endpoints of this Strongroom server. Put `/v1` before each path.",
       version,
       license: { name: "Apache 2.0", url: "https://www.apache.org/licenses/LICENSE-2.0" },
     },

@@ -19,7 +19,7 @@ describe("the server's own endpoints", () => {
     expect(await node.call("update", "sys/mounts/kv", { body })).toMatchObject({
       warnings: [
         "Endpoint ignored these unrecognized parameters: [constructor strange]",
-        "Endpoint replaced the value of these parameters with the values captured from the endpoint's path: [path]",
+        "The path already sets these parameters, so their other values were ignored: [path]",
       ],
     });
     const made = await node.call("update", "auth/token/create", { body: { ttl: "1h", strange: 1 } });

@@ -32,6 +32,11 @@ export const KNOWN_FAILURES: readonly { readonly test: string; readonly error: s
     reason: "there is no gcp method",
   },
   {
+    test: "test_configure_6_update_config_with_non_defaults",
+    error: "invalid groupfilter",
+    reason: "stores a group filter that no directory can evaluate, and accepts no warning about it",
+  },
+  {
     test: "test_sign_ssh_key_0_success",
     error: "allow any principals",
     reason: "signs with a role that allows no user, which OpenBao refuses too",

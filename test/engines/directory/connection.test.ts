@@ -139,7 +139,7 @@ describe("a connection to a directory", () => {
   it.each<[Changes, string]>([
     [{ url: "http://localhost" }, "url must be"],
     [{ url: "ldap://user:secret@localhost" }, "url must be"],
-    [{ tls_max_version: "tls11" }, "greater than or equal"],
+    [{ tls_max_version: "tls11" }, "older than tls_min_version"],
     [{ certificate: "text" }, "certificate in PEM"],
     [{ client_tls_cert: cert, client_tls_key: "text" }, "its key in PEM"],
   ])("refuses invalid settings (%#)", (changes, reason) => {

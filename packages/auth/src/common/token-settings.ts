@@ -281,7 +281,7 @@ function tokenType(given: string | undefined): TokenType | undefined {
   return given as TokenType;
 }
 
-const BATCH = "'token_type' cannot be 'batch' or 'default_batch' when set to generate";
+const BATCH = "batch tokens cannot have";
 
 function checkSettings(settings: TokenSettings): void {
   const { numUses, ttlSeconds, maxTtlSeconds, type, periodSeconds, strictlyBindIp } = settings;
@@ -297,9 +297,9 @@ function checkSettings(settings: TokenSettings): void {
         : type !== "batch" && type !== "default-batch"
           ? undefined
           : periodSeconds !== 0
-            ? `${BATCH} periodic tokens`
+            ? `${BATCH} a period: change token_type or clear token_period`
             : numUses !== 0
-              ? `${BATCH} tokens with limited use count`
+              ? `${BATCH} a limit of uses: change token_type or clear token_num_uses`
               : undefined;
   if (wrong !== undefined) throw new LogicalError("invalid_field", wrong);
 }

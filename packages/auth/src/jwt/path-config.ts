@@ -148,7 +148,7 @@ function checkKeys(config: JwtConfig): void {
 
 function checkClient(config: JwtConfig): void {
   if ((config.oidc_client_id === "") !== (config.oidc_client_secret === "")) {
-    throw refused("both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC");
+    throw refused("give oidc_client_id and oidc_client_secret together, or neither");
   }
   if (config.oidc_client_id !== "" && config.oidc_discovery_url === "")
     throw refused("'oidc_discovery_url' must be set for OIDC");

@@ -33,7 +33,7 @@ export function pathLogin(providers: ProviderCache): PathDefinition {
           const role = requireRole(storage, roleName, "jwt");
           checkValidity(claims, role, nowMs);
           if (role.bound_audiences.length === 0 && audiencesOf(claims).length > 0) {
-            throw refused("audience claim found in JWT but no audiences bound to the role");
+            throw refused("the JWT names an audience, so the role needs bound_audiences");
           }
           return { kind: "auth", grant: roleGrant(claims, { config, roleName, role, remoteAddress }) };
         },

@@ -92,12 +92,14 @@ function checkClaims(role: JwtRole): void {
 function checkBound(role: JwtRole): void {
   const constraints = [role.bound_audiences, role.bound_subject, Object.keys(role.bound_claims), role.token.boundCidrs];
   if (constraints.every(({ length }) => length === 0))
-    throw refused("must have at least one bound constraint when creating/updating a role");
+    throw refused(
+      "this role would admit every JWT of the issuer: set bound_audiences, bound_subject, bound_claims or token_bound_cidrs",
+    );
 }
 
 function checkOidc(role: JwtRole): void {
   if (role.callback_mode !== "device" && role.allowed_redirect_uris.length === 0) {
-    throw refused("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified");
+    throw refused("a role of the type oidc, which is the default, needs allowed_redirect_uris");
   }
   if (role.poll_interval < 0) throw refused("'poll_interval' cannot be negative");
   if (role.oauth2_metadata.length > 0)

@@ -23,7 +23,7 @@ export function checkValidity(claims: Claims, role: Validity, nowMs: number): vo
   const [issued, notBefore, expires] = ["iat", "nbf", "exp"].map((name) => timeClaim(claims, name));
   const starts = [issued, notBefore].filter((time) => time !== undefined);
   if (starts.length === 0 && expires === undefined) {
-    throw invalidToken("no issued at (iat), not before (nbf), or expiration time (exp) claims in token");
+    throw invalidToken("the token has no lifetime: it needs one of the claims iat, nbf and exp");
   }
   const end = expires ?? Math.max(...starts) + leeway(role.expiration_leeway, 150);
   const start = starts.length > 0 ? Math.max(...starts) : end - leeway(role.not_before_leeway, 150);

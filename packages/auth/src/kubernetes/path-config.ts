@@ -108,7 +108,10 @@ function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
   };
   if (connection.host === "") throw new LogicalError("invalid_field", "no host provided: give kubernetes_host");
   if (hostUrl(connection.host).protocol === "https:" && connection.ignoresPod && connection.caCert === "") {
-    throw new LogicalError("invalid_field", "kubernetes_ca_cert must be given when disable_local_ca_jwt is true");
+    throw new LogicalError(
+      "invalid_field",
+      "kubernetes_ca_cert must be given, since disable_local_ca_jwt rules out the pod's",
+    );
   }
   const pemKeys = settings.pem_keys;
   if (!arePublicKeys("pem_keys", pemKeys)) {

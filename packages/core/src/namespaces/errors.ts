@@ -19,9 +19,7 @@ class NamespaceLockedError extends StrongroomError {
   readonly fromState = true;
 
   constructor({ path }: Namespace) {
-    super(
-      `API access to this namespace has been locked by an administrator - "${path}" must be unlocked to gain access.`,
-    );
+    super(`the namespace "${path}" is locked: it serves no requests until an operator unlocks it`);
   }
 }
 

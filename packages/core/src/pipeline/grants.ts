@@ -66,7 +66,7 @@ export function grantLease(
   if (useLimited && entry.numUses === 0) {
     throw new LogicalError(
       "invalid_request",
-      "Secret cannot be returned; token had one use left, so leased credentials were immediately revoked.",
+      "this request is the token's last use, and a lease would end with the token: use a token with more uses",
     );
   }
   const { ttlSeconds, maxTtlSeconds, internal } = lease;

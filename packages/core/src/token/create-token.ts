@@ -127,7 +127,7 @@ function inheritanceOf(
 /** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */
 function parentOf(wish: TokenWish, { bearer: { entry }, namespace, sudo }: Maker): TokenEntry {
   if (ownerId(entry) === namespace.id) return entry;
-  if (!sudo) throw invalid("root or sudo privileges required to directly generate a token in a child namespace");
+  if (!sudo) throw invalid("creating a token in a namespace below your own needs the sudo capability");
   if (cleanPolicies(wish.policies, false).includes(ROOT_POLICY)) {
     throw invalid("root tokens may not be created from a parent namespace");
   }

@@ -54,7 +54,7 @@ interface PendingLogin {
 }
 
 const PENDING_WARNING =
-  "A login request was issued that is subject to MFA validation. Please make sure to validate the login by sending another request to mfa/validate endpoint.";
+  "This login needs a second factor. Send it with the mfa_request_id to sys/mfa/validate to get the token.";
 
 /**
  * Returns an error if the codes in the request are wrong; the transaction is then committed, because it counts them.

@@ -74,7 +74,7 @@ const NEW: ConnectionRow = {
 };
 
 const PASSWORD_IN_URL =
-  "Password found in connection_url, use a templated url to enable root rotation and prevent read access to password information.";
+  "connection_url contains a password. Write {{password}} there and give it in the field password, so that it can be rotated.";
 
 export function pathConfig(connections: Connections): PathDefinition {
   const write = {

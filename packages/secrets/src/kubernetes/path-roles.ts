@@ -115,7 +115,9 @@ function changedRole(before: Partial<RoleRow>, fields: RoleFields): RoleRow {
 
 function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): void {
   if (role.namespaces.length === 0 && role.selector.text === "") {
-    throw refusedField("allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector must be set");
+    throw refusedField(
+      "the role allows no namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector",
+    );
   }
   if ([role.serviceAccount, role.boundRole, role.rules.text].filter((text) => text !== "").length !== 1) {
     throw refusedField(

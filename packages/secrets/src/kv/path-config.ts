@@ -9,7 +9,7 @@ export const pathConfig: PathDefinition = definePath({
     max_versions: {
       type: "int",
       description:
-        "The number of versions to keep for each key. Defaults to 10; a key may ask for more, not for fewer.",
+        "How many versions a secret keeps (default 10). A secret's own max_versions wins, whether it is larger or smaller.",
     },
     cas_required: {
       type: "bool",
@@ -55,6 +55,6 @@ export const pathConfig: PathDefinition = definePath({
       },
     },
   },
-  synopsis: "Configures settings for the KV store.",
+  synopsis: "The defaults for all secrets of the mount.",
   description: "What is not given keeps its value.",
 });

@@ -52,7 +52,7 @@ export const pathData: PathDefinition = definePath({
   },
   snapshots: { recover },
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
-  synopsis: "Write, patch, read, and delete data in the key-value store.",
+  synopsis: "The value of a secret, by version.",
   description:
     "A write makes a new version and leaves the older ones. A delete marks the current version as deleted; its data stays " +
     "until it is destroyed or too many newer versions have come.",

@@ -21,6 +21,6 @@ export const pathDelete: PathDefinition = definePath({
       },
     },
   },
-  synopsis: "Marks one or more versions as deleted in the KV store.",
+  synopsis: "Hides versions of a secret from reads.",
   description: "The data stays and can be undeleted. What is deleted or destroyed already keeps its time.",
 });

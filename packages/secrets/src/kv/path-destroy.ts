@@ -23,6 +23,6 @@ export const pathDestroy: PathDefinition = definePath({
       },
     },
   },
-  synopsis: "Permanently removes one or more versions in the KV store.",
+  synopsis: "Erases the values of versions for good.",
   description: "The version's number and times stay in the metadata, marked as destroyed.",
 });

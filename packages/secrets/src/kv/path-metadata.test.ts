@@ -96,7 +96,7 @@ describe("metadata", () => {
     const mount = await mountWith(["POST config", { cas_required: true }]);
     const warned = {
       status: 200,
-      warnings: ['"cas_required" set to false, but is mandated by backend config. This value will be ignored.'],
+      warnings: ["Writes still need the cas option, because the mount has cas_required."],
     };
     expect(await mount.ask("POST metadata/foo", { cas_required: false })).toMatchObject(warned);
     expect(await mount.ask("PATCH metadata/foo", { cas_required: false })).toMatchObject(warned);

@@ -60,7 +60,7 @@ export const pathMetadata: PathDefinition = definePath({
   },
   snapshots: {},
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
-  synopsis: "Allows interaction with key metadata and settings in the KV store.",
+  synopsis: "A secret's history and settings, without its values.",
   description: "Reading this needs no access to the data, nor gives it.",
 });
 
@@ -148,7 +148,7 @@ function save(rows: KvRows, key: string, metadata: KeyMetadata, given: MetadataF
   if (given.get("cas_required") !== false || !rows.config().casRequired) return { kind: "empty" };
   return {
     kind: "empty",
-    warnings: ['"cas_required" set to false, but is mandated by backend config. This value will be ignored.'],
+    warnings: ["Writes still need the cas option, because the mount has cas_required."],
   };
 }
 

@@ -54,8 +54,7 @@ export const pathPlain: PathDefinition = definePath({
     },
   },
   existence: ({ storage }, _request, fields) => readPlain(storage, secretKey(fields)) !== undefined,
-  synopsis:
-    "Pass-through secret storage to the storage backend, allowing you to read/write arbitrary data into secret storage.",
+  synopsis: "A secret without versions: each write replaces its JSON object.",
   description:
     'The duration in a member "ttl", or else "lease", is shown as the lease\'s duration; nothing ends by it.',
 });

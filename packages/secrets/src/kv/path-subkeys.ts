@@ -31,6 +31,6 @@ export const pathSubkeys: PathDefinition = definePath({
     },
   },
   snapshots: {},
-  synopsis: "Read the structure of a secret entry from the key-value store with the values removed.",
+  synopsis: "The keys of a secret, without their values.",
   description: "Objects with members stay; everything else becomes null.",
 });

@@ -24,6 +24,6 @@ export const pathUndelete: PathDefinition = definePath({
       },
     },
   },
-  synopsis: "Undeletes one or more versions from the KV store.",
+  synopsis: "Makes deleted versions readable again.",
   description: "Where versions delete themselves after a time, that time begins again now.",
 });

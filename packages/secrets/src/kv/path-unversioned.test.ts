@@ -3,8 +3,8 @@ import { KvMount } from "./testing/kv-mount.ts";
 
 describe("paths of version 1", () => {
   const advice = (command: string) =>
-    "Invalid path for a versioned K/V secrets engine. See the API docs for the appropriate API endpoints to use. " +
-    `If using the Vault CLI, use 'vault kv ${command}' for this operation.`;
+    "Invalid path for a versioned K/V secrets engine. Values lie below data/, and lists below metadata/. " +
+    `The command 'strongroom kv ${command}' finds the path itself.`;
 
   it.each([
     ["GET foo", "get"],
@@ -25,7 +25,7 @@ describe("paths of version 1", () => {
     expect(await new KvMount().ask(request)).toEqual({
       status: 404,
       text: "",
-      warnings: ["Non-listing operations on the root of a K/V v2 mount are not supported."],
+      warnings: ["This path names no secret. List metadata/ to see the secrets of this mount."],
     });
   });
 });

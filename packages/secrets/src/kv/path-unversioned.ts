@@ -31,14 +31,14 @@ function advise(path: string, operation: Operation): LogicalResponse {
   if (ROOTS.has(path)) {
     return {
       kind: "not-found",
-      warnings: ["Non-listing operations on the root of a K/V v2 mount are not supported."],
+      warnings: ["This path names no secret. List metadata/ to see the secrets of this mount."],
     };
   }
   return {
     kind: "not-found",
     warnings: [
-      "Invalid path for a versioned K/V secrets engine. See the API docs for the appropriate API endpoints to use. " +
-        `If using the Vault CLI, use 'vault kv ${COMMANDS[operation]}' for this operation.`,
+      "Invalid path for a versioned K/V secrets engine. Values lie below data/, and lists below metadata/. " +
+        `The command 'strongroom kv ${COMMANDS[operation]}' finds the path itself.`,
     ],
   };
 }

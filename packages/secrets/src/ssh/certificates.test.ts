@@ -263,7 +263,7 @@ describe("config/ca", () => {
     for (const [given, error] of [
       [{ private_key: secret, public_key: KEY }, "does not belong to"],
       [{ private_key: secret }, "missing public_key"],
-      [{ generate_signing_key: true, public_key: KEY }, "must not be set"],
+      [{ generate_signing_key: true, public_key: KEY }, "or a key pair, not both"],
       [{ private_key: "x", public_key: KEY }, "unable to parse"],
       [{ key_type: "dsa" }, "unknown ssh key pair algorithm"],
     ] as const) {

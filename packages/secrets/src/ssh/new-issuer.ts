@@ -47,10 +47,7 @@ function givenKey(fields: Fields<typeof KEY_FIELDS>): KeyObject | undefined {
   const generate = fields.get("generate_signing_key") ?? (secret === "" && shown === "");
   if (generate) {
     if (secret === "" && shown === "") return undefined;
-    throw new LogicalError(
-      "invalid_request",
-      "public_key and private_key must not be set when generate_signing_key is true",
-    );
+    throw new LogicalError("invalid_request", "give either generate_signing_key=true or a key pair, not both");
   }
   if (secret === "") throw new LogicalError("invalid_request", "missing private_key");
   if (shown === "") throw new LogicalError("invalid_request", "missing public_key");

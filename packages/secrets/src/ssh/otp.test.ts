@@ -31,7 +31,7 @@ describe("one-time passwords", () => {
   it.each([
     [{ ip: "10.1.2.3", username: "bob" }, undefined],
     [{ ip: "fd00::1" }, undefined],
-    [{ ip: "10.1.2.3", username: "root" }, "allowed users list"],
+    [{ ip: "10.1.2.3", username: "root" }, "allowed_users"],
     [{ ip: "10.9.0.1" }, "IP does not belong to role"],
     [{ ip: "192.168.0.1" }, "IP does not belong to role"],
     [{ ip: "web.example.com" }, "Invalid IP"],

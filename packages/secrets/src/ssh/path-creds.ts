@@ -42,7 +42,7 @@ function userOf(role: OtpRole, given: string): string {
   if (role.allowed_users === "*" || allowed.includes(given)) return given;
   throw refused(
     allowed.length === 0
-      ? "Username has to be either in allowed users list or has to be a default username"
-      : "Username is not present is allowed users list",
+      ? "the role has no allowed_users, so only its default_user can be requested"
+      : "the username is not among the role's allowed_users",
   );
 }

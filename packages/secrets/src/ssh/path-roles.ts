@@ -179,11 +179,11 @@ function caRole(given: Given): CaRole {
     ttl: given.get("ttl"),
   };
   if (!role.allow_user_certificates && !role.allow_host_certificates) {
-    throw invalid("Either 'allow_user_certificates' or 'allow_host_certificates' must be set to 'true'");
+    throw invalid("the role could sign nothing: turn on allow_user_certificates or allow_host_certificates");
   }
   if (!SIGNERS.has(role.algorithm_signer)) throw invalid(`unknown algorithm signer: use ${[...SIGNERS].join(", ")}`);
   if (role.ttl !== 0 && role.max_ttl !== 0 && role.ttl > role.max_ttl) {
-    throw invalid('"ttl" value must be less than "max_ttl" when both are specified');
+    throw invalid("ttl is longer than max_ttl");
   }
   return role;
 }

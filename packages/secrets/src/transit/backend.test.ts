@@ -44,13 +44,13 @@ describe("the transit backend complies with the contract of backends", () => {
 describe("the settings of a transit key", () => {
   it.each([
     [{ type: "none" }, "unknown key type none"],
-    [{ type: "rsa-2048", derived: true }, "key derivation and convergent encryption not supported"],
+    [{ type: "rsa-2048", derived: true }, "can be neither derived nor convergent"],
     [{ type: "ed25519", derived: true, convergent_encryption: true }, "convergent encryption not supported"],
     [{ convergent_encryption: true }, "convergent encryption requires derivation to be enabled"],
     [{ type: "hmac" }, "invalid key size for HMAC key"],
     [{ type: "hmac", key_size: 513 }, "invalid key size for HMAC key"],
     [{ key_size: 32 }, "key_size is not valid for algorithm aes256-gcm96"],
-    [{ auto_rotate_period: "59m" }, "auto rotate period must be 0 to disable or at least an hour"],
+    [{ auto_rotate_period: "59m" }, "auto_rotate_period is too short: give one hour or more, or 0 for no rotation"],
   ])("%j are refused", async (settings, error) => {
     const mount = new TransitMount();
     const answer = await mount.ask("POST keys/k", settings);

@@ -99,7 +99,7 @@ function checkedOrigins(given: readonly string[]): readonly string[] {
   if (given.length === 0) throw invalidField("at least one origin or the wildcard must be provided");
   if (given.length > MAX_ENTRIES) throw invalidField(`allowed_origins may have at most ${MAX_ENTRIES} entries`);
   if (given.includes("*")) {
-    if (given.length > 1) throw invalidField("to allow all origins the '*' must be the only value for allowed_origins");
+    if (given.length > 1) throw invalidField("allowed_origins is either * or a list of origins, not both");
     return given;
   }
   const origins = given.map(originOf);

@@ -211,7 +211,7 @@ function change(
   if (target === undefined) throw refused("invalid canonical ID");
   const others = target.aliases.filter((each) => each.id !== id);
   if (others.some((each) => each.mountAccessor === mountAccessor)) {
-    throw refused("Alias cannot be updated as the given entity already has an alias for this mount");
+    throw refused("the entity has another alias of this auth method: delete that one first");
   }
   if (moves) {
     entities.save(transaction, owner, { ...owner, aliases: owner.aliases.filter((each) => each.id !== id) });

@@ -102,7 +102,7 @@ export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath
             }
             if (mountAccessors.length + mountTypes.length + groupIds.length + entityIds.length === 0) {
               throw refused(
-                "One of auth_method_accessors, auth_method_types, identity_group_ids, identity_entity_ids must be specified",
+                "the enforcement would apply to no login: set auth_method_accessors, auth_method_types, identity_group_ids or identity_entity_ids",
               );
             }
             checkSubjects(services, transaction, enforcement);

@@ -101,9 +101,7 @@ export function leasesTidyPath({ dependencies }: CoreServices): SystemPath {
         handler: (context) => {
           const { transaction, entropy } = context;
           addLeaseTask(transaction, dependencies.barrier, { type: "tidy" }, entropy);
-          const warnings = [
-            "Tidy operation successfully started. Any information from the operation will be printed to the server logs.",
-          ];
+          const warnings = ["The leases are being checked in the background. The leader's log shows the result."];
           return { kind: "empty", status: 202, warnings };
         },
       },

@@ -344,7 +344,7 @@ describe("leases", () => {
 
   it("are not issued with a token's last use", async () => {
     const token = await tokenOf({ policies: ["root"], num_uses: 1 });
-    expect(await wireCode(follower.call("read", "db/creds/app", { token }))).toContain("token had one use left");
+    expect(await wireCode(follower.call("read", "db/creds/app", { token }))).toContain("the token's last use");
     expect(await wireCode(follower.call("read", "auth/token/lookup-self", { token }))).toMatch(/^permission_denied/);
     expect(bodyOf(await follower.call("list", "sys/leases/lookup/"))).not.toMatchObject({ keys: ["db/"] });
   });

@@ -130,7 +130,10 @@ function authConfig(entry: MountEntry, config: ConfigFields): Pick<MountEntry, "
   }
   if (type !== "" && entry.path === TOKEN_MOUNT.path) {
     // Clients choose the type of each token themselves.
-    throw new LogicalError("invalid_field", "'token_type' cannot be set for 'token' or 'ns_token' auth mounts");
+    throw new LogicalError(
+      "invalid_field",
+      "auth/token has no token_type: each request or token role chooses the type",
+    );
   }
   return {
     tokenType: type === "" ? tokenType : oneOf(TOKEN_TYPES, type, `invalid value for "token_type"`),

@@ -18,7 +18,7 @@ export function nameOf(given: string): string {
   if (!NAME.test(name))
     throw refused("a namespace name consists of letters, digits and _ - . and does not begin with a dot");
   if (RESERVED.includes(name.toLowerCase())) {
-    throw refused(`"${name}/" is a reserved path and cannot be used as a namespace name`);
+    throw refused(`the server needs the path "${name}/" itself: give the namespace another name`);
   }
   return name;
 }

@@ -43,7 +43,7 @@ export function rekeyInitPaths({ dependencies }: CoreServices): readonly SystemP
             if (backup && pgpKeys.length === 0) {
               throw new LogicalError(
                 "invalid_request",
-                "cannot request a backup of the new keys without providing PGP keys for encryption",
+                "backup needs pgp_keys, because shares are stored only in encrypted form",
               );
             }
             const verify = fields.get("require_verification");

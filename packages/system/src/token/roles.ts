@@ -191,7 +191,7 @@ function checkBatch(role: TokenRole): void {
   ] as const;
   const wrong = kinds.find(([, is]) => is);
   if (wrong === undefined) return;
-  throw new LogicalError("invalid_request", `'token_type' cannot be 'batch' when role is set to generate ${wrong[0]}`);
+  throw new LogicalError("invalid_request", `a role with token_type batch cannot create ${wrong[0]}`);
 }
 
 function duration(

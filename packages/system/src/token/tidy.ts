@@ -16,8 +16,7 @@ export function tokenTidyPath(_services: CoreServices): SystemPath {
         summary: "Start a check of the tokens' indexes.",
         handler: (context) => {
           TokenTidier.ask(context.transaction);
-          const begun =
-            "Tidy operation successfully started. Any information from the operation will be printed to Vault's server logs.";
+          const begun = "The tokens are being checked in the background. The leader's log shows the result.";
           return { kind: "empty", status: 202, warnings: [begun] };
         },
       },

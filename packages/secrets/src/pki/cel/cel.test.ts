@@ -35,7 +35,7 @@ describe("a CEL role", () => {
     expect(text).toContain("DNS:db.example.com, IP Address:10.0.0.1, URI:spiffe://prod/@db%3Fx");
     expect(text).toMatch(/1.2.4: ..hi .*Digital Signature, Key Encipherment .*Client Authentication .*Policy: 1.2.3/);
     await expect(request("db.test")).rejects.toThrow("400 not our domain");
-    await expect(request("db.example.com", "9000h")).rejects.toThrow("beyond the expiration");
+    await expect(request("db.example.com", "9000h")).rejects.toThrow("but its issuer expires");
   });
 
   it.each([

@@ -119,7 +119,7 @@ describe("issue", () => {
 
   it("follows the issuer's rule for a certificate that would outlive it", async () => {
     const { mount, root } = await PkiMount.withRoot({ ttl: "30m" });
-    expect(await mount.error("POST issue/any", NAME)).toContain("beyond the expiration of the CA certificate");
+    expect(await mount.error("POST issue/any", NAME)).toContain("but its issuer expires at");
     await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "truncate" });
     expect((await mount.issue()).expiration).toBe(root.expiration);
     await mount.ok("PATCH issuer/root", { leaf_not_after_behavior: "permit" });
@@ -145,7 +145,7 @@ describe("issue", () => {
     [{}, { alt_names: Array.from({ length: 1001 }, (_, i) => `n${i}`) }, "at most 1000 names"],
     [{ enforce_hostnames: false }, { common_name: "bank.test\0.example.com" }, "control character"],
     [{ enforce_hostnames: false }, { alt_names: "bank.test\0.example.com" }, "printable ASCII"],
-    [{ key_type: "any" }, {}, "without key_type"],
+    [{ key_type: "any" }, {}, "needs key_type"],
   ])("refuses bad request %#", async (role, request, reason) => {
     const { mount } = await PkiMount.withRoot();
     await mount.ok("PATCH roles/any", role);

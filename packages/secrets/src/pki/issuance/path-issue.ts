@@ -54,7 +54,6 @@ export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:r
 function specOf(role: Role, fields: Fields<typeof FIELDS>): KeySpec {
   if (role.key_type !== "any") return keySpecOf(role.key_type, role.key_bits);
   const type = fields.get("key_type");
-  if (type === undefined)
-    throw refused('role key type "any" not allowed for issuing certificates without key_type in the request');
+  if (type === undefined) throw refused("the role leaves the type of key open, so the request needs key_type");
   return keySpecOf(type, fields.get("key_bits"));
 }

@@ -52,8 +52,8 @@ export function withinIssuer(
     return checkOrder({ ...wanted, notAfterMs, warnings: [...wanted.warnings, warning] });
   }
   throw refused(
-    `cannot satisfy request, as TTL would result in notAfter of ${formatTimestamp(wanted.notAfterMs)} ` +
-      `that is beyond the expiration of the CA certificate at ${formatTimestamp(notAfterMs)}`,
+    `the certificate would be valid until ${formatTimestamp(wanted.notAfterMs)}, ` +
+      `but its issuer expires at ${formatTimestamp(notAfterMs)}: request a shorter ttl`,
   );
 }
 

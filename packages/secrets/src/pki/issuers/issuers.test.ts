@@ -28,7 +28,7 @@ describe("an intermediate", () => {
     expect(check(await mount.issue({ ip_sans: "10.127.0.1" }))).toBe("excluded subtree violation");
     expect(check(await mount.issue({ common_name: "other.test" }))).toBe("permitted subtree violation");
     expect(certificateText(signed.certificate)).toMatch(/Identifier: 01:02 .*pathlen:0/);
-    await expect(intermediate(mount, new PkiMount())).rejects.toThrow("max path length of zero");
+    await expect(intermediate(mount, new PkiMount())).rejects.toThrow("max_path_length is 0");
     await mount.ok("POST issuers/import/cert", { pem_bundle: root.certificate });
     expect((await mount.issue()).ca_chain).toEqual([signed.certificate, root.certificate]);
     await mount.ok("PATCH issuer/default", { manual_chain: "self" });
@@ -120,7 +120,7 @@ describe("issuers and keys", () => {
       "not marked for CA use",
     );
     expect(await mount.error("POST issuers/import/cert", { pem_bundle: root.private_key })).toContain(
-      "private keys found",
+      "imports only certificates",
     );
     expect(await mount.error("PATCH issuer/root", { revocation_signature_algorithm: "SHA256WithRSA" })).toContain(
       "cannot sign",

@@ -50,8 +50,7 @@ async function importBundle(
   for (const block of blocks) {
     if (block.kind === "certificate") issuers.push(importIssuer(context, await parseCertificate(block.der)));
     else {
-      if (!takesKeys)
-        throw invalid("private keys found in the PEM bundle but not allowed by the path; use issuers/import/bundle");
+      if (!takesKeys) throw invalid("this path imports only certificates: send a private key to issuers/import/bundle");
       keys.push(importKey(context, privateKeyOf(block)));
     }
     await nextTurn(context);

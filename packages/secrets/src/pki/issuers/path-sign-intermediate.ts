@@ -73,8 +73,7 @@ async function signIntermediate(
 
 function pathLengthBelow({ maxPathLength }: Issuer, wanted: number): number {
   if (maxPathLength < 0) return wanted;
-  if (maxPathLength === 0)
-    throw refused("signing certificate has a max path length of zero, and cannot issue further CA certificates");
+  if (maxPathLength === 0) throw refused("the issuer may sign no other CA: its max_path_length is 0");
   return wanted < 0 ? maxPathLength - 1 : Math.min(wanted, maxPathLength - 1);
 }
 

@@ -30,7 +30,7 @@ describe("revoke", () => {
     await mount.ok("PATCH roles/any", { no_store: true });
     const { certificate, serial_number } = await mount.issue();
     expect(await mount.error("POST revoke", { serial_number })).toContain("not found");
-    expect(await other.error("POST revoke", { certificate })).toContain("unable to verify signature");
+    expect(await other.error("POST revoke", { certificate })).toContain("no issuer of this mount");
     await mount.ok("POST revoke", { certificate });
     expect(readCrl(await crlOf(mount)).serials).toEqual([serial_number]);
   });

@@ -51,7 +51,6 @@ async function identify(storage: RowReader, der: Uint8Array): Promise<StoredCert
     throw refused("a different certificate with this serial number is stored");
   }
   const issuer = allIssuers(storage).find(({ parts }) => isIssuedBy(der, parts));
-  if (issuer === undefined)
-    throw refused("unable to verify signature on presented cert from any present issuer in this mount");
+  if (issuer === undefined) throw refused("no issuer of this mount has signed the certificate");
   return { serial, notAfterMs, der, authority: issuer.authority };
 }

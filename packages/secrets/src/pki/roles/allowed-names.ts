@@ -44,9 +44,7 @@ export function withIdentity(role: Role, { renderIdentity }: Pick<RequestContext
 export function checkSubject(role: Role, { common_name, serial_number, user_ids }: ChosenSubject): void {
   if (common_name !== "") checkNames("common name", [common_name], role, allowsCommonName);
   else if (role.require_cn) {
-    throw refused(
-      'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false',
-    );
+    throw refused("the role has require_cn: give common_name, or a CSR with one if the role has use_csr_common_name");
   }
   if (serial_number !== "")
     checkEach("serial_number", [serial_number], (text) => matchesAny(role.allowed_serial_numbers, text));
@@ -67,11 +65,11 @@ export function checkAltNames(role: Role, { dns, emails, ips, uris, others }: Al
   );
   checkNames("subject alternate name", dns, role, (rules, name) => !name.includes("@") && allowsName(rules, name));
   checkNames("email address", emails, role, (rules, name) => name.includes("@") && allowsName(rules, name));
-  if (ips.length > 0 && !role.allow_ip_sans) throw refused("IP Subject Alternative Names are not allowed in this role");
+  if (ips.length > 0 && !role.allow_ip_sans) throw refused("the role forbids IP addresses: its allow_ip_sans is false");
   const networks = ips.length === 0 ? undefined : Networks.parse(role.allowed_ip_sans_cidr);
   checkEach("IP address", ips, (address) => networks?.admit(address) === true);
   if (uris.length > 0 && role.allowed_uri_sans.length === 0)
-    throw refused("URI Subject Alternative Names are not allowed in this role");
+    throw refused("the role forbids URIs: its allowed_uri_sans is empty");
   checkEach("URI", uris, (uri) => matchesAny(role.allowed_uri_sans, uri));
   const other = others.find((name) => !allowsOtherName(role, name));
   if (other !== undefined) throw refused(`other SAN ${other.value} not allowed for OID ${other.oid} by this role`);

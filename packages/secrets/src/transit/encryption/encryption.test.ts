@@ -154,7 +154,7 @@ describe("a batch", () => {
     [[GOOD, 1], "batch_input[1] must be an object"],
     [[{ plaintext: 1 }], "batch_input[0].plaintext must be a string"],
     [[GOOD, { reference: "x" }], "batch_input[1]: missing plaintext to encrypt"],
-    [[GOOD, { ...GOOD, context: "YQ==" }], "context should be set either in all the request blocks or in none"],
+    [[GOOD, { ...GOOD, context: "YQ==" }], "some items of batch_input have a context and others lack one"],
   ])("of %j is refused as a whole", async (batch_input, error) => {
     const { mount } = await rotated(0);
     expect(await mount.ask("POST encrypt/k", { batch_input })).toMatchObject({ status: 400, error });

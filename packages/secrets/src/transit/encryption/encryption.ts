@@ -117,8 +117,7 @@ export class Encryption {
   }
 }
 
-export const MISSING_CONTEXT: string =
-  "missing 'context' for key derivation; the key was created using a derived key, which means additional, per-request information must be included in order to perform operations with the key";
+export const MISSING_CONTEXT: string = "missing 'context': this key is derived, so each request needs one";
 
 /** The version that `requested` names; 0 is the latest. `purpose` is a noun for errors. Throws `LogicalError`. */
 export function versionToUse(settings: KeySettings, requested: number, purpose: string): number {

@@ -106,7 +106,7 @@ function checkItems({ items, isBatch }: Items): void {
   }
   const withContext = items.filter(({ context = "" }) => context !== "").length;
   if (withContext !== 0 && withContext !== items.length) {
-    throw new LogicalError("invalid_request", "context should be set either in all the request blocks or in none");
+    throw new LogicalError("invalid_request", "some items of batch_input have a context and others lack one");
   }
 }
 
@@ -125,7 +125,7 @@ function newKey(
   const derived = (items[0]?.context ?? "") !== "";
   const convergent = fields.get("convergent_encryption");
   if (convergent && !derived) {
-    const message = "convergent encryption requires derivation to be enabled, so context is required";
+    const message = "a new convergent key is derived, so the request needs a context";
     throw new LogicalError("invalid_request", message);
   }
   const material = newMaterial(type, { entropy, keyBytes: 0, prepared: undefined, purpose: "" });

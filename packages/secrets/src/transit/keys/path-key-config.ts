@@ -54,7 +54,10 @@ export const pathKeyConfig: PathDefinition = definePath({
 /** Validates a period of automatic rotation. Throws `LogicalError` for one that is too short. */
 export function checkAutoRotate(seconds: number): number {
   if (seconds === 0 || seconds >= MIN_PERIOD_SECONDS) return seconds;
-  throw new LogicalError("invalid_request", "auto rotate period must be 0 to disable or at least an hour");
+  throw new LogicalError(
+    "invalid_request",
+    "auto_rotate_period is too short: give one hour or more, or 0 for no rotation",
+  );
 }
 
 function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySettings {
@@ -68,7 +71,7 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
     encryption === undefined ? before.minEncryptionVersion : checkVersion(before, encryption, "encryption");
   if (minEncryptionVersion !== 0 && minEncryptionVersion < minDecryptionVersion) {
     throw refused(
-      `cannot set min encryption/decryption values; min encryption version of ${minEncryptionVersion} must be greater than or equal to min decryption version of ${minDecryptionVersion}`,
+      `min_encryption_version ${minEncryptionVersion} is below min_decryption_version ${minDecryptionVersion}, so new ciphertexts might not decrypt`,
     );
   }
   if (minDecryptionVersion < before.minAvailableVersion) {

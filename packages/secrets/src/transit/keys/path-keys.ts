@@ -131,7 +131,7 @@ export function checkCombination(
   const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
   if (convergent && !derived) throw refuse("convergent encryption requires derivation to be enabled");
   if (derived && !supportsDerivation(type)) {
-    throw refuse(`key derivation and convergent encryption not supported for keys of type ${type.name}`);
+    throw refuse(`a key of the type ${type.name} can be neither derived nor convergent`);
   }
   if (convergent && type.family !== "aead") {
     throw refuse(`convergent encryption not supported for keys of type ${type.name}`);

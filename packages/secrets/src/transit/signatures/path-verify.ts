@@ -100,5 +100,5 @@ function subjectOf({ items, isBatch }: Items): "signature" | "hmac" {
   if (hmacs === items.length) return "hmac";
   if (!isBatch) throw refuse("neither a 'signature' nor an 'hmac' were given to verify");
   if (signatures + hmacs === 0) throw refuse("no batch_input elements have 'signature' or 'hmac'");
-  throw refuse("elements of batch_input must all provide 'signature' or all provide 'hmac'");
+  throw refuse("one batch verifies either signatures or HMACs: give each item the same one of the two");
 }

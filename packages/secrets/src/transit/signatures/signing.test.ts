@@ -101,7 +101,7 @@ describe("HMACs", () => {
     const good = { input: SECRET, signature, reference: "a" };
     expect(await verify(good, { input: SECRET, hmac })).toMatchObject({
       status: 400,
-      error: "elements of batch_input must all provide 'signature' or all provide 'hmac'",
+      error: "one batch verifies either signatures or HMACs: give each item the same one of the two",
     });
     const { text } = (await verify(good, { ...good, signature: "x" })) as { text: string };
     expect(JSON.parse(text)).toEqual({

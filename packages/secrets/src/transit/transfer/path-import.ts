@@ -99,10 +99,10 @@ function importKey(context: RequestContext, fields: Fields<typeof IMPORT_FIELDS>
   const autoRotateSeconds = checkAutoRotate(fields.get("auto_rotate_period") ?? 0);
   const importedRotation = fields.get("allow_rotation");
   if (autoRotateSeconds > 0 && !importedRotation) {
-    throw refuse("allow_rotation must be set to true if auto-rotation is enabled");
+    throw refuse("an imported key with auto_rotate_period needs allow_rotation");
   }
   if (readSettings(storage, name) !== undefined) {
-    const message = "the import path cannot be used with an existing key; use import_version to add a version";
+    const message = "a key with this name exists: add a version to it with import_version";
     throw refused(message);
   }
   const material = givenMaterial(context, type, fields);
@@ -127,7 +127,7 @@ function importVersion(context: RequestContext, fields: Fields<typeof VERSION_FI
   const missing = `no key found with name ${name}; to import a new key, use the import/ endpoint`;
   const settings = requireSettings(storage, name, missing);
   if (!settings.imported) {
-    const message = "the import_version endpoint can only be used with an imported key";
+    const message = "this key was generated here, so it takes no imported version";
     throw refused(message);
   }
   const material = givenMaterial(context, settings.type, fields);

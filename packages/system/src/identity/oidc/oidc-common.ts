@@ -25,7 +25,7 @@ export function issuerOf(given: string): string {
   if (plain && url.pathname === "/" && url.search === "" && url.hash === "") return url.origin;
   throw new LogicalError(
     "invalid_request",
-    "invalid issuer, which must include only a scheme, host, and optional port (e.g. https://example.com:8200)",
+    "invalid issuer: give an origin without a path, such as https://secrets.example.com:8200",
   );
 }
 

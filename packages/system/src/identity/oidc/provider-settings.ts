@@ -255,7 +255,7 @@ function clientPaths(services: CoreServices): readonly SystemPath[] {
             const idTokenTtlSeconds = fields.get("id_token_ttl") ?? known?.idTokenTtlSeconds ?? DAY_SECONDS;
             if (idTokenTtlSeconds > signing.verificationTtlSeconds) {
               throw refused(
-                "a client's id_token_ttl cannot be greater than the verification_ttl of the key it references",
+                "the client's ID tokens would outlast their key: id_token_ttl exceeds the key's verification_ttl",
               );
             }
             const client: OidcClient = {

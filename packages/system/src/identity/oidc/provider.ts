@@ -317,7 +317,7 @@ async function exchange(
   // Also after a failure, so that a stolen code allows one attempt only.
   expiring.delete(transaction, code);
   if (grant.redirectUri !== redirectUri) {
-    return fail("invalid_grant", "redirect_uri does not match the redirect_uri used in the authorization request");
+    return fail("invalid_grant", "the code was issued for another redirect_uri");
   }
   const verifier = fields.get("code_verifier");
   if (grant.challenge !== "" && verifier === "") {

@@ -27,8 +27,7 @@ import {
   refuseReferenced,
 } from "./oidc-common.ts";
 
-const ISSUER_WARNING =
-  'If "issuer" is set explicitly, all tokens must be validated against that address, including those issued by other members.';
+const ISSUER_WARNING = "The tokens of every member now name this issuer, so verifiers must expect it.";
 const CLIENT_ID_LENGTH = 26;
 
 export function tokenSettingsPaths(services: CoreServices): readonly SystemPath[] {
@@ -255,7 +254,7 @@ function rolePaths(services: CoreServices): readonly SystemPath[] {
             const template = fields.get("template");
             const ttlSeconds = fields.get("ttl") ?? known?.ttlSeconds ?? DAY_SECONDS;
             if (ttlSeconds > key.verificationTtlSeconds) {
-              throw refused("a role's token ttl cannot be longer than the verification_ttl of the key it references");
+              throw refused("the role's tokens would outlast their key: ttl exceeds the key's verification_ttl");
             }
             oidc.roles.put(transaction, name, {
               key: keyName,
