@@ -53,6 +53,10 @@ export const COMMANDS: Commands = {
     summary: "The same as operator monitor",
     load: async () => (await import("./commands/operator/monitor.ts")).operatorMonitor,
   },
+  offboard: {
+    summary: "End all access of a person, a role or a token",
+    load: async () => (await import("./commands/offboard.ts")).offboard,
+  },
   patch: {
     summary: "Change part of the data at a path",
     load: async () => (await import("./commands/patch.ts")).patch,

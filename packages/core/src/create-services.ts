@@ -53,7 +53,7 @@ import { StandingService } from "./standing/standing-service.ts";
 import { OpenStreams } from "./streams/open-streams.ts";
 import { Tickets } from "./streams/tickets.ts";
 import { BATCH_LOGIN_JOBS } from "./token/batch-logins.ts";
-import { CUTOFF_JOBS } from "./token/cutoffs.ts";
+import { cutoffJobs } from "./token/cutoffs.ts";
 import { TokenRoles } from "./token/token-role.ts";
 import { tokenServices } from "./token/token-services.ts";
 import { TokenSweeper } from "./token/token-sweeper.ts";
@@ -81,7 +81,7 @@ export function createServices(
     aliasIndexJob(identities),
     groupSweepJobs(identities.groups),
     keyRotationJobs(identities.oidc, entropy),
-    CUTOFF_JOBS,
+    cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
@@ -133,7 +133,7 @@ export function createServices(
     planner,
     identityJobs,
   };
-  const standing = new StandingService(scheduled);
+  const standing: StandingService = new StandingService(scheduled);
   const expiring = [
     jobSource(jobs, ownersOf(scheduled)),
     standingSource(standing, namespaces, keys),

@@ -6,6 +6,7 @@ import { assert } from "@strongroom/runtime";
 import type { Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
 import type { Authority } from "./expiring.ts";
+import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { JobKind, RowReader } from "./job.ts";
@@ -187,6 +188,8 @@ export interface Backend {
   extend?(context: EngineTransactions, lease: HeldLease): Promise<void>;
   /** Set by an engine that calls `storage.announce`. */
   readonly watchable?: Watchable;
+  /** Set by an engine whose secrets stay the same from one read to the next. */
+  readonly exposures?: ExposureHooks;
   /** Work that is due at a time that follows from a row. */
   readonly jobs?: readonly JobKind[];
   /**

@@ -29,8 +29,17 @@ export interface DelegationOrigin {
   readonly mountUuid: string;
   /** The roles of that mount which may have given the last of `tokens` its policies; see `Backend.rolesOfLogin`. */
   readonly roles: readonly string[];
+  readonly creator?: Creator | undefined;
   /** The `generation` of the first role. */
   readonly generation?: string | undefined;
+}
+
+/** The token and all that created it, even through orphans, as the lineage of a child would name them. */
+interface Creator {
+  readonly accessors: readonly string[];
+  readonly roles: readonly string[];
+  readonly entityId: string;
+  readonly displayName: string;
 }
 
 export interface DelegatingToken {
@@ -42,6 +51,8 @@ export interface DelegatingToken {
   readonly path: string;
   /** The token role that created it, or empty. */
   readonly role: string;
+  /** The time of the latest cutoff in the token's namespace when the delegation was made. */
+  readonly seenMs?: number;
 }
 
 /** The owner of a delegation, under today's names. */
@@ -61,6 +72,7 @@ export interface StandingOwner {
   readonly paths: readonly string[];
   /** Undefined for a link from before cluster version 9, of which only the entity is known. */
   readonly sinceMs: number | undefined;
+  readonly creator?: Creator | undefined;
 }
 
 /** A delegation as one transaction evaluates it. A stopped one has no permission. */

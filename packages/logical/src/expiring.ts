@@ -13,6 +13,8 @@ export interface JobSubject extends Reported {
   readonly error?: string | undefined;
   /** Set if a person must replace the object by this time. Its job must then be due by that time or within a day. */
   readonly dueMs?: number;
+  /** Says why the object is due, if its age is not the reason. */
+  readonly detail?: string;
 }
 
 /** The certificate of a CA. */

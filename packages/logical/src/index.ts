@@ -30,6 +30,7 @@ export { NoEffectError } from "./effect.ts";
 export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";
 export { invalid, invalidField, LOGICAL_ERROR_STATUS, LogicalError, refused, refusedField } from "./errors.ts";
 export type { Authority } from "./expiring.ts";
+export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";
 export { Fields } from "./field.ts";
 export {

@@ -57,6 +57,7 @@ import { overviewPath } from "./node/overview.ts";
 import { replicationStatusPath } from "./node/replication-status.ts";
 import { stepDownPath } from "./node/step-down.ts";
 import { versionHistoryPath } from "./node/version-history.ts";
+import { offboardPaths } from "./offboard/offboard.ts";
 import { openApiPath } from "./openapi.ts";
 import { capabilitiesAccessorPath, capabilitiesPath, capabilitiesSelfPath } from "./policies/capabilities.ts";
 import { internalUiResultantAclPath } from "./policies/internal-ui-resultant-acl.ts";
@@ -225,6 +226,7 @@ const NAMESPACE_PATHS = [
   namespacePath,
   namespaceSealPaths,
   namespacesPath,
+  offboardPaths,
   policiesAclPath,
   policiesDetailedPaths,
   policiesPasswordGeneratePath,

@@ -18,6 +18,8 @@ export interface Terminal {
   readInput(): Promise<Buffer>;
   /** Prompts on standard error and reads one line without showing it. From a pipe it reads the first line. */
   promptHidden(question: string): Promise<string>;
+  /** Prompts on standard error and reads one visible line. Missing unless standard input is a terminal. */
+  readonly ask?: ((question: string) => Promise<string>) | undefined;
 }
 
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
@@ -36,6 +38,9 @@ export function processTerminal(): Terminal {
     get inputIsTerminal() {
       return process.stdin.isTTY === true;
     },
+    get ask() {
+      return process.stdin.isTTY ? askVisibly : undefined;
+    },
     async readInput() {
       const chunks: Buffer[] = [];
       let length = 0;
@@ -52,14 +57,17 @@ export function processTerminal(): Terminal {
 
 /** A terminal whose prompts fail, for -non-interactive. */
 export function withoutPrompts(terminal: Terminal): Terminal {
-  return {
-    ...terminal,
-    promptHidden: async (question) => {
-      throw new LocalError(
-        `-non-interactive was given, but the command needs input: ${question.trim().replace(/:$/, "")}`,
-      );
-    },
+  const fail = async (question: string): Promise<string> => {
+    throw new LocalError(
+      `-non-interactive was given, but the command needs input: ${question.trim().replace(/:$/, "")}`,
+    );
   };
+  return { ...terminal, promptHidden: fail, ask: terminal.ask && fail };
+}
+
+function askVisibly(question: string): Promise<string> {
+  process.stderr.write(question);
+  return firstLine();
 }
 
 async function firstLine(): Promise<string> {

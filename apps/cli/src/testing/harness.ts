@@ -24,6 +24,8 @@ export interface RunOptions {
   readonly input?: string;
   /** Input at a hidden prompt. */
   readonly typed?: string;
+  /** Input at a visible prompt. Without it, standard input is no terminal. */
+  readonly answer?: string;
   readonly interactive?: boolean;
 }
 
@@ -86,6 +88,12 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
       printed.err += text;
     },
     interactive: options.interactive ?? false,
+    ...(options.answer !== undefined && {
+      ask: async (question) => {
+        printed.err += question;
+        return options.answer ?? "";
+      },
+    }),
     readInput: async () => Buffer.from(options.input ?? ""),
     promptHidden: async (question) => {
       printed.err += question;

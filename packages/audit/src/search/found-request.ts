@@ -9,6 +9,7 @@ interface RecordedAuth {
   readonly accessor?: string;
   readonly display_name?: string;
   readonly entity_id?: string;
+  readonly token_type?: string;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly lineage?: {
     readonly token?: string;
@@ -58,6 +59,7 @@ export function foundRequest(record: SearchedRecord, tenantPath: string): FoundR
     record.type === "refused"
       ? `${record.count} refused requests were only counted`
       : (record.error ?? "").replace(/^1 error occurred:\s*\* /, "").trim();
+  const created = request?.path?.startsWith("auth/token/create") ? tokenOf(response?.auth ?? {}) : "";
   const role = lineage?.role ?? lineage?.creator_roles?.[0];
   return {
     time,
@@ -69,7 +71,9 @@ export function foundRequest(record: SearchedRecord, tenantPath: string): FoundR
       role === undefined ? roleNameIn(auth) : role.startsWith(tenantPath) ? role.slice(tenantPath.length) : `/${role}`,
     person: lineage?.login ?? client,
     person_id: entity_id || (lineage?.entity_id ?? ""),
-    created: request?.path?.startsWith("auth/token/create") ? tokenOf(response?.auth ?? {}) : "",
+    created,
+    ...(auth.token_type === "batch" && { batch: true }),
+    ...(created !== "" && response?.auth?.token_type === "batch" && { created_batch: true }),
     address: request?.remote_address ?? "",
     operation: request?.operation ?? "",
     path: ((request?.namespace?.path ?? "") + (request?.path ?? "")).slice(tenantPath.length),

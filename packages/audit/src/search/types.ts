@@ -54,6 +54,9 @@ export interface FoundRequest {
   readonly person_id: string;
   /** The token that the request created at `auth/token/create` and its variants. */
   readonly created: string;
+  /** Set if `token` is a batch token, and if `created` is one. */
+  readonly batch?: true;
+  readonly created_batch?: true;
   readonly address: string;
   readonly operation: string;
   readonly path: string;

@@ -48,7 +48,7 @@ export async function auditStep<T>(
   }
 }
 
-/** The step counts as one of the delegation's owner, so that a search by entity finds it. */
+/** The step counts as one of the delegation's owner, so that a search by entity, token or role finds it. */
 function authOf({ actor, delegation, metadata = new Map(), entityId }: AuditedStep, namespaceId: string): AuditAuth {
   const { origin, grantor, policies = [] } = delegation ?? {};
   const tokens = origin?.tokens ?? [];
@@ -58,5 +58,6 @@ function authOf({ actor, delegation, metadata = new Map(), entityId }: AuditedSt
     metadata: origin === undefined ? metadata : new Map([...metadata, ["owner", origin.displayName]]),
     entityId: entityId ?? tokens.find((token) => token.entityId !== "")?.entityId ?? grantor?.entityId ?? "",
     namespaceId,
+    lineage: origin?.creator && { role: "", creator: origin.creator },
   };
 }

@@ -1,3 +1,4 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export { BackgroundWork } from "./background-work.ts";
+export { eachAtMost } from "./each-at-most.ts";

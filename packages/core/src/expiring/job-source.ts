@@ -60,7 +60,8 @@ function entryOf(survey: Survey, rows: JobRows, { owner, path }: Reached, id: Jo
   const isWanted = dueMs === undefined ? hasFailed || state.dueMs < nowMs - LATE_MS : dueMs <= untilMs;
   if (!isWanted || !paths.some((each) => viewer.may("read", path + each))) return undefined;
   const name = path + paths[0];
-  if (dueMs !== undefined) return { kind: "due_secret", name, timeMs: dueMs, detail: "needs a new version" };
+  if (dueMs !== undefined)
+    return { kind: "due_secret", name, timeMs: dueMs, detail: subject.detail ?? "needs a new version" };
   const detail = hasFailed ? (error ?? "the leader's log has the reason") : "is late and has not begun";
   return { kind, name, timeMs: Math.min(nowMs, state.plannedMs || nowMs), detail };
 }

@@ -17,3 +17,4 @@ export {
 } from "./mount-entry.ts";
 export type { Mount, MountTable, MountView } from "./mount-table.ts";
 export { createMountTable, findMount, Mounts } from "./mounts.ts";
+export { resolveBelow } from "./resolved-path.ts";

@@ -9,9 +9,12 @@ import type { Identities } from "../identity/identities.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import { cleanPolicies, DEFAULT_POLICY } from "../token/policy-names.ts";
+import { loginSubjects } from "../token/subjects.ts";
 import { matcher } from "../token/token-policies.ts";
 import type { TokenRole, TokenRoles } from "../token/token-role.ts";
 import type { TokenServices } from "../token/token-services.ts";
+
+export const CUT_OFF = "the tokens of its owner were revoked by path or by entity";
 
 export interface OwnerParts {
   readonly identities: Identities;
@@ -29,6 +32,8 @@ interface OwnerState {
 
 export function checkOwner(parts: OwnerParts, tx: Transaction, delegation: Delegation): OwnerState {
   const gone = (reason: string): OwnerState => ({ gone: reason, policies: [] });
+  // This reason comes first, because it never ends and `stopEnded` must see it.
+  if (isCutOff(parts, tx, delegation)) return gone(CUT_OFF);
   let { policies } = delegation.grantor;
   for (const token of tokensOf(delegation)) {
     if (parts.identities.ofToken(tx, token) === undefined) return gone("its owner's entity is disabled or deleted");
@@ -80,6 +85,7 @@ export function ownerOf(parts: OwnerParts, tx: Transaction, delegation: Delegati
     roles: [...logins, ...tokens.flatMap(({ role }) => (role === "" ? [] : `auth/token/roles/${role}`))],
     paths: [...new Set(tokens.flatMap(({ path }) => path || []))],
     sinceMs: origin?.sinceMs,
+    creator: origin?.creator,
   };
 }
 
@@ -91,6 +97,15 @@ export function loginMountOf(
 ): { readonly mount: Mount; readonly storage: LogicalStorage } | undefined {
   const mount = uuid === "" ? undefined : mounts.all(tx, "read").enabled(uuid);
   return mount && atHome(tx, mount.entry, () => ({ mount, storage: mounts.storage(tx, mount) }));
+}
+
+function isCutOff({ tokens, mounts }: OwnerParts, tx: Transaction, delegation: Delegation): boolean {
+  const origin = delegation.origin?.mountUuid ?? "";
+  return tokensOf(delegation).some(({ seenMs = 0, ...token }) => {
+    if (seenMs >= tokens.cutoffs.latestMs(tx, token)) return false;
+    const subjects = loginSubjects(mounts.all(tx, "read"), { ...token, origin });
+    return tokens.cutoffs.hasEnded(tx, { ...token, seenMs, subjects });
+  });
 }
 
 /** Of a delegation from before cluster version 9, only the grantor's entity and policies are known. */

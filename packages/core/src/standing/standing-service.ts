@@ -13,10 +13,13 @@ import {
 import type { Clock, Timers } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { isHeld } from "../background/hold.ts";
-import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "../common/namespace.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "../common/namespace.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import { findMount } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { type Bound, type MandateParts, mandateOf } from "./mandate.ts";
+import { CUT_OFF } from "./owner-check.ts";
 
 const TURN_MS = 5;
 /** Stands for the grantor of a webhook that is stopped before it had one. */
@@ -38,6 +41,7 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
 }
 
 interface StandingParts extends MandateParts {
+  readonly namespaces: NamespaceStore;
   readonly dependencies: MandateParts["dependencies"] & { readonly clock: Clock; readonly timers: Timers };
 }
 
@@ -86,6 +90,34 @@ export class StandingService {
     return this.#change(tx, namespace, path, (hooks, context, below) =>
       hooks.rebind(context, below, (before = NOBODY) => ({ ...before, stopped: reason })),
     );
+  }
+
+  /**
+   * Stops for good what a cutoff of the store's namespace has ended, there and below, so that the cutoff can be deleted.
+   * Returns false if a namespace is sealed.
+   */
+  async stopEnded(store: LeaderStore): Promise<boolean> {
+    const ended: Standing[] = [];
+    const isComplete = await store.read(async (tx) => {
+      const all = [namespaceOf(tx), ...this.#parts.namespaces.tree(tx, "read").descendants(namespaceOf(tx))];
+      if (all.some(isBehindSeal)) return false;
+      for (const namespace of all.filter(({ closing }) => !closing)) {
+        for await (const each of this.list(tx, namespace)) if (each.reason === CUT_OFF) ended.push(each);
+      }
+      return true;
+    });
+    for (const { namespace, path } of ended) {
+      await store.write((tx) =>
+        this.#change(tx, namespace, path, (hooks, context, below) =>
+          hooks.rebind(context, below, (before = NOBODY) => {
+            // A token may have adopted it meanwhile.
+            const { stopped } = mandateOf(this.#parts, tx, before, "write");
+            return stopped === CUT_OFF ? { ...before, stopped: "the tokens of its owner were revoked" } : before;
+          }),
+        ),
+      );
+    }
+    return isComplete;
   }
 
   /** Deletes a link, or a webhook with its rotation. Returns false if there is none at `path`. Throws `LogicalError`. */

@@ -3,7 +3,7 @@
  * and display name share a record. It expires somewhat later than they do, so most logins write nothing.
  */
 import { createHash } from "node:crypto";
-import type { Barrier } from "@strongroom/barrier";
+import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { expiringRows } from "@strongroom/logical";
 import { type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
@@ -51,7 +51,7 @@ export class BatchLogins implements BackgroundTask {
     if (!hasCutoffs(tx)) return token;
     const shared = encodeTokenEntry({ ...token, ...UNSHARED });
     const id = createHash("sha256").update(shared).digest("base64url").slice(0, ID_CHARACTERS);
-    const recorded = { ...token, record: { id, seenMs: this.#parts.cutoffs.latestMs(tx) } };
+    const recorded = { ...token, record: { id, seenMs: this.#parts.cutoffs.latestMs(tx, token) } };
     const view = this.#parts.rows.view(tx);
     const known = view.decoded(DIRECTORY + id, decodeTokenEntry);
     if (known?.record?.seenMs === recorded.record.seenMs && known.expireTimeMs >= token.expireTimeMs) return recorded;
@@ -65,8 +65,12 @@ export class BatchLogins implements BackgroundTask {
    * Yields an entry for each record of the transaction's namespace whose tokens may be valid, unless their entity is
    * disabled or deleted, which the caller checks. Its expiry is an upper bound, and it has no metadata.
    */
-  async *live(tx: Transaction, nowMs: number): AsyncGenerator<TokenEntry> {
-    const view = this.#parts.rows.view(tx);
+  live(tx: Transaction, nowMs: number): AsyncGenerator<TokenEntry> {
+    // The body of a generator would choose the namespace only at its first step.
+    return this.#liveIn(tx, this.#parts.rows.view(tx), nowMs);
+  }
+
+  async *#liveIn(tx: Transaction, view: BarrierView, nowMs: number): AsyncGenerator<TokenEntry> {
     let after: Uint8Array | undefined;
     do {
       const page = await view.walk(DIRECTORY, { after, limit: PAGE });

@@ -7,9 +7,10 @@
  */
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
-import { type Entropy, present } from "@strongroom/runtime";
+import type { Entropy } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { inNamespace, namespaceOf, ownedBy, ownerId } from "../common/namespace.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy, ownerId } from "../common/namespace.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
@@ -19,13 +20,14 @@ import { isAuthMount } from "../mounts/mount-entry.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { subjectsOf } from "./subjects.ts";
+import { batchSubjects, clientSubjects } from "./subjects.ts";
 import type { TokenEntry } from "./token-entry.ts";
 
 /** The cluster version from which on all members check cutoffs. */
 const CUTOFFS = 9;
 const HEAD = "cutoffs";
 const DIRECTORY = "cutoff/";
+const RETRY_MS = 86_400_000;
 
 /** Changes with every cutoff of the namespace, so a write guards this row alone. */
 interface Head {
@@ -61,9 +63,10 @@ export class Cutoffs {
     this.#parts = parts;
   }
 
-  /** The time of the latest cutoff of the transaction's namespace, or 0. Guarded. */
-  latestMs(tx: Transaction): number {
-    return headOf(this.#parts.rows.view(tx)).latestMs;
+  /** The time of the latest cutoff in the namespace of `entry`, or 0. Guarded. */
+  latestMs(tx: Transaction, entry: Owned): number {
+    const view = this.#viewOf(tx, entry);
+    return view === undefined ? 0 : headOf(view).latestMs;
   }
 
   /**
@@ -81,38 +84,86 @@ export class Cutoffs {
     addLeaseTask(tx, barrier, { type: "revoke-batch", ...ownedBy(namespaceOf(tx)), subjects, notBeforeMs }, entropy);
   }
 
+  /** True if the transaction's namespace still has a cutoff for one of the subjects. */
+  has(tx: Transaction, subjects: readonly string[]): boolean {
+    return hasLater(this.#parts.rows.view(tx), { subjects, seenMs: 0 });
+  }
+
   /** True if a cutoff has ended the batch token, which may be of any namespace. Guarded. */
   endsBatch(tx: Transaction, token: TokenEntry): boolean {
-    const home = this.#parts.namespaces.tree(tx, "read").ownerOf(token);
-    if (home === undefined || home.closing) return true;
-    const view = inNamespace(tx, home, () => this.#parts.rows.view(tx));
+    const view = this.#viewOf(tx, token);
+    if (view === undefined) return true;
     const { latestMs, forgottenMs } = headOf(view);
     const seenMs = token.record?.seenMs ?? 0;
-    if (seenMs >= latestMs) return false;
-    return seenMs < forgottenMs || tx.unguarded(() => hasLater(view, this.provenanceOf(tx, token)));
+    return seenMs < latestMs && (seenMs < forgottenMs || this.hasEnded(tx, this.provenanceOf(tx, token)));
+  }
+
+  /** True if one of the subjects has got a cutoff since the issue. Guarded. */
+  hasEnded(tx: Transaction, provenance: Provenance): boolean {
+    const view = this.#viewOf(tx, provenance);
+    if (view === undefined) return true;
+    return provenance.seenMs < headOf(view).latestMs && tx.unguarded(() => hasLater(view, provenance));
+  }
+
+  /**
+   * True if the token, or one that created it, belongs to a client that was offboarded since. Such a token must not create
+   * others, or a chain of orphans could outrun its revocation. Guarded.
+   */
+  isOffboarded(tx: Transaction, { accessor, entityId, lineage, creationTimeMs }: TokenEntry): boolean {
+    const { accessors = [], roles = [], entityId: person = "" } = lineage?.creator ?? {};
+    const subjects = clientSubjects({
+      tokens: [accessor, ...accessors],
+      entityIds: [entityId, person],
+      roles: [lineage?.role ?? "", ...roles],
+    });
+    for (let at: Namespace | undefined = namespaceOf(tx); at !== undefined; at = at.parent) {
+      if (this.hasEnded(tx, { ...ownedBy(at), seenMs: creationTimeMs, subjects })) return true;
+    }
+    return false;
   }
 
   /** Says which cutoffs end a batch token. */
   provenanceOf(tx: Transaction, token: TokenEntry): Provenance {
-    const subjects = subjectsOf(this.#parts.mounts.all(tx, "read"), token);
+    const subjects = batchSubjects(this.#parts.mounts.all(tx, "read"), token);
     return { ...ownedBy({ id: ownerId(token) }), seenMs: token.record?.seenMs ?? 0, subjects };
+  }
+
+  /** Undefined if the namespace is deleted. */
+  #viewOf(tx: Transaction, entry: Owned): BarrierView | undefined {
+    const home = this.#parts.namespaces.tree(tx, "read").ownerOf(entry);
+    return home === undefined || home.closing ? undefined : inNamespace(tx, home, () => this.#parts.rows.view(tx));
   }
 }
 
-/** Deletes a cutoff once the batch tokens that it ended have expired. */
-export const CUTOFF_JOBS: CoreJobKind = {
-  rows: DIRECTORY,
-  plan(storage, name) {
-    const cutoff = readJson<Cutoff>(storage, DIRECTORY + name);
-    return cutoff && { dueMs: cutoff.keepUntilMs };
-  },
-  apply(storage, name) {
-    const { notBeforeMs } = present(readJson<Cutoff>(storage, DIRECTORY + name), "a planned job has its row");
-    const head = headOf(storage);
-    writeJson(storage, HEAD, { ...head, forgottenMs: Math.max(head.forgottenMs, notBeforeMs) });
-    storage.delete(DIRECTORY + name);
-  },
-};
+/**
+ * Deletes a cutoff once the batch tokens that it ended have expired. Delegations never expire, so `stopEnded` first
+ * records their end in their own rows. It returns false if it could not examine all of them.
+ */
+export function cutoffJobs(rows: IdentityRows, stopEnded: (store: LeaderStore) => Promise<boolean>): CoreJobKind {
+  return {
+    rows: DIRECTORY,
+    plan(storage, name) {
+      const cutoff = readJson<Cutoff>(storage, DIRECTORY + name);
+      return cutoff && { dueMs: cutoff.keepUntilMs };
+    },
+    async run({ store }, name) {
+      const read = (tx: Transaction) => {
+        const view = rows.view(tx);
+        return { view, head: headOf(view), notBeforeMs: readJson<Cutoff>(view, DIRECTORY + name)?.notBeforeMs };
+      };
+      const { head: before, notBeforeMs = 0 } = await store.read(read);
+      // The run for a cutoff that is no older than this one has stopped the delegations of both.
+      if (notBeforeMs > before.forgottenMs && !(await stopEnded(store))) return store.nowMs() + RETRY_MS;
+      await store.write((tx) => {
+        const { view, head, ...now } = read(tx);
+        if (now.notBeforeMs !== notBeforeMs) return;
+        if (notBeforeMs > head.forgottenMs) writeJson(view, HEAD, { ...head, forgottenMs: notBeforeMs });
+        view.delete(DIRECTORY + name);
+      });
+      return undefined;
+    },
+  };
+}
 
 /** The longest lifetime that the auth methods allow now, and at least the default maximum. */
 export function longestTokenTtlMs(table: MountTable): number {

@@ -1,4 +1,5 @@
 /** The names under which cutoffs find tokens. They contain a mount's UUID, so they outlive a move of the mount. */
+import { type ClientNames, roleNameOf } from "@strongroom/audit";
 import { ownerId } from "../common/namespace.ts";
 import type { Entity } from "../identity/entity.ts";
 import type { LeasePrefix } from "../lease/lease-paths.ts";
@@ -18,22 +19,37 @@ export function pathSubject({ mount, prefix }: LeasePrefix): string {
 }
 
 /** Stands for the batch tokens of one record of `BatchLogins`. */
-function recordSubject(id: string): string {
+export function recordSubject(id: string): string {
   return `record:${id}`;
 }
 
-/** The subjects whose cutoffs apply to a token. */
-export function subjectsOf(mounts: ClusterMounts, token: TokenEntry): readonly string[] {
-  const { entityId, record } = token;
-  return [
-    ...(entityId === "" ? [] : entitySubjects({ id: entityId, mergedIds: [] })),
-    ...(record === undefined ? [] : [recordSubject(record.id)]),
-    ...placesOf(mounts, token).map(pathSubject),
-  ];
+/** Stands for the batch tokens of a role that have no record. `name` is empty for those that do not name their role. */
+export function roleSubject(mountUuid: string, name: string): string {
+  return `role:${mountUuid}/${name}`;
+}
+
+/** Stands for the right of an offboarded client's tokens to create others. */
+export function clientSubjects(names: Pick<ClientNames, "tokens" | "entityIds" | "roles">): readonly string[] {
+  return [...names.tokens, ...names.entityIds, ...names.roles].flatMap((name) => (name ? `client:${name}` : []));
+}
+
+type Login = Pick<TokenEntry, "entityId" | "path" | "origin" | "namespaceId">;
+
+/** The entity and the paths of a token. The path is empty if an earlier release has not recorded it. */
+export function loginSubjects(mounts: ClusterMounts, token: Login): readonly string[] {
+  const entity = token.entityId === "" ? [] : entitySubjects({ id: token.entityId, mergedIds: [] });
+  return token.path === "" ? entity : [...entity, ...placesOf(mounts, token).map(pathSubject)];
+}
+
+/** The subjects whose cutoffs end a batch token. */
+export function batchSubjects(mounts: ClusterMounts, token: TokenEntry): readonly string[] {
+  const { record, origin, displayName, meta } = token;
+  const own = record === undefined ? roleSubject(origin, roleNameOf(displayName, meta)) : recordSubject(record.id);
+  return [own, ...loginSubjects(mounts, token)];
 }
 
 /** The directories that enclose the token's path. Earlier releases kept the path in the client's spelling. */
-function placesOf(mounts: ClusterMounts, token: TokenEntry): readonly LeasePrefix[] {
+function placesOf(mounts: ClusterMounts, token: Login): readonly LeasePrefix[] {
   const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.origin);
   const mount = (method ?? mounts.of(ownerId(token)).token).entry;
   const directories = new Set([""]);

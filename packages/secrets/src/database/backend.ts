@@ -3,9 +3,11 @@
  * The API is that of Vault's database engine.
  */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
 import { driverOf } from "./drivers/index.ts";
+import { EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { connectionOf, extendUser, renewGrant, revokeUser } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
@@ -50,7 +52,8 @@ function createBackend(connections: Connections): Backend {
     extend: (context, lease) => extendUser(context, lease, connections),
     revoke: (context, lease) => revokeUser(context, lease, connections),
     laneOf: connectionOf,
-    jobs: [staticRoleJob(connections), rootRotationJob(connections), RETIRED.job],
+    exposures: exposureHooks(EXPOSED_PASSWORD),
+    jobs: [staticRoleJob(connections), rootRotationJob(connections), RETIRED.job, exposureJob(EXPOSED_PASSWORD)],
     release: () => connections.release(),
   });
 }

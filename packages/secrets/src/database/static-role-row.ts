@@ -1,5 +1,6 @@
 /** A stored static role: `static-roles/NAME`. It holds the password of an existing user, which the engine rotates. */
 import { NamedRows, type Rotatable } from "@strongroom/logical";
+import { forgetExposure } from "../common/exposures.ts";
 import { nextTime, parseSchedule } from "./cron.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
@@ -78,9 +79,16 @@ export function staticRow(
       const busy = busyUntilMs > nowMs ? { requests: 1, busyUntilMs } : { requests: 0, busyUntilMs: 0 };
       const turned = role.alternate && { alternate: { ...role.alternate, isActive: !role.alternate.isActive } };
       STATIC_ROLES.write(storage, name, { ...role, ...busy, ...turned, password, rotatedMs: nowMs, imported: false });
+      const { username, alternate } = role;
+      if (alternate) forgetExposure(storage, name, userDigest(alternate.isActive ? username : alternate.username));
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], nowMs);
     },
   };
+}
+
+/** Stands for the password of one of a role's two users. The idle one's is not stored, so it has no digest of its own. */
+export function userDigest(username: string): string {
+  return `user:${username}`;
 }
 
 /** When the next rotation is due; it may be in the past. */

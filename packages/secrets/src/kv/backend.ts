@@ -4,7 +4,9 @@
  * time. A write reads three rows (the mount's settings and links, the secret's metadata) and writes two.
  */
 import { type Backend, type BackendFactory, defineBackend, LogicalError } from "@strongroom/logical";
+import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
+import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
 import { UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
 import { LINK_PATHS } from "./links/path-links.ts";
@@ -65,7 +67,8 @@ const versioned: Backend = defineBackend({
     pathUnversioned,
   ],
   watchable: WATCH_VERSIONED,
-  jobs: [ROTATION_JOB, ...LINK_JOBS],
+  exposures: exposureHooks(EXPOSED_VERSIONED),
+  jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED)],
   standing: KV_STANDING,
   release: forgetClients,
 });
@@ -75,6 +78,8 @@ const plain: Backend = defineBackend({
   help: "This backend keeps JSON objects under paths, the last one that was written under each.",
   paths: [pathPlain],
   watchable: WATCH_PLAIN,
+  exposures: exposureHooks(EXPOSED_PLAIN),
+  jobs: [exposureJob(EXPOSED_PLAIN)],
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

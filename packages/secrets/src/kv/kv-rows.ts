@@ -45,6 +45,11 @@ export class KvRows {
     return KvRows.of({ storage: storage as LogicalStorage, mount });
   }
 
+  /** Reads the secrets of a mount with or without versions. Those without are their own version 1. */
+  static reader(storage: RowReader): Pick<KvRows, "metadata" | "document"> {
+    return new KvRows(storage as LogicalStorage, true);
+  }
+
   config(): KvConfig {
     return this.#storage.decoded(CONFIG, decodeConfig) ?? DEFAULT_CONFIG;
   }

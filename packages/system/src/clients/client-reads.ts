@@ -1,5 +1,5 @@
 /** Lists everything that a client has read, from the audit records of all members. */
-import { EVERY_REQUEST, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { type ClientNames, EVERY_REQUEST, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { forClient, searchMembers, tenantOf } from "../audit/search-members.ts";
@@ -12,6 +12,15 @@ export interface ClientRead {
   readonly version: number;
   /** The time of the last read. */
   readonly time: string;
+  readonly isWebhook: boolean;
+}
+
+interface ClientReads {
+  readonly reads: readonly ClientRead[];
+  readonly gaps: readonly SearchGap[];
+  /** The client's names with the tokens that it created under an earlier release, and whether one is a batch token. */
+  readonly names: ClientNames;
+  readonly tracedBatch: boolean;
 }
 
 const READS_MAX = 50_000;
@@ -25,18 +34,19 @@ export async function readsOf(
   namespace: Namespace,
   client: Client,
   { since = "" }: { readonly since?: string } = {},
-): Promise<{ readonly reads: readonly ClientRead[]; readonly gaps: readonly SearchGap[] }> {
+): Promise<ClientReads> {
   const asked: SearchQuery = { ...EVERY_REQUEST, since, tenant: tenantOf(services, namespace) };
-  const { query, gaps } = await forClient(services, asked, client);
+  const { query, gaps, tracedBatch } = await forClient(services, asked, client);
   const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
   const found = pages
     .flatMap(({ requests }) => requests)
     .filter(({ error, result }) => error === "" && result !== "not found");
   const reads = new Map<string, ClientRead>();
-  for (const { path, version, time } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
-    reads.set(`${version} ${path}`, { path, version, time });
+  for (const { path, version, time, client: reader } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
+    reads.set(`${version} ${path}`, { path, version, time, isWebhook: reader === "webhook" });
   const cut: SearchGap[] = pages.some(({ more }) => more)
     ? [{ node: "", kind: "failed", message: "the client has read more paths than one search can list" }]
     : [];
-  return { reads: [...reads.values()], gaps: [...pages.flatMap((page) => page.gaps), ...gaps, ...cut] };
+  const allGaps = [...pages.flatMap((page) => page.gaps), ...gaps, ...cut];
+  return { reads: [...reads.values()], gaps: allGaps, names: query.names ?? client.names, tracedBatch };
 }

@@ -121,7 +121,9 @@ function create(
   const entity = alias === "" ? undefined : entityOfAlias(identities, context, { alias, mount, role: by.role?.role });
   const token = entity === undefined ? decided.token : { ...decided.token, entityId: entity.id };
   const identity = identities.of(transaction, token.entityId);
-  if (identity === undefined) throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+  if (identity === undefined || tokens.cutoffs.isOffboarded(transaction, bearer.entry)) {
+    throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+  }
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }

@@ -3,6 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { withoutControls } from "../../output/stream-output.ts";
 
 export const leaseRevoke: Command = defineCommand({
   usage: "[options] LEASE-ID | PREFIX",
@@ -34,7 +35,7 @@ Remove leases even though their engine cannot revoke the credentials:
     const { status, json } = await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path, body });
     // The first warning of a queued revocation only says that it is queued.
     for (const warning of json?.warnings?.slice(status === 202 ? 1 : 0) ?? []) {
-      context.terminal.error(`WARNING! ${warning}\n`);
+      context.terminal.error(`WARNING! ${withoutControls(warning)}\n`);
     }
     context.terminal.out(
       status === 202

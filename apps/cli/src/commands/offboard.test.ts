@@ -1,0 +1,55 @@
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { type Harness, startHarness } from "../testing/harness.ts";
+
+const token = { accessor: "a1", display_name: "token-\u001b[2J", origin: "orphan", type: "service", state: "live" };
+const PLAN = {
+  client: { name: "mia" },
+  logins: [],
+  tokens: [token],
+  leases: [],
+  standing: [],
+  secrets: [],
+  problems: [],
+};
+
+let harness: Harness;
+const sent = (): string[] => harness.seen.map(({ method, url, body }) => `${method} ${url} ${body}`.trim());
+
+beforeEach(async () => {
+  harness = await startHarness({
+    "GET /v1/sys/offboard/mia": [200, { data: PLAN }],
+    "PUT /v1/sys/offboard/mia": [200, { data: { ...PLAN, clean: false, problems: ["a node is away"] } }],
+  });
+});
+
+afterEach(() => harness.close());
+
+describe("offboard", () => {
+  it("only reads with -plan, and prints no control characters", async () => {
+    const { code, out } = await harness.run(["offboard", "-plan", "-since=24h", "mia"], { answer: "yes" });
+    expect([code, sent()]).toEqual([0, ["GET /v1/sys/offboard/mia?since=24h"]]);
+    expect(out).toContain("token-\\u001b[2J, orphan");
+  });
+
+  it("shows the plan at a terminal, and acts only after a yes", async () => {
+    const refused = await harness.run(["offboard", "mia"], { answer: "" });
+    expect(refused).toMatchObject({ code: 1, err: expect.stringMatching(/a1.*Type "yes"/s) });
+    expect(sent()).toEqual(["GET /v1/sys/offboard/mia"]);
+    await harness.run(["offboard", "-rotate", "mia"], { answer: "yes" });
+    expect(sent().at(-1)).toBe('PUT /v1/sys/offboard/mia {"since":"","rotate":true,"self":false}');
+  });
+
+  it("exits with 3 and says why if it is not clean, in each format", async () => {
+    expect(await harness.run(["offboard", "mia"])).toMatchObject({
+      code: 3,
+      out: expect.stringContaining("Not clean:\n  - a node is away\n"),
+    });
+    const { code, out } = await harness.run(["offboard", "-format=json", "mia"]);
+    expect([code, JSON.parse(out).data.problems]).toEqual([3, ["a node is away"]]);
+  });
+
+  it("sends no token as a name", async () => {
+    expect((await harness.run(["offboard", "hvs.secret"])).code).toBe(1);
+    expect(sent()).toEqual([]);
+  });
+});

@@ -1,0 +1,56 @@
+import { type Command, defineCommand } from "../command.ts";
+import { EXIT, LocalError } from "../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import { ServerApi } from "../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
+import { print } from "../output/output.ts";
+import { withoutControls } from "../output/stream-output.ts";
+import { EXIT_INCOMPLETE } from "./audit/records.ts";
+import { reportOf, reportText } from "./offboard-report.ts";
+
+export const offboard: Command = defineCommand({
+  usage: "[options] CLIENT",
+  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans and leases, and stops links and webhooks. The secrets whose current values the client has read become due in \`strongroom expiring\`. The command can be repeated.
+
+CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
+
+Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1 and 2 for errors.
+
+  strongroom offboard -plan userpass-mia
+  strongroom offboard -rotate userpass-mia
+  strongroom offboard auth/approle/role/ci`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    plan: { kind: "switch", help: "List what the client holds and knows, and change nothing." },
+    rotate: { kind: "switch", help: "Rotate the secrets that the client knows, if they have a rotation." },
+    since: { kind: "string", value: "TIME", help: "Search for reads only since then, such as 720h or 2026-01-02." },
+    self: { kind: "switch", help: "Go on although the token in use is the client's." },
+    yes: { kind: "switch", help: "Do not ask at a terminal." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [name = ""] }) {
+    const { terminal } = context;
+    const format = formatFrom(context, flags.format);
+    // The name becomes a part of the URL, which proxies and the audit trail record.
+    if (/^hv[sb]\./.test(name)) throw new LocalError("Name a token by its accessor, which `token lookup` shows.");
+    const connection = connectionFrom(context, flags);
+    // The server ends the request in time, and a search of a long trail sends nothing before that.
+    const api = new ServerApi({ ...connection, timeoutMs: connection.timeoutMs ?? 0 });
+    const { since = "", rotate, self } = flags;
+    const path = `sys/offboard/${name}`;
+    const plan = () => api.call({ method: "GET", path, query: since === "" ? {} : { since } });
+    if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
+      const planned = reportOf((await plan()).json);
+      terminal.error(reportText(planned));
+      const question = `Offboard ${withoutControls(planned.client.name)}${rotate ? " and rotate" : ""}? Type "yes": `;
+      if ((await terminal.ask(question)).trim() !== "yes") throw new LocalError("Nothing was changed.");
+    }
+    const { json } = await (flags.plan
+      ? plan()
+      : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self }) }));
+    const report = reportOf(json);
+    await print(context, format, { body: json ?? {}, table: () => reportText(report) });
+    return report.problems.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
+  },
+});

@@ -1,0 +1,37 @@
+/** An engine's part of offboarding: which of the values that a client has read are still in use. */
+import type { RequestContext } from "./request.ts";
+
+/** A read that the audit trail has recorded. */
+export interface PastRead {
+  readonly timeMs: number;
+  /** 0 if the secret has no versions, or the record names none. */
+  readonly version: number;
+  /** True for the call of a webhook, which receives a value before it becomes a version. */
+  readonly isWebhook: boolean;
+}
+
+/** A secret of which a client knows a current value. */
+export interface Exposure {
+  /** The path that reads the secret, below the mount. */
+  readonly path: string;
+  /** The keys that have those values. */
+  readonly keys: readonly string[];
+  /** False if the secret was written after the read, and the value that was read is gone. */
+  readonly isCertain: boolean;
+  /** True if `sys/expiring` lists the secret until all those values are replaced. */
+  readonly isDue: boolean;
+  /** The path below the mount of a request that replaces one of the values; undefined if there is none. */
+  readonly rotatePath: string | undefined;
+}
+
+type Context = Pick<RequestContext, "storage" | "mount" | "nowMs">;
+
+/** `path` is that of the reads, below the mount. It need not name a secret. */
+export interface ExposureHooks {
+  /** Returns undefined if the reads have returned no value that is still current. */
+  assess(context: Context, path: string, reads: readonly PastRead[]): Exposure | undefined;
+  /** Makes the secret due until the values of these reads are replaced. Requires cluster version 9. */
+  markDue(context: Context, path: string, reads: readonly PastRead[]): void;
+  /** Withdraws `markDue`. Returns false if the secret is not marked. */
+  dismiss(context: Context, path: string): boolean;
+}

@@ -1,0 +1,72 @@
+import type { BackendFactory } from "@strongroom/logical";
+import { MemoryLogicalStorage, testContext } from "@strongroom/logical/testing";
+import { present } from "@strongroom/runtime";
+import { describe, expect, it } from "vitest";
+import { databaseFactory } from "../database/backend.ts";
+import { STATIC_ROLES, type StaticRoleRow, staticRow } from "../database/static-role-row.ts";
+import { ACCOUNTS, requireAccount, rotated } from "../ldap/account-row.ts";
+import { ldapFactory } from "../ldap/backend.ts";
+import { STATIC_ROLES as LDAP_ROLES } from "../ldap/static/role-row.ts";
+
+const READ_MS = 100_000;
+
+function mountOf(factory: BackendFactory, path: string) {
+  const hooks = present(factory.create({ type: factory.type, options: new Map() }).exposures, "it has static roles");
+  const storage = new MemoryLogicalStorage();
+  const context = { ...testContext(), storage };
+  const reads = [{ timeMs: READ_MS, version: 0, isWebhook: false }];
+  return {
+    storage,
+    assess: () => hooks.assess(context, path, reads),
+    markDue: () => hooks.markDue(context, path, reads),
+  };
+}
+
+function databaseRole(settings: Partial<StaticRoleRow>) {
+  const mount = mountOf(databaseFactory, "static-creds/app");
+  STATIC_ROLES.write(mount.storage, "app", {
+    username: "a",
+    password: "p0",
+    rotatedMs: 0,
+    ...settings,
+  } as StaticRoleRow);
+  const rotate = (nowMs: number): void => {
+    const done = { password: `p${nowMs}`, busyUntilMs: 0, nowMs };
+    staticRow("app").confirm(mount.storage, STATIC_ROLES.require(mount.storage, "app"), done);
+  };
+  return { ...mount, rotate };
+}
+
+describe("the password of a static role", () => {
+  it("is known until the next rotation, even one that the log time puts before the read", () => {
+    const { assess, markDue, rotate } = databaseRole({});
+    expect(assess()).toMatchObject({ isCertain: true, isDue: false, rotatePath: "rotate-role/app" });
+    markDue();
+    expect(assess()?.isDue).toBe(true);
+    rotate(READ_MS - 1);
+    expect(assess()).toBeUndefined();
+  });
+
+  it("may be known if it was rotated just after the read", () => {
+    expect(databaseRole({ rotatedMs: READ_MS + 1 }).assess()?.isCertain).toBe(false);
+    expect(databaseRole({ rotatedMs: 2 * READ_MS }).assess()).toBeUndefined();
+  });
+
+  it("stays known for two rotations if the role has two users", () => {
+    const { assess, markDue, rotate } = databaseRole({ alternate: { username: "b", isActive: false } });
+    markDue();
+    rotate(2 * READ_MS);
+    expect(assess()).toMatchObject({ keys: ["password of a"], isDue: true });
+    rotate(3 * READ_MS);
+    expect(assess()).toBeUndefined();
+  });
+
+  it("of a directory is known until its account is rotated", () => {
+    const { storage, assess } = mountOf(ldapFactory, "static-cred/team/app");
+    LDAP_ROLES.write(storage, "team/app", { accountId: "1" });
+    ACCOUNTS.write(storage, "1", { username: "a", dn: "", owner: "", password: "p", lastPassword: "", rotatedMs: 1 });
+    expect(assess()).toMatchObject({ path: "static-cred/team/app", rotatePath: "rotate-role/team/app" });
+    ACCOUNTS.write(storage, "1", rotated(requireAccount(storage, "1"), { password: "q", nowMs: 2 * READ_MS }));
+    expect(assess()).toBeUndefined();
+  });
+});

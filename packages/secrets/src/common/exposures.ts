@@ -1,0 +1,172 @@
+/**
+ * `exposed/NAME`: the values of a secret that an offboarded client knows, as digests. A job keeps the secret among the due
+ * ones of `sys/expiring` until they are replaced. A write of the secret does not touch the row, so it costs nothing.
+ */
+import { createHash } from "node:crypto";
+import {
+  type ExposureHooks,
+  type JobKind,
+  type LogicalStorage,
+  type MountInfo,
+  NamedRows,
+  type PastRead,
+  type RowReader,
+} from "@strongroom/logical";
+
+/** Audit records have the time of a node's clock, and rows the log time. A write this close to a read may precede it. */
+export const CLOCK_SKEW_MS = 2000;
+
+const CHECK_MS = 86_400_000;
+const READS_KEPT = 256;
+
+export interface SecretValue {
+  readonly key: string;
+  readonly digest: string;
+}
+
+/** The values that a read has returned, or may have. */
+export interface Seen {
+  readonly values: readonly SecretValue[];
+  readonly isCertain: boolean;
+}
+
+/** One kind of secret, such as the static roles of an engine. */
+export interface ExposedKind {
+  /** The start of the path that reads a secret; its name follows. */
+  readonly prefix: string;
+  /** Returns the name for a recorded path without the prefix, if such a path could once read a secret. */
+  formerName?(path: string, mount: MountInfo): string | undefined;
+  current(storage: RowReader, name: string, nowMs: number): readonly SecretValue[];
+  /** Is called only for a secret that has current values. */
+  seen(storage: RowReader, name: string, read: PastRead, nowMs: number): readonly Seen[];
+  /** Returns the path that rotates one of the keys, if there is one. */
+  rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
+}
+
+interface ExposedRow {
+  readonly sinceMs: number;
+  readonly digests: readonly string[];
+  /** The times of the reads that `digests` covers. Their values need not be found again after the secret has changed. */
+  readonly readsMs: readonly number[];
+}
+
+const EXPOSED = new NamedRows<ExposedRow>({ folder: "exposed/", noun: "exposure", format: 1 });
+
+export function digestOf(value: string | Uint8Array): string {
+  return createHash("sha256").update(value).digest("base64url").slice(0, 22);
+}
+
+/** Judges a secret that keeps only its current values, by the time at which they were written. */
+export function seenSince(writtenMs: number, { timeMs }: PastRead, values: readonly SecretValue[]): readonly Seen[] {
+  return writtenMs > timeMs + CLOCK_SKEW_MS ? [] : [{ values, isCertain: writtenMs <= timeMs }];
+}
+
+/** Records that a value was replaced, for a secret whose digests do not show it. */
+export function forgetExposure(storage: LogicalStorage, name: string, digest: string): void {
+  const row = EXPOSED.read(storage, name);
+  if (row?.digests.includes(digest) !== true) return;
+  EXPOSED.write(storage, name, { ...row, digests: row.digests.filter((each) => each !== digest) });
+}
+
+export function exposureHooks(kind: ExposedKind): ExposureHooks {
+  const nameOf = (path: string, mount: MountInfo): string | undefined => {
+    const name = path.startsWith(kind.prefix) ? path.slice(kind.prefix.length) : kind.formerName?.(path, mount);
+    return name?.split("/").includes("") === false ? name : undefined;
+  };
+  return {
+    assess({ storage, mount, nowMs }, path, reads) {
+      const name = nameOf(path, mount);
+      const known = name === undefined ? [] : knownValues(kind, { storage, name, nowMs }, reads);
+      if (name === undefined || known.length === 0) return undefined;
+      const keys = [...new Set(known.map(({ key }) => key))].sort();
+      const marked = new Set(EXPOSED.read(storage, name)?.digests);
+      return {
+        path: kind.prefix + name,
+        keys,
+        isCertain: known.some(({ isCertain }) => isCertain),
+        isDue: known.every(({ digest }) => marked.has(digest)),
+        rotatePath: kind.rotatePath(storage, name, keys),
+      };
+    },
+    markDue({ storage, mount, nowMs }, path, reads) {
+      const name = nameOf(path, mount);
+      if (name === undefined) return;
+      const [row, secret] = [EXPOSED.read(storage, name), { storage, name, nowMs }];
+      const earlier = stillExposed(kind, secret);
+      const digests = [...new Set([...earlier, ...knownValues(kind, secret, reads).map(({ digest }) => digest)])];
+      const readsMs = [...new Set([...(row?.readsMs ?? []), ...reads.map(({ timeMs }) => timeMs)])].slice(-READS_KEPT);
+      const sinceMs = row !== undefined && earlier.length > 0 ? row.sinceMs : Math.floor(nowMs);
+      if (digests.length > 0) EXPOSED.write(storage, name, { sinceMs, digests, readsMs });
+    },
+    dismiss({ storage, mount, nowMs }, path) {
+      const name = nameOf(path, mount);
+      if (name === undefined || stillExposed(kind, { storage, name, nowMs }).length === 0) return false;
+      EXPOSED.write(storage, name, { ...EXPOSED.require(storage, name), digests: [] });
+      return true;
+    },
+  };
+}
+
+/** Drops the digests of replaced values once a day, and the row with its secret. */
+export function exposureJob(kind: ExposedKind): JobKind {
+  return {
+    rows: EXPOSED.folder,
+    plan(storage, name) {
+      const row = EXPOSED.read(storage, name);
+      return row === undefined || row.digests.length === 0 ? undefined : { dueMs: row.sinceMs };
+    },
+    subject(storage, name, nowMs) {
+      if (stillExposed(kind, { storage, name, nowMs }).length === 0) return undefined;
+      const { sinceMs } = EXPOSED.require(storage, name);
+      return { paths: [kind.prefix + name], dueMs: sinceMs, detail: "an offboarded client knows its value" };
+    },
+    async run(work, name) {
+      await work.write((storage) => {
+        const [row, nowMs] = [EXPOSED.read(storage, name), work.nowMs()];
+        if (row === undefined) return;
+        const digests = stillExposed(kind, { storage, name, nowMs });
+        if (kind.current(storage, name, nowMs).length === 0) EXPOSED.delete(storage, name);
+        else if (digests.length < row.digests.length) EXPOSED.write(storage, name, { ...row, digests });
+      });
+      return work.nowMs() + CHECK_MS;
+    },
+  };
+}
+
+interface Secret {
+  readonly storage: RowReader;
+  readonly name: string;
+  readonly nowMs: number;
+}
+
+function stillExposed(kind: ExposedKind, { storage, name, nowMs }: Secret): readonly string[] {
+  const marked = EXPOSED.read(storage, name)?.digests ?? [];
+  if (marked.length === 0) return marked;
+  const current = new Set(kind.current(storage, name, nowMs).map(({ digest }) => digest));
+  return marked.filter((digest) => current.has(digest));
+}
+
+function knownValues(
+  kind: ExposedKind,
+  { storage, name, nowMs }: Secret,
+  reads: readonly PastRead[],
+): readonly (SecretValue & Pick<Seen, "isCertain">)[] {
+  const current = kind.current(storage, name, nowMs);
+  if (current.length === 0) return [];
+  const row = EXPOSED.read(storage, name);
+  const marked = new Set(row?.digests);
+  const certainty = new Map<string, boolean>();
+  for (const read of reads) {
+    for (const { values, isCertain } of kind.seen(storage, name, read, nowMs)) {
+      // Only a version identifies the values of a read. For any other, the row knows better than today's timestamps.
+      const isCovered = row?.readsMs.includes(read.timeMs) === true && !(isCertain && read.version > 0);
+      for (const { digest } of values) {
+        if (!isCovered || marked.has(digest)) certainty.set(digest, isCertain || certainty.get(digest) === true);
+      }
+    }
+  }
+  return current.flatMap((value) => {
+    const isCertain = certainty.get(value.digest);
+    return isCertain === undefined ? [] : { ...value, isCertain };
+  });
+}

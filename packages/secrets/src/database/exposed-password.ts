@@ -1,0 +1,25 @@
+/** Finds whether the password that a past read of a static role has returned is still valid. */
+import { digestOf, type ExposedKind, type SecretValue, seenSince } from "../common/exposures.ts";
+import { rotatedUser, usersOf } from "./alternate-user.ts";
+import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.ts";
+
+export const EXPOSED_PASSWORD: ExposedKind = {
+  prefix: "static-creds/",
+  current(storage, name) {
+    const role = STATIC_ROLES.read(storage, name);
+    return role === undefined || role.password === "" ? [] : valuesOf(role);
+  },
+  seen(storage, name, read) {
+    const role = STATIC_ROLES.require(storage, name);
+    const values = valuesOf(role);
+    // The idle user keeps the password from before the last rotation, and the row does not say since when.
+    const idle = values.filter(({ digest }) => digest === userDigest(rotatedUser(role)));
+    return [...seenSince(role.rotatedMs, read, values), { values: idle, isCertain: false }];
+  },
+  rotatePath: (_storage, name) => `rotate-role/${name}`,
+};
+
+function valuesOf(role: StaticRoleRow): readonly SecretValue[] {
+  if (role.alternate === undefined) return [{ key: "password", digest: digestOf(role.password) }];
+  return usersOf(role).map((user) => ({ key: `password of ${user}`, digest: userDigest(user) }));
+}

@@ -1,0 +1,104 @@
+/** Ends the logins, tokens, links and webhooks of a client. Each step can be repeated. */
+import { enterNamespace, isBehindSeal } from "@strongroom/core/common";
+import { recordSubject } from "@strongroom/core/token";
+import type { Transaction } from "@strongroom/storage";
+import type { Client } from "../clients/client.ts";
+import { type HeldLease, ownLeases } from "./held-leases.ts";
+import { type HeldToken, type Holdings, holdingsOf } from "./holdings.ts";
+import type { Offboarding } from "./offboarding.ts";
+import type { Target } from "./target.ts";
+
+const STOPPED = "its owner was offboarded";
+const PER_COMMAND = 128;
+/** Only tokens from before cluster version 9 can still create others during a round. */
+const ROUNDS = 5;
+
+interface Held {
+  readonly holdings: Holdings;
+  readonly leases: readonly HeldLease[];
+}
+
+/**
+ * From the first commit on, the entity is refused and none of the client's tokens can create another. A role is deleted
+ * by a request of the caller. Returns false if the client may still log in.
+ */
+export async function endLogins(run: Offboarding, target: Target): Promise<boolean> {
+  const { identities, tokens } = run.services;
+  const { client, entity, role, subjects } = target;
+  // Only a token can be named there.
+  if (isBehindSeal(client.namespace)) return true;
+  await run.commands.write((tx) => {
+    enterNamespace(tx, client.namespace);
+    const { entities } = identities;
+    const before = entity && entities.get(tx, entities.mergedInto(tx, entity.id) ?? entity.id);
+    if (before?.disabled === false) {
+      entities.save(tx, before, { ...before, disabled: true, lastUpdateTimeMs: Math.floor(run.nowMs()) });
+    }
+    tokens.cutoffs.set(tx, subjects, run.nowMs());
+  });
+  if (entity !== undefined) run.report.login(target, "disabled");
+  if (role === undefined) return target.openAt === undefined;
+  const path = run.report.pathOf(client.namespace, role);
+  const error = await run.request("delete", path);
+  run.report.login(target, error === "" ? "deleted" : "enabled");
+  if (error !== "") run.report.problems.add(`${path} still accepts logins, because it could not be deleted: ${error}`);
+  return error === "";
+}
+
+/** Revokes and stops what the client holds, until a look finds nothing. Returns that look, and the leases that must end. */
+export async function endHoldings(run: Offboarding, target: Target, client: Client): Promise<Held> {
+  let leases: readonly HeldLease[] = [];
+  for (let round = 1; ; round++) {
+    const { holdings, leases: more } = await heldBy(run, target, client);
+    leases = [...leases, ...more];
+    const live = holdings.tokens.filter(({ isLive }) => isLive);
+    // One that has stopped for another reason would run again when that reason ends.
+    const standing = holdings.standing.filter(({ reason }) => reason !== STOPPED);
+    if (live.length + standing.length === 0 || round > ROUNDS) return { holdings, leases };
+    await revoke(run, holdings, live);
+    await inCommands(run, standing, (tx, { namespace, path }) =>
+      run.services.standing.stop(tx, namespace, path, STOPPED),
+    );
+    for (const token of live) run.report.token(token, "revoked");
+  }
+}
+
+export function heldBy(run: Offboarding, { subjects }: Target, client: Client): Promise<Held> {
+  return run.review(async (review) => {
+    const holdings = await holdingsOf(review, run.within, client);
+    return { holdings, leases: await ownLeases(review, holdings, subjects) };
+  });
+}
+
+async function revoke(run: Offboarding, { namespaces }: Holdings, tokens: readonly HeldToken[]): Promise<void> {
+  const { store, revoker, cutoffs } = run.services.tokens;
+  const hashes = tokens.flatMap(({ hash }) => (hash === undefined ? [] : [hash]));
+  await inCommands(run, hashes, (tx, hash) => {
+    const entry = store.lookup(tx, hash, "write");
+    if (entry !== undefined && !entry.closing) revoker.mark(tx, hash, entry, "tree");
+  });
+  const records = Map.groupBy(
+    tokens.filter(({ hash }) => hash === undefined),
+    ({ namespace }) => namespace.id,
+  );
+  for (const namespace of namespaces) {
+    const subjects = (records.get(namespace.id) ?? []).map(({ entry }) => recordSubject(entry.record?.id ?? ""));
+    for (let at = 0; at < subjects.length; at += PER_COMMAND) {
+      const some = subjects.slice(at, at + PER_COMMAND);
+      await run.commands.write((tx) => cutoffs.set(enterNamespace(tx, namespace), some, run.nowMs()));
+    }
+  }
+}
+
+export async function inCommands<T>(
+  run: Offboarding,
+  items: readonly T[],
+  change: (tx: Transaction, item: T) => unknown,
+  perCommand: number = PER_COMMAND,
+): Promise<void> {
+  for (let at = 0; at < items.length; at += perCommand) {
+    await run.commands.write((tx) => {
+      for (const item of items.slice(at, at + perCommand)) change(tx, item);
+    });
+  }
+}

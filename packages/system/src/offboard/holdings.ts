@@ -1,0 +1,124 @@
+/** Finds the tokens, links and webhooks of a client in one state. */
+import { isNamed } from "@strongroom/audit";
+import {
+  enclosingOwner,
+  inNamespace,
+  isBehindSeal,
+  lockedBy,
+  type Namespace,
+  ownedBy,
+  ownerId,
+} from "@strongroom/core/common";
+import type { Standing } from "@strongroom/core/standing";
+import { hasExpired, type TokenEntry } from "@strongroom/core/token";
+import { toHex } from "@strongroom/runtime";
+import { KEY_KIND, makeKey, prefixRange } from "@strongroom/storage";
+import { auditIdOf, type Client, isTokenOf } from "../clients/client.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { rowsOf } from "./rows-of.ts";
+
+const TOKEN_ROWS = prefixRange(makeKey(KEY_KIND.token));
+
+export interface HeldToken {
+  /** Undefined for a record of batch tokens. */
+  readonly hash: Uint8Array | undefined;
+  readonly entry: TokenEntry;
+  readonly namespace: Namespace;
+  /** False for a token that is revoked or expired, but may still have leases or children. */
+  readonly isLive: boolean;
+}
+
+export interface Holdings {
+  /** The request's namespace and those below it. */
+  readonly namespaces: readonly Namespace[];
+  readonly tokens: readonly HeldToken[];
+  readonly standing: readonly Standing[];
+  /** Links and webhooks that may be the client's, since no owner is recorded. */
+  readonly ownerless: readonly Standing[];
+  /** Says what could not be examined. */
+  readonly unseen: readonly string[];
+}
+
+export async function holdingsOf(review: Review, within: Namespace, client: Client): Promise<Holdings> {
+  const { services, tx, nowMs, pacer } = review;
+  const tree = services.namespaces.tree(tx, "read");
+  const namespaces = [within, ...tree.descendants(within)].filter(({ closing }) => !closing);
+  const byId = new Map(namespaces.map((each) => [each.id, each]));
+  const isOwn = ownerTest(review, client);
+  const tokens: HeldToken[] = [];
+  const unseen = new Set<string>();
+  for await (const { key, row } of rowsOf(review, TOKEN_ROWS)) {
+    const entry = services.tokens.store.openUncached(key, row);
+    if (!isOwn(entry)) continue;
+    const [namespace, isLive] = [byId.get(ownerId(entry)), !entry.closing && !hasExpired(entry, nowMs)];
+    if (namespace !== undefined) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
+    else if (isLive && enclosingOwner(within, entry)) unseen.add("the client belongs to a namespace above this one");
+  }
+  const [standing, ownerless]: [Standing[], Standing[]] = [[], []];
+  for (const namespace of namespaces) {
+    const path = namespace.path.slice(within.path.length);
+    if (isBehindSeal(namespace)) {
+      unseen.add(`the namespace ${path} is sealed, so only its service tokens were examined`);
+      continue;
+    }
+    if (lockedBy(namespace)) unseen.add(`the namespace ${path} is locked, so its secrets were not examined`);
+    for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.live(tx, nowMs))) {
+      await pacer.step(STEPS_OF_A_ROW);
+      if (isOwn(entry)) tokens.push({ hash: undefined, entry, namespace, isLive: true });
+    }
+    for await (const each of services.standing.list(tx, namespace)) {
+      if (each.owner === undefined) ownerless.push(each);
+      else if (isOwnerOf(review, client, each)) standing.push(each);
+    }
+  }
+  return { namespaces, tokens, standing, ownerless, unseen: [...unseen] };
+}
+
+/** Works like `isTokenOf`. A token from before cluster version 9 has no lineage, so its parents and its lease stand in. */
+export function ownerTest({ services, tx }: Review, client: Client): (entry: TokenEntry) => boolean {
+  // The audit trail names the tokens that it has traced by their ids.
+  const traced: Client = { ...client, kind: "unknown" };
+  const isNamedToken = (entry: TokenEntry): boolean =>
+    isTokenOf(services, client, entry) || (client.names.tokens.length > 0 && isTokenOf(services, traced, entry));
+  const hasRole = (entry: TokenEntry): boolean => {
+    const { namespace, names } = client;
+    if (entry.lineage !== undefined || names.roleNames.length === 0 || ownerId(entry) !== namespace.id) return false;
+    const lease = inNamespace(tx, namespace, () => services.leases.manager.find(tx, entry.leaseHandle, "read"));
+    const mount = services.mounts.all(tx, "read").entries.enabled(entry.origin);
+    const isAtMount = mount !== undefined && client.name.startsWith(mount.path);
+    return isAtMount && names.roleNames.some(({ name }) => name === lease?.entry.loginRole);
+  };
+  const parents = new Map<string, boolean>();
+  return (token) => {
+    const visited: string[] = [];
+    let verdict: boolean | undefined;
+    for (let entry: TokenEntry | undefined = token; verdict === undefined; ) {
+      if (entry === undefined) verdict = false;
+      else if (isNamedToken(entry) || hasRole(entry)) verdict = true;
+      else if (entry.parentHash === undefined) verdict = false;
+      else {
+        const id = toHex(entry.parentHash);
+        verdict = parents.get(id);
+        visited.push(id);
+        entry = services.tokens.store.lookup(tx, entry.parentHash, "read");
+      }
+    }
+    for (const id of visited) parents.set(id, verdict);
+    return verdict;
+  };
+}
+
+function isOwnerOf({ services, tx }: Review, { names }: Client, { owner }: Standing): boolean {
+  if (owner === undefined) return false;
+  const { creator, namespaceId } = owner;
+  const home = services.namespaces.tree(tx, "read").ownerOf(ownedBy({ id: namespaceId }));
+  const accessors = [...owner.accessors, ...(creator?.accessors ?? [])];
+  return isNamed(names, {
+    tokens: [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
+    entityIds: [owner.entityId, creator?.entityId ?? ""],
+    roles: [...owner.roles.map((role) => (home?.path ?? "") + role), ...(creator?.roles ?? [])],
+    displayNames: [owner.displayName, creator?.displayName ?? ""],
+    roleName: "",
+    namespaceId,
+  });
+}

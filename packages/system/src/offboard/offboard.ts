@@ -1,0 +1,82 @@
+/** `sys/offboard/CLIENT`: a read is the plan, and a write ends the client's access. `sys/expiring/dismiss` withdraws a mark. */
+import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { refused } from "@strongroom/logical";
+import { atPlace, placesOf } from "./known-secrets.ts";
+import { Offboarding } from "./offboarding.ts";
+import { offboard, plan } from "./steps.ts";
+
+export function offboardPaths(services: CoreServices): readonly SystemPath[] {
+  return [offboardPath(services), dismissPath(services)];
+}
+
+function offboardPath(services: CoreServices): SystemPath {
+  const sinceOf = (since: string): string =>
+    parseSearchQuery({ ...EVERY_REQUEST, since }, services.dependencies.clock.wallMs()).since;
+  return defineSystemPath({
+    pattern: "offboard/*client",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    idempotent: true,
+    fields: {
+      client: { type: "string", description: "A name of an entity or a login, the path of a role, or an accessor." },
+      since: {
+        type: "string",
+        description: "The start of the audit search: a duration such as 720h, or a time (default: all records).",
+        default: "",
+      },
+      rotate: { type: "bool", description: "Rotate the known secrets that have a rotation.", default: false },
+      self: { type: "bool", description: "Go on although the client has the token of this request.", default: false },
+    },
+    operations: {
+      read: {
+        summary: "List what a client holds and knows.",
+        handler: (context, fields) =>
+          plan(new Offboarding(services, context, fields.schemas), {
+            name: fields.get("client") ?? "",
+            since: sinceOf(fields.get("since")),
+          }),
+      },
+      update: {
+        summary: "End the access of a client.",
+        handler: (context, fields) =>
+          offboard(new Offboarding(services, context, fields.schemas), {
+            name: fields.get("client") ?? "",
+            since: sinceOf(fields.get("since")),
+            rotates: fields.get("rotate"),
+            includesSelf: fields.get("self"),
+          }),
+      },
+    },
+    synopsis: "Offboard a person, a role or a token.",
+    description:
+      "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
+      'secrets that the client knows as due. "problems" says why the result is not clean. It can be repeated.',
+  });
+}
+
+function dismissPath(services: CoreServices): SystemPath {
+  return defineSystemPath({
+    pattern: "expiring/dismiss",
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: { path: { type: "string", description: "The secret as sys/expiring names it.", default: "" } },
+    operations: {
+      update: {
+        summary: "Accept that an offboarded client knows a secret.",
+        handler({ transaction: tx, namespace, nowMs }, fields) {
+          const path = fields.get("path");
+          const isDismissed = placesOf(services, tx, namespace, path).some((place) =>
+            atPlace(services, { tx, nowMs }, place, (hooks, context) => hooks.dismiss(context, place.path)),
+          );
+          if (!isDismissed) throw refused(`no offboarding has marked ${JSON.stringify(path)} as due`);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Accept that an offboarded client knows a secret.",
+    description: "The secret is no longer due. This is for values that are not confidential, and so will not change.",
+  });
+}

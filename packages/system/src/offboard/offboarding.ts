@@ -1,0 +1,61 @@
+/** What the steps of one offboarding share, and their access to the cluster within the request's deadline. */
+import type { Namespace } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { requestCommands } from "@strongroom/core/pipeline";
+import type { Commands } from "@strongroom/core/token";
+import type { FieldSchemas } from "@strongroom/logical";
+import { StrongroomError } from "@strongroom/runtime";
+import { type Review, reviewOf } from "../policies/holders.ts";
+import { Report } from "./report.ts";
+
+type Context = Omit<SystemContext, "transaction">;
+
+export class Offboarding {
+  readonly services: CoreServices;
+  readonly context: Context;
+  readonly fields: FieldSchemas;
+  /** The request's namespace. */
+  readonly within: Namespace;
+  readonly commands: Commands;
+  readonly report: Report;
+  #requests = 0;
+
+  constructor(services: CoreServices, context: Context, fields: FieldSchemas) {
+    this.services = services;
+    this.context = context;
+    this.fields = fields;
+    this.within = context.namespace;
+    this.commands = requestCommands(services.dependencies.store, context.namespace, context.request);
+    this.report = new Report(context.namespace);
+  }
+
+  nowMs(): number {
+    return this.services.dependencies.store.logTimeMs();
+  }
+
+  /** The monotonic time at which half of the request's remaining time is used. A step that can wait ends then. */
+  halfwayMs(): number {
+    return (this.services.dependencies.clock.monotonicMs() + this.context.request.deadlineMs) / 2;
+  }
+
+  /** Reads a state at least as new as this call. */
+  review<T>(read: (review: Review) => Promise<T> | T): Promise<T> {
+    const { namespace, token, request } = this.context;
+    return this.commands.read((transaction) =>
+      read(reviewOf(this.services, { transaction, namespace, token, request, nowMs: this.nowMs() })),
+    );
+  }
+
+  /** Makes a request with the caller's token, which is authorized and audited like any other. Returns its error, or "". */
+  async request(operation: "update" | "delete", path: string): Promise<string> {
+    const { body: _, answerHeaders: __, idempotencyKey: ___, wrapTtlSeconds: ____, ...shared } = this.context.request;
+    const id = `${shared.id}.${++this.#requests}`;
+    try {
+      await this.services.handle({ ...shared, id, operation, path, query: new Map() });
+      return "";
+    } catch (error) {
+      if (!(error instanceof StrongroomError)) throw error;
+      return error.message.replace(/^1 error occurred:\s*\* /, "").trim();
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/** The response of an offboarding or its plan. Paths begin at the request's namespace. */
+import type { Namespace } from "@strongroom/core/common";
+import type { Standing } from "@strongroom/core/standing";
+import { formatTimestamp, type JsonValue, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import type { HeldLease } from "./held-leases.ts";
+import type { HeldToken } from "./holdings.ts";
+import type { KnownSecret } from "./known-secrets.ts";
+import type { Target } from "./target.ts";
+
+const ITEMS_MAX = 10_000;
+
+type Item = { readonly [member: string]: JsonValue };
+type List = "logins" | "tokens" | "leases" | "standing" | "secrets";
+
+/** An item that is added again replaces the earlier one, so each has its last state. */
+export class Report {
+  /** The reasons why the offboarding is not clean, or would not be. */
+  readonly problems: Set<string> = new Set();
+  readonly #within: Namespace;
+  readonly #lists: Readonly<Record<List, Map<string, Item>>> = {
+    logins: new Map(),
+    tokens: new Map(),
+    leases: new Map(),
+    standing: new Map(),
+    secrets: new Map(),
+  };
+
+  constructor(within: Namespace) {
+    this.#within = within;
+  }
+
+  pathOf(namespace: Namespace, path: string): string {
+    return namespace.path.slice(this.#within.path.length) + path;
+  }
+
+  login({ client, label, entity }: Target, state: "enabled" | "disabled" | "deleted"): void {
+    const name = this.pathOf(client.namespace, label);
+    this.#lists.logins.set(name, { kind: entity === undefined ? "role" : "entity", name, state });
+  }
+
+  token({ entry, namespace }: HeldToken, state: "live" | "revoked"): void {
+    const { accessor, type, displayName, expireTimeMs, orphan, path } = entry;
+    const isLogin = !path.startsWith("auth/token/") || path === "auth/token/root";
+    this.#lists.tokens.set(accessor || `${namespace.id}/${entry.record?.id}`, {
+      accessor,
+      display_name: displayName,
+      expire_time: expireTimeMs === 0 ? null : formatTimestamp(expireTimeMs),
+      origin: isLogin ? "login" : orphan ? "orphan" : "child",
+      path: this.pathOf(namespace, path),
+      state,
+      type,
+    });
+  }
+
+  lease({ id, entry }: HeldLease, state: string = entry.state): void {
+    this.#lists.leases.set(id, { error: state === "revoked" ? "" : entry.error, id, state });
+  }
+
+  standing({ kind, namespace, path, destination, state, owner }: Standing): void {
+    const full = this.pathOf(namespace, path);
+    this.#lists.standing.set(full, { destination, has_owner: owner !== undefined, kind, path: full, state });
+  }
+
+  secret(secret: KnownSecret, state: "current" | "due" | "rotated", detail = ""): void {
+    const { path, keys, isCertain, rotatePath, obstacle } = secret;
+    const canRotate = rotatePath !== undefined && obstacle === "";
+    this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, path, state });
+  }
+
+  response({ client, label }: Target, { isPlan }: { readonly isPlan: boolean }): LogicalResponse {
+    const lists = Object.entries(this.#lists);
+    const data = {
+      client: {
+        id: this.pathOf(client.namespace, client.name),
+        kind: client.kind === "unknown" ? "former" : client.kind,
+        name: this.pathOf(client.namespace, label),
+      },
+      ...(!isPlan && { clean: this.problems.size === 0 }),
+      ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
+      problems: [...this.problems],
+    };
+    const cut = lists.filter(([, { size }]) => size > ITEMS_MAX);
+    const warnings = cut.map(([name, { size }]) => `Only ${ITEMS_MAX} of ${size} ${name} are listed.`);
+    return withWarnings({ kind: "data", data }, warnings);
+  }
+}

@@ -1,0 +1,223 @@
+/** The steps of an offboarding and of its plan, in their order (ADR 43). */
+import { tokenIdOf } from "@strongroom/audit";
+import { inNamespace, isBehindSeal } from "@strongroom/core/common";
+import { clientSubjects, hasCutoffs } from "@strongroom/core/token";
+import { formatTimestamp, invalid, type LogicalResponse, refused } from "@strongroom/logical";
+import { StrongroomError } from "@strongroom/runtime";
+import { requireAuditAccess } from "../audit/audit-access.ts";
+import { unknownClient } from "../clients/resolve-client.ts";
+import { awaitLeases, suspectsAmong } from "./await-leases.ts";
+import { endHoldings, endLogins, heldBy } from "./end-access.ts";
+import { type HeldLease, strayLeases, unrecordedLeases } from "./held-leases.ts";
+import { History } from "./history.ts";
+import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
+import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
+import type { Offboarding } from "./offboarding.ts";
+import { markDue, rotate } from "./replace-secrets.ts";
+import { type Target, targetOf } from "./target.ts";
+
+/** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
+const OVERLAP_MS = 60_000;
+const NEEDS_UPGRADE = "offboarding needs cluster version 9: upgrade all members";
+
+export interface Wish {
+  readonly name: string;
+  /** The start of the audit search as an ISO time, or empty. */
+  readonly since: string;
+  readonly rotates: boolean;
+  /** True if the caller accepts that its own token ends. */
+  readonly includesSelf: boolean;
+}
+
+interface Case {
+  readonly target: Target;
+  /** Undefined if the caller may not search the audit trail. */
+  readonly history: History | undefined;
+  readonly isSelf: boolean;
+  readonly isUpgraded: boolean;
+}
+
+/** Changes nothing. */
+export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">): Promise<LogicalResponse> {
+  const { report } = run;
+  const opened = await open(run, wish);
+  const { target, history, isSelf, isUpgraded } = opened;
+  await history?.addReads();
+  const { holdings, leases } = await heldBy(run, target, history?.client ?? target.client);
+  await history?.addReadsOf(holdings.standing);
+  const secrets = await secretsOf(run, history, holdings);
+  if (target.entity ?? target.role) report.login(target, target.entity?.disabled === true ? "disabled" : "enabled");
+  for (const token of holdings.tokens) if (token.isLive) report.token(token, "live");
+  for (const lease of leases) report.lease(lease);
+  for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
+  if (isSelf) report.problems.add("the client has the token of this request");
+  if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
+  await reportLimits(run, opened, holdings);
+  return report.response(target, { isPlan: true });
+}
+
+/** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */
+export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalResponse> {
+  const { report, services } = run;
+  const opened = await open(run, wish);
+  const { target, history } = opened;
+  if (!opened.isUpgraded) throw refused(NEEDS_UPGRADE);
+  if (opened.isSelf && !wish.includesSelf) {
+    throw invalid('the client has the token of this request: use another token, or confirm with "self"');
+  }
+  const startMs = services.dependencies.clock.wallMs();
+  const areLoginsClosed = await endLogins(run, target);
+  let { holdings, leases } = await endHoldings(run, target, target.client);
+  if (history !== undefined) {
+    await history.addReads();
+    if (history.client.names.tokens.length > target.client.names.tokens.length) {
+      const traced = await endHoldings(run, target, history.client);
+      [holdings, leases] = [traced.holdings, [...leases, ...traced.leases]];
+    }
+    // A request that was under way, or one of a traced token, may have been recorded during the search.
+    await history.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
+    await history.addReadsOf(holdings.standing);
+  }
+  await markDue(run, await secretsOf(run, history, holdings));
+  const mayRotate = areLoginsClosed && !holdings.tokens.some(({ isLive }) => isLive);
+  if (wish.rotates && !mayRotate)
+    report.problems.add("nothing was rotated, because the client could read the new values");
+  const rotated =
+    wish.rotates && mayRotate ? await rotate(run, () => secretsOf(run, history, holdings)) : new Set<string>();
+  await reportLeases(run, history, { own: leases, holdings });
+  await check(run, opened, rotated);
+  const { name } = target.client;
+  services.dependencies.logger.info("offboarded a client", { client: name, problems: report.problems.size });
+  return report.response(target, { isPlan: false });
+}
+
+/** Throws `LogicalError` for a name of which neither the state nor the audit trail has a trace. */
+async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">): Promise<Case> {
+  const { services, context, within, report } = run;
+  const { isKnown, ...found } = await run.review(async (review) => {
+    const { tx } = review;
+    const target = await targetOf(review, within, name);
+    const { client } = target;
+    const hasTrace = async (): Promise<boolean> => {
+      if (isBehindSeal(client.namespace)) throw refused("the client's namespace is sealed: unseal it first");
+      if (inNamespace(tx, client.namespace, () => services.tokens.cutoffs.has(tx, clientSubjects(client.names))))
+        return true;
+      const { tokens, standing } = await holdingsOf(review, within, client);
+      return tokens.length + standing.length > 0;
+    };
+    const isSelf = ownerTest(review, client)(context.token);
+    return { target, isSelf, isUpgraded: hasCutoffs(tx), isKnown: client.kind !== "unknown" || (await hasTrace()) };
+  });
+  const { client } = found.target;
+  const history = maySearch(run) ? new History(services, within, client, since) : undefined;
+  const mayBeBatch = client.kind === "unknown" && tokenIdOf(client.name) !== undefined;
+  const requests = !isKnown || mayBeBatch ? ((await history?.firstRequests()) ?? []) : [];
+  if (!isKnown && requests.length === 0) throw unknownClient(name);
+  const batch = requests.find((each) => each.batch && each.token === tokenIdOf(client.name));
+  if (batch !== undefined) {
+    const owner = batch.person_id || batch.role || batch.parent;
+    throw invalid(`a batch token cannot be ended alone: offboard ${owner || "its login"}, or revoke its login path`);
+  }
+  if (history === undefined) {
+    report.problems.add(
+      "the secrets that the client has read are unknown: this token needs read and sudo on sys/audit-tail",
+    );
+  }
+  return { ...found, history };
+}
+
+function maySearch({ services, context, fields }: Offboarding): boolean {
+  try {
+    requireAuditAccess(services, context, fields);
+    return true;
+  } catch (error) {
+    if (error instanceof StrongroomError && error.code === "permission_denied") return false;
+    throw error;
+  }
+}
+
+function secretsOf(run: Offboarding, history: History | undefined, holdings: Holdings): Promise<KnownSecret[]> {
+  return run.review((review) => knownSecrets(review, run.within, { reads: history?.reads ?? [], holdings }));
+}
+
+async function reportLeases(
+  run: Offboarding,
+  history: History | undefined,
+  { own, holdings }: { readonly own: readonly HeldLease[]; readonly holdings: Holdings },
+): Promise<void> {
+  const ids = new Set(own.map(({ id }) => id));
+  const strays = await run.review((review) => strayLeases(review, holdings.namespaces));
+  const left = await awaitLeases(run, [...new Map([...strays, ...own].map((each) => [each.id, each])).values()]);
+  const suspects = await suspectsAmong(
+    left.filter(({ id }) => !ids.has(id)),
+    history,
+  );
+  for (const lease of own) run.report.lease(lease, "revoked");
+  const remaining = [...left.filter(({ id }) => ids.has(id)), ...suspects];
+  for (const lease of remaining) run.report.lease(lease);
+  const [first] = remaining;
+  if (first === undefined) return;
+  const more = remaining.length > 1 ? `, nor are ${remaining.length - 1} more` : "";
+  run.report.problems.add(
+    `the lease ${first.id} is not revoked yet${more}: ${first.entry.error || "repeat the request"}`,
+  );
+}
+
+/** Looks at the state once more, and reports what is left. */
+async function check(run: Offboarding, opened: Case, rotated: ReadonlySet<string>): Promise<void> {
+  const { report, services } = run;
+  const { client, entity } = opened.target;
+  const holdings = await run.review((review) => holdingsOf(review, run.within, opened.history?.client ?? client));
+  const secrets = await secretsOf(run, opened.history, holdings);
+  const live = holdings.tokens.filter(({ isLive }) => isLive);
+  for (const token of live) report.token(token, "live");
+  if (live.length > 0) report.problems.add(`the client has ${live.length} valid tokens again: repeat the request`);
+  for (const { kind, namespace, path, state } of holdings.standing) {
+    if (state !== "stopped") report.problems.add(`the ${kind} ${report.pathOf(namespace, path)} is not stopped`);
+  }
+  const isEnabled = await run.review(({ tx }) =>
+    inNamespace(
+      tx,
+      client.namespace,
+      () => entity !== undefined && services.identities.of(tx, entity.id) !== undefined,
+    ),
+  );
+  if (isEnabled) report.problems.add("the client's entity was enabled again");
+  for (const secret of secrets) {
+    const detail = rotated.has(secret.path) ? "the rotation has not replaced these keys" : secret.obstacle;
+    report.secret(secret, secret.isDue ? "due" : "current", detail);
+    if (!secret.isDue) report.problems.add(`${secret.path} has changed and is not marked as due: repeat the request`);
+  }
+  await reportLimits(run, opened, holdings);
+}
+
+/** Reports the links and webhooks, and what an offboarding cannot see or end. */
+async function reportLimits(run: Offboarding, { target, history }: Case, holdings: Holdings): Promise<void> {
+  const { report, services } = run;
+  for (const each of [...holdings.standing, ...holdings.ownerless]) report.standing(each);
+  for (const { kind, namespace, path } of holdings.ownerless) {
+    report.problems.add(`the ${kind} ${report.pathOf(namespace, path)} has no owner: adopt or delete it`);
+  }
+  for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.problems.add(text);
+  if (target.openAt !== undefined) {
+    const mount = report.pathOf(target.client.namespace, target.openAt);
+    report.problems.add(`${mount} may still accept the client, which has no entity: give it one, and offboard that`);
+  }
+  if (history === undefined) return;
+  const paths = history.reads.map(({ path }) => path);
+  const { leases, untilMs } = await run.review(async (review) => ({
+    leases: await unrecordedLeases(review, holdings.namespaces, paths),
+    untilMs: services.tokens.batchLogins.unrecordedUntilMs(review.tx, review.nowMs),
+  }));
+  for (const lease of leases) report.lease(lease);
+  if (leases.length > 0) {
+    report.problems.add(
+      `${leases.length} leases of batch tokens from before the upgrade may be the client's: revoke them`,
+    );
+  }
+  if (untilMs > 0 && history.tracedBatch && !target.client.name.startsWith("auth/token/roles/")) {
+    report.problems.add(
+      `batch tokens that the client created before the upgrade may be valid until ${formatTimestamp(untilMs)}: revoke their path, and search only since the upgrade`,
+    );
+  }
+}

@@ -1,0 +1,102 @@
+/** Decides which client an offboarding is for, and how its logins are ended. */
+import { NO_NAMES } from "@strongroom/audit";
+import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import type { Entity } from "@strongroom/core/identity";
+import type { Mount } from "@strongroom/core/mounts";
+import { clientSubjects, entitySubjects, pathSubject, roleSubject } from "@strongroom/core/token";
+import { invalid } from "@strongroom/logical";
+import type { Client } from "../clients/client.ts";
+import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
+import { resolveClient } from "../clients/resolve-client.ts";
+import type { Review } from "../policies/holders.ts";
+
+const TOKEN_ROLES = "auth/token/roles/";
+/** These methods accept users that they do not store, so only a disabled entity refuses a login. */
+const DIRECTORIES: ReadonlySet<string> = new Set(["ldap", "radius", "kerberos"]);
+
+export interface Target {
+  readonly client: Client;
+  /** The name to show, within the client's namespace. */
+  readonly label: string;
+  /** The entity to disable. */
+  readonly entity?: Entity;
+  /** The path of the role to delete, within the client's namespace. */
+  readonly role?: string;
+  /** The auth method that still accepts the client, because it has no entity. */
+  readonly openAt?: string;
+  /** The subjects of the cutoff that ends its batch tokens and delegations. */
+  readonly subjects: readonly string[];
+}
+
+/** Throws `LogicalError` for a name that stands for several clients, or for none that could be offboarded. */
+export async function targetOf(review: Review, within: Namespace, name: string): Promise<Target> {
+  const found = await resolveClient(review, within, name);
+  const { namespace } = found;
+  const mounts = authMountsOf(review, namespace);
+  const client = found.kind === "unknown" ? narrowed(found, [...mounts.values()]) : found;
+  const base = { client, label: client.name, subjects: clientSubjects(client.names) };
+  if (client.kind === "token" || isBehindSeal(namespace)) return base;
+  if (client.kind === "entity") {
+    const { entity } = client;
+    const subjects = [...base.subjects, ...entitySubjects(entity)];
+    return { client, label: personOf(mounts, entity), entity, subjects };
+  }
+  const [login] = client.names.displayNames;
+  const mount = [...mounts.values()].find((each) => isAt(each, client.name) || isLoginOf(each, login));
+  if (client.kind === "role" && client.names.roles.length === 0) {
+    throw invalid(`no token records whether its policies come from ${client.path}: offboard each user`);
+  }
+  // The short name could not be resolved again once the role is deleted.
+  if (client.kind === "role" && !name.endsWith(client.path)) {
+    throw invalid(`name a role by its path: ${namespace.path.slice(within.path.length)}${client.path}`);
+  }
+  const subjects = [...base.subjects, ...roleSubjects(review, client, mount)];
+  if (login !== undefined && mount !== undefined && mount.entry.type !== "userpass") {
+    return { ...base, subjects, openAt: mount.entry.path };
+  }
+  return { ...base, subjects, ...(client.kind === "role" && { role: client.path }) };
+}
+
+/**
+ * A name that nothing stored has is taken only for an id, the path of a role, or a login. A search also takes it for any
+ * display name or role name, which many unrelated tokens may share.
+ */
+function narrowed(client: Client, mounts: readonly Mount[]): Client {
+  const { name, namespace, names } = client;
+  const own = { ...NO_NAMES, tokens: names.tokens, entityIds: names.entityIds, namespaceId: namespace.id };
+  if (!name.startsWith("auth/")) {
+    const isLogin = mounts.some((mount) => isLoginOf(mount, name));
+    return { ...client, names: { ...own, displayNames: isLogin ? [name] : [] } };
+  }
+  const mount = mounts.find((each) => isAt(each, name));
+  const role = { ...NO_NAMES, roles: names.roles, namespaceId: namespace.id };
+  if (mount === undefined) return { ...client, names: role };
+  const [prefix, last] = [displayPrefixOf(mount), lastSegment(name)];
+  if (name.startsWith(`${mount.entry.path}users/`))
+    return { ...client, names: { ...role, displayNames: [`${prefix}-${last}`] } };
+  const hasRoles = !DIRECTORIES.has(mount.entry.type) && mount.entry.type !== "userpass";
+  return { ...client, names: { ...role, roleNames: hasRoles ? [{ name: last, mount: prefix }] : [] } };
+}
+
+/** Finds the batch tokens of a role that are in no record, because an earlier release has issued them. */
+function roleSubjects({ services, tx }: Review, client: Client, mount: Mount | undefined): readonly string[] {
+  if (client.name.startsWith(TOKEN_ROLES)) {
+    const { token } = inNamespace(tx, client.namespace, () => services.mounts.table(tx, "read"));
+    return [pathSubject({ mount: token.entry, prefix: `create/${client.name.slice(TOKEN_ROLES.length)}/` })];
+  }
+  if (mount === undefined || client.names.roleNames.length === 0) return [];
+  // Some methods leave the role out of a token's metadata.
+  return [lastSegment(client.name), ""].map((name) => roleSubject(mount.entry.uuid, name));
+}
+
+function isAt({ entry }: Mount, path: string): boolean {
+  return path.startsWith(entry.path);
+}
+
+function isLoginOf(mount: Mount, displayName: string | undefined): boolean {
+  return displayName?.startsWith(`${displayPrefixOf(mount)}-`) === true && !displayName.startsWith("token-");
+}
+
+function lastSegment(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}

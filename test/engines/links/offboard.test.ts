@@ -1,0 +1,392 @@
+/** Offboarding, from the client's side: nothing that it holds works afterwards, and what it knows is rotated or due. */
+import { GoogleServer } from "@strongroom/cloud/testing";
+import { Receiver } from "@strongroom/secrets/testing";
+import { authOf, type CallOptions, setClusterVersion, wireCode } from "@strongroom/system/testing";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
+
+const STAFF =
+  ALL_DATA +
+  LINK_ADMIN +
+  rule("secret/rotation/*", "update", "sudo") +
+  rule("auth/token/create*", "update") +
+  rule("plain/*", "read");
+
+type List = readonly Body[];
+interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "secrets", List> {
+  readonly clean?: boolean;
+  readonly problems: readonly string[];
+}
+
+let world: LinkWorld;
+let vault: GoogleServer;
+let receiver: Receiver;
+let webhook_url: string;
+
+beforeEach(async () => {
+  [vault, receiver] = [new GoogleServer(), new Receiver()];
+  await vault.listen();
+  webhook_url = await receiver.listen();
+});
+
+afterEach(async () => {
+  receiver.close();
+  await vault.close();
+});
+
+async function start(clusterVersion = 9, options: CallOptions = {}): Promise<void> {
+  world = await LinkWorld.start(clusterVersion);
+  if (options.namespace !== undefined) {
+    await world.write(`sys/namespaces/${options.namespace}`);
+    await world.write("sys/mounts/secret", { type: "kv-v2" }, options);
+  }
+  await world.policy("staff", STAFF, options);
+  await world.write("sys/auth/userpass", { type: "userpass" }, options);
+  for (const name of ["mia", "bob"]) {
+    await world.write(`auth/userpass/users/${name}`, { password: "pw", token_policies: "staff,link" }, options);
+  }
+  await world.write("secret/data/db", { data: { user: "app", password: "first" } }, options);
+  later();
+}
+
+/** Separates two steps by more than the clocks of two nodes may differ. */
+const later = (): void => world.time.jumpWall(10_000);
+
+async function tokenFrom(path: string, body: Body, options: CallOptions = {}) {
+  const { token, accessor, entityId } = authOf(await world.node.call("update", path, { ...options, body }));
+  return { ...options, token, accessor, entityId };
+}
+
+const login = (name: string, options: CallOptions = {}) =>
+  tokenFrom(`auth/userpass/login/${name}`, { password: "pw" }, { ...options, token: null });
+const works = async (client: CallOptions): Promise<boolean> =>
+  (await wireCode(world.node.call("read", "auth/token/lookup-self", client))) === "ok";
+const plan = async (name: string, options?: CallOptions) =>
+  (await world.call("read", `sys/offboard/${name}`, options)) as unknown as Report;
+const offboard = async (name: string, body: Body = {}, options?: CallOptions) =>
+  (await world.write(`sys/offboard/${name}`, body, options)) as unknown as Report;
+const column = (list: List, ...names: readonly string[]): string[] =>
+  list.map((item) => names.map((name) => String(item[name])).join(" ")).sort();
+
+async function read(client: CallOptions, ...paths: readonly string[]): Promise<void> {
+  for (const path of paths) await world.call("read", path, client);
+  later();
+}
+
+async function due(options?: CallOptions): Promise<string[]> {
+  const { items } = (await world.call("read", "sys/expiring", options)) as { items: List };
+  const exposed = items.filter(({ kind }) => kind === "due_secret");
+  return column(exposed, "name");
+}
+
+/** Gives a client a child, an orphan, an orphan of that, and a batch orphan. */
+async function family(client: CallOptions) {
+  const orphan = await tokenFrom("auth/token/create-orphan", {}, client);
+  return [
+    await tokenFrom("auth/token/create", {}, client),
+    orphan,
+    await tokenFrom("auth/token/create-orphan", {}, orphan),
+    await tokenFrom("auth/token/create-orphan", { type: "batch" }, client),
+  ];
+}
+
+describe("offboarding a person", () => {
+  it("plans without a change, and then ends her logins, tokens, links and webhooks, and nobody else's", async () => {
+    await start();
+    const [mia, bob] = [await login("mia"), await login("bob")];
+    const [hers, his] = [
+      [mia, ...(await family(mia))],
+      [bob, ...(await family(bob))],
+    ];
+    await world.put("app/a", { key: "pushed" });
+    await world.write("secret/rotation/db", { period: "720h", key: "password", webhook_url }, hers[3]);
+    await world.link({ ...vault.fields(), direction: "push" }, mia);
+    const before = await world.node.store.rows();
+    const planned = await plan("userpass-mia");
+    expect(await world.node.store.rows()).toEqual(before);
+    const tokens = ["batch orphan", "service child", "service login", "service orphan", "service orphan"];
+    expect(column(planned.tokens, "type", "origin")).toEqual(tokens);
+    expect(column(planned.standing, "kind", "state")).toEqual(["link running", "webhook running"]);
+    expect(column(planned.secrets, "path")).toEqual(["secret/data/app/a"]);
+
+    const report = await offboard("userpass-mia");
+    expect(report).toMatchObject({ clean: true, problems: [], logins: [{ kind: "entity", state: "disabled" }] });
+    expect(column(report.standing, "state")).toEqual(["stopped", "stopped"]);
+    await expect(login("mia")).rejects.toThrow("permission denied");
+    await world.write(`identity/entity/id/${mia.entityId}`, { disabled: false });
+    expect(await Promise.all([...hers, ...his].map(works))).toEqual([...hers.map(() => false), ...his.map(() => true)]);
+    await world.put("app/a", { key: "new" });
+    await world.pass();
+    expect(vault.value("a")).not.toContain("new");
+    later();
+    expect(await works(await tokenFrom("auth/token/create", {}, await login("mia")))).toBe(true);
+  });
+
+  it("follows the tokens and the link that she made under an earlier release", async () => {
+    await start(8);
+    const mia = await login("mia");
+    const [child, orphan, second] = await family(mia);
+    await world.put("app/a", { key: "pushed" });
+    await world.link({ ...vault.fields(), direction: "push" }, mia);
+    await read(second ?? {}, "secret/data/db");
+    await expect(offboard("mia")).rejects.toThrow("cluster version 9");
+    await setClusterVersion(world.node, 9);
+    const report = await offboard("mia");
+    expect(await Promise.all([child, orphan, second].map((each) => works(each ?? {})))).toEqual([false, false, false]);
+    expect(await due()).toEqual(["secret/data/app/a", "secret/data/db"]);
+    expect(report).toMatchObject({ clean: false, problems: [expect.stringMatching(/^batch tokens .* may be valid/)] });
+  });
+
+  it("lets none of her orphans create a token while it runs", async () => {
+    await start();
+    const orphan = await tokenFrom("auth/token/create-orphan", {}, await login("mia"));
+    later();
+    const { store } = world.node;
+    const commit = store.commit.bind(store);
+    let outcome = "";
+    store.commit = async (draft, options) => {
+      store.commit = commit;
+      const verdict = await commit(draft, options);
+      outcome = `${await works(orphan)} ${await wireCode(world.node.call("update", "auth/token/create-orphan", orphan))}`;
+      return verdict;
+    };
+    expect((await offboard("mia")).clean).toBe(true);
+    expect(outcome).toBe("true permission_denied: permission denied");
+  });
+
+  it("refuses the caller's own token unless that is confirmed", async () => {
+    await start();
+    await world.policy("link", rule("sys/*", "read", "update", "sudo"));
+    const orphan = await tokenFrom("auth/token/create-orphan", {}, await login("mia"));
+    await expect(offboard("mia", {}, orphan)).rejects.toThrow("has the token of this request");
+    expect(await works(orphan)).toBe(true);
+    expect((await offboard("mia", { self: true }, orphan)).clean).toBe(true);
+    expect(await works(orphan)).toBe(false);
+  });
+});
+
+describe("offboarding a role or a token", () => {
+  it("deletes a role, and ends the batch tokens of that role alone", async () => {
+    await start(8);
+    await world.write("sys/auth/approle", { type: "approle" });
+    const loginTo = async (role: string) => {
+      const settings = { token_type: "batch", bind_secret_id: false, token_bound_cidrs: "127.0.0.1/32", role_id: role };
+      await world.write(`auth/approle/role/${role}`, settings);
+      return tokenFrom("auth/approle/login", { role_id: role }, { token: null });
+    };
+    const tokens = [await loginTo("ci"), await loginTo("web")];
+    await setClusterVersion(world.node, 9);
+    tokens.push(await loginTo("ci"), await loginTo("web"));
+    await expect(offboard("approle")).rejects.toThrow("no entity, login, role");
+    const { logins } = await offboard("auth/approle/role/ci");
+    expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
+    expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
+    expect(await world.call("read", "auth/approle/role/ci")).toBeUndefined();
+    expect((await offboard("auth/approle/role/ci")).clean).toBe(true);
+  });
+
+  it("finds the orphans, the webhook and the reads of a token that is already gone", async () => {
+    await start();
+    const [token, other] = [await login("mia"), await login("mia")];
+    const orphan = await tokenFrom("auth/token/create-orphan", {}, token);
+    await world.write("secret/rotation/db", { period: "720h", key: "password", webhook_url }, token);
+    await world.write("secret/rotate/db");
+    await world.write("auth/token/revoke-accessor", { accessor: token.accessor });
+    await world.node.core.background.run("token-sweep");
+    await world.call("delete", "secret/rotation/db");
+    expect((await offboard(token.accessor)).clean).toBe(true);
+    expect([await works(orphan), await works(other)]).toEqual([false, true]);
+    expect(await due()).toEqual(["secret/data/db"]);
+  });
+
+  it("refuses a name that many tokens share, a typo, and a single batch token", async () => {
+    await start();
+    const [first, batch] = [
+      await world.token(["staff"]),
+      await tokenFrom("auth/token/create", { type: "batch", policies: "staff" }),
+    ];
+    await read(batch, "secret/data/db");
+    for (const name of ["token", "root", "userpass-mai", "auth/userpass/users/mai"]) {
+      await expect(offboard(name)).rejects.toThrow("no entity, login, role or live token");
+    }
+    const query = new Map([
+      ["operations", ["read"]],
+      ["path", ["secret/data/db"]],
+    ]);
+    const { requests } = (await world.call("read", "sys/audit-search", { query })) as { requests: List };
+    await expect(offboard(String(requests[0]?.["token"]))).rejects.toThrow("cannot be ended alone");
+    expect(await works(first)).toBe(true);
+  });
+
+  it("is clean when it is repeated after a failure of any commit", async () => {
+    for (let failing = 1, isDone = false; !isDone; failing++) {
+      await start();
+      await world.write("secret/rotation/db", { period: "720h", key: "password" });
+      const mia = await login("mia");
+      const tokens = [mia, ...(await family(mia))];
+      await world.put("api", { key: "k" });
+      await read(tokens[3] ?? {}, "secret/data/db", "secret/data/api");
+      const { store } = world.node;
+      const commit = store.commit.bind(store);
+      let commits = 0;
+      store.commit = (draft, options) =>
+        !draft.guards.some(({ kind }) => kind === "raft-term") && ++commits >= failing
+          ? Promise.reject(new Error("the node has died"))
+          : commit(draft, options);
+      isDone = await offboard(mia.accessor, { rotate: true }).then(
+        ({ clean }) => clean === true,
+        () => false,
+      );
+      store.commit = commit;
+      later();
+      expect(await offboard(mia.accessor, { rotate: true })).toMatchObject({ clean: true });
+      expect(await Promise.all(tokens.map(works))).not.toContain(true);
+      expect([await world.version("db"), await due()]).toEqual([2, ["secret/data/api"]]);
+      await world.node.core.close();
+    }
+  });
+});
+
+describe("the secrets that a client knows", () => {
+  it("are those with a value that it has read, in whichever version and under whichever key", async () => {
+    await start();
+    const names = ["same", "renamed", "changed", "deleted", "destroyed", "unread"];
+    for (const name of names) await world.put(name, { user: "app", password: `old ${name}` });
+    await world.write("sys/mounts/plain", { type: "kv" });
+    for (const name of ["kept", "written"]) await world.write(`plain/${name}`, { password: "old" });
+    later();
+    const paths = names.slice(0, -1).map((name) => `secret/data/${name}`);
+    await read(await login("mia"), ...paths, "plain/kept", "plain/written", "secret/data/absent");
+    await world.put("same", { user: "app", password: "old same", more: "new" });
+    await world.put("renamed", { nested: { pass: "old renamed" } });
+    for (const name of ["changed", "destroyed"]) await world.put(name, { user: "app", password: "new" });
+    await world.call("delete", "secret/data/deleted");
+    await world.write("secret/destroy/destroyed", { versions: [1] });
+    await world.write("plain/written", { password: "old" });
+    await world.write("sys/remount", { from: "plain", to: "moved" });
+    expect(column((await plan("mia")).secrets, "path", "keys", "certain")).toEqual([
+      "moved/kept password true",
+      "moved/written password false",
+      "secret/data/destroyed password false",
+      "secret/data/renamed nested true",
+      "secret/data/same password true",
+    ]);
+  });
+
+  it("are rotated if they can be, and are otherwise due until their values change", async () => {
+    await start();
+    await world.put("two", { password: "a", api_key: "b" });
+    await world.put("note", { text: "public" });
+    await world.write("sys/mounts/plain", { type: "kv" });
+    await world.write("plain/a", { password: "old" });
+    for (const name of ["db", "two"]) await world.write(`secret/rotation/${name}`, { period: "720h", key: "password" });
+    later();
+    await read(await login("mia"), "secret/data/db", "secret/data/two", "secret/data/note", "plain/a");
+    const { secrets, clean } = await offboard("mia", { rotate: true });
+    expect(clean).toBe(true);
+    expect(column(secrets, "path", "state", "keys")).toEqual([
+      "plain/a due password",
+      "secret/data/db rotated password",
+      "secret/data/note due text",
+      "secret/data/two due api_key",
+    ]);
+    await world.write("plain/a", { password: "old" });
+    await world.write("sys/expiring/dismiss", { path: "secret/data/note" });
+    await world.pass();
+    expect(await due()).toEqual(["plain/a", "secret/data/two"]);
+    await world.write("plain/a", { password: "new" });
+    await world.put("two", { password: "c", api_key: "d" });
+    expect(await due()).toEqual([]);
+    expect(column((await offboard("mia", { rotate: true })).secrets, "path")).toEqual(["secret/data/note"]);
+    expect(await world.version("db")).toBe(2);
+  });
+
+  it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {
+    await start(8);
+    const rotation = { period: "720h", key: "password", webhook_url };
+    await world.put("old", { password: "old" });
+    await world.write("secret/rotation/old", rotation);
+    await setClusterVersion(world.node, 9);
+    const mia = await login("mia");
+    await world.write("secret/rotation/db", rotation, mia);
+    later();
+    await world.write("secret/rotate/db");
+    await read(mia, "secret/data/old");
+    const report = await offboard("mia", { rotate: true });
+    expect(receiver.calls).toHaveLength(1);
+    expect(column(report.secrets, "path", "state", "detail")).toEqual([
+      "secret/data/db due its webhook is the client's",
+      "secret/data/old due the webhook secret/rotation/old has no owner",
+    ]);
+    expect(report).toMatchObject({ clean: false, problems: [expect.stringContaining("rotation/old has no owner")] });
+  });
+});
+
+describe("offboarding in a namespace", () => {
+  const team = { namespace: "team" };
+
+  it("needs sudo, and names the rights that a tenant's administrator lacks", async () => {
+    await start(9, team);
+    await world.write("secret/rotation/db", { period: "720h", key: "password" }, team);
+    const mia = await login("mia", team);
+    await read(mia, "secret/data/db");
+    const admin = await world.token(["admin"], team);
+    let policy = "";
+    const grant = async (path: string, ...capabilities: string[]) => {
+      policy += rule(path, ...capabilities);
+      await world.policy("admin", policy, team);
+    };
+    await grant("sys/offboard/*", "update");
+    await expect(offboard("mia", {}, admin)).rejects.toThrow("permission denied");
+    await grant("sys/offboard/*", "sudo");
+    expect((await offboard("mia", {}, admin)).problems).toEqual([expect.stringContaining("sys/audit-tail")]);
+    expect(await works(mia)).toBe(false);
+    await grant("sys/audit-tail", "read", "sudo");
+    expect((await offboard("mia", { rotate: true }, admin)).problems).toEqual([
+      expect.stringMatching(/^secret\/data\/db could not be rotated: permission denied/),
+    ]);
+    expect(await due()).toEqual(["team/secret/data/db"]);
+    await grant("secret/*", "update");
+    expect((await offboard("mia", { rotate: true }, admin)).clean).toBe(true);
+    expect(await due()).toEqual([]);
+  });
+
+  it("cannot end a token of the namespace above, and says so", async () => {
+    await start(9, team);
+    await world.policy("above", rule("team/*", "read"));
+    const above = await tokenFrom("auth/token/create", { policies: "above" });
+    await read({ ...above, ...team }, "secret/data/db");
+    expect((await offboard(above.accessor, {}, team)).problems).toEqual([expect.stringContaining("above this one")]);
+    expect(await works(above)).toBe(true);
+  });
+
+  it("ends the access in a locked namespace, and is not clean", async () => {
+    await start(9, team);
+    const mia = await login("mia", team);
+    const locked = await world.write("sys/namespaces/api-lock/lock/team");
+    expect((await offboard("team/userpass-mia")).problems).toEqual([expect.stringContaining("team/ is locked")]);
+    await world.write("sys/namespaces/api-lock/unlock/team", { unlock_key: locked?.["unlock_key"] });
+    expect(await works(mia)).toBe(false);
+  });
+});
+
+describe("a revocation by path", () => {
+  it("stops the earlier links of that login, also after its own row is deleted", async () => {
+    await start();
+    const push = async (client: CallOptions) =>
+      world.link({ ...vault.fields(), direction: "push", adopt: true }, client);
+    await push(await tokenFrom("auth/token/create", {}, await login("mia")));
+    const listed = async () => ((await world.call("read", "sys/standing")) as { items: List }).items;
+    const state = async () => (await listed())[0]?.["state"];
+    await world.write("sys/leases/revoke-prefix/auth/userpass/login/bob", { sync: false });
+    expect(await state()).toBe("running");
+    await world.write("sys/leases/revoke-prefix/auth/userpass/login/mia", { sync: false });
+    expect(await state()).toBe("stopped");
+    await push(await login("mia"));
+    expect(await state()).toBe("running");
+    await world.write("sys/leases/revoke-prefix/auth/userpass/login/mia", { sync: false });
+    world.time.jumpWall(33 * 86_400_000);
+    await world.pass(1);
+    expect(column(await listed(), "state", "reason")).toEqual(["stopped the tokens of its owner were revoked"]);
+  });
+});
