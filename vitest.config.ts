@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { WITHOUT_METADATA_SERVERS } from "./test/services/metadata-servers.ts";
@@ -10,6 +11,8 @@ export default defineConfig({
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     isolate: false,
+    // By default vitest leaves a core idle, which is half of a small machine.
+    maxWorkers: Math.max(2, availableParallelism() - 1),
     ...filesOf(process.env["TEST_SUITE"]),
     setupFiles: ["./test/before-each-file.ts"],
     env: { ...WITHOUT_METADATA_SERVERS, NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node") },

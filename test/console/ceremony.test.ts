@@ -2,12 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { eventually } from "@strongroom/runtime/testing";
 import { Gpg } from "@strongroom/seal/testing";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { createCluster } from "../e2e/local-cluster.ts";
 import { portBlock } from "../e2e/port-block.ts";
 import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
 
@@ -29,7 +30,7 @@ beforeAll(async () => {
   const port = await basePort();
   const seal = [{ static: { current_key: "0123456789abcdef".repeat(4), current_key_id: "one" } }];
   const create = (name: string, nodes: number, first: number, config: Record<string, unknown>) =>
-    LocalCluster.create({ directory: join(directory, name), nodes, basePort: first, workers: 1, ui: true, config });
+    createCluster({ directory: join(directory, name), nodes, basePort: first, workers: 1, ui: true, config });
   cluster = await create("three", 3, port, { cluster_name: "production" });
   single = await create("one", 1, port + 30, { seal });
   await Promise.all([cluster.startNode(0), single.startNode(0)]);

@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { afterAll, beforeAll } from "vitest";
+import { createCluster } from "./local-cluster.ts";
 import { portBlock } from "./port-block.ts";
 
 /** Call at the top of a test file. `use` gets the cluster before any node has started. */
@@ -14,7 +15,7 @@ export function joiningNodes(nodes: number, use: (cluster: LocalCluster, directo
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
     const seal = [{ static: { current_key: "61".repeat(32), current_key_id: "one" } }];
-    cluster = await LocalCluster.create({ directory, nodes, basePort: await basePort(), workers: 1, config: { seal } });
+    cluster = await createCluster({ directory, nodes, basePort: await basePort(), workers: 1, config: { seal } });
     const { caCertificateFile: leader_ca_cert_file } = cluster;
     const retry_join = cluster.nodes.map(({ apiAddress }) => ({ leader_api_addr: apiAddress, leader_ca_cert_file }));
     for (const { index } of cluster.nodes) configure(cluster, index, { retry_join });

@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { afterAll, beforeAll, expect } from "vitest";
+import { createCluster } from "./local-cluster.ts";
 import { portBlock } from "./port-block.ts";
 
 /** Call at the top of a test file. `use` gets the cluster once it is up, before any test. */
@@ -17,7 +18,7 @@ export function threeNodes(
   let cluster: LocalCluster | undefined;
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-    cluster = await LocalCluster.create({ ...options, directory, nodes: 3, basePort: await basePort() });
+    cluster = await createCluster({ ...options, directory, nodes: 3, basePort: await basePort() });
     await cluster.up();
     await use(cluster);
   }, 180_000);

@@ -8,7 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePort } from "@strongroom/network/testing";
 
-export const STRONGROOM: string = fileURLToPath(new URL("../../apps/cli/bin/strongroom.js", import.meta.url));
+/**
+ * The command that tests start. `npm run test:services` builds the bundle that is released and sets `TEST_BUNDLE`, because a
+ * server starts from it in half the time.
+ */
+export const STRONGROOM: string = fileURLToPath(
+  new URL(`../../${process.env["TEST_BUNDLE"] ? "lib" : "apps/cli"}/bin/strongroom.js`, import.meta.url),
+);
 
 const START_TIMEOUT_MS = 120_000;
 

@@ -8,9 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { verifyStream } from "@strongroom/audit";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const CANARY_NAME = "canary-name-5b1f0c";
@@ -22,7 +23,7 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort(), workers: 2 });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort(), workers: 2 });
   for (const { index } of cluster.nodes) shortenRequests(join(directory, `node-${index}.json`));
   forbidAuditFiles(join(directory, "node-1.json"));
   await cluster.up();

@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 1 });
@@ -14,7 +15,7 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-  cluster = await LocalCluster.create({ directory, nodes: 1, basePort: await basePort(), config: { workers: 2 } });
+  cluster = await createCluster({ directory, nodes: 1, basePort: await basePort(), config: { workers: 2 } });
   await cluster.up();
 }, 180_000);
 afterAll(async () => {

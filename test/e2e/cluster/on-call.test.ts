@@ -6,13 +6,14 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { StrongroomClient } from "@strongroom/client";
 import { freePort, SERVICE_START_MS, startService } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { commandAt } from "../three-nodes.ts";
 
@@ -24,7 +25,7 @@ const directory = mkdtempSync(join(tmpdir(), "strongroom-on-call-"));
 let cluster: LocalCluster;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.create({ directory: join(directory, "cluster"), nodes: 3, basePort: await basePort() });
+  cluster = await createCluster({ directory: join(directory, "cluster"), nodes: 3, basePort: await basePort() });
   for (const { configFile } of cluster.nodes) {
     const config = JSON.parse(readFileSync(configFile, "utf8"));
     const proxy = { proxy_protocol_behavior: "allow_authorized", proxy_protocol_authorized_addrs: ["127.0.0.1"] };

@@ -7,10 +7,11 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster, type LocalNode } from "@strongroom/cli";
+import type { LocalCluster, LocalNode } from "@strongroom/cli";
 import { eventually } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 3 });
@@ -20,7 +21,7 @@ let shares: readonly string[];
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort(), workers: 2 });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort(), workers: 2 });
   await cluster.up();
   shares = cluster.unsealKeys;
 }, 120_000);

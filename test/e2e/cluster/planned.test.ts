@@ -6,10 +6,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ClientLoad } from "../client-load.ts";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 3 });
@@ -19,7 +20,7 @@ let client: StrongroomClient;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort() });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
   await cluster.up();
   client = await StrongroomClient.connect({
     addresses: cluster.nodes.map(({ grpcAddress }) => grpcAddress),

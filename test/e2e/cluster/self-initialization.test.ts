@@ -2,8 +2,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 1 });
@@ -25,7 +26,7 @@ async function configure(requests: readonly object[]): Promise<LocalCluster> {
     seal: [{ static: { current_key: `file://${keyFile}`, current_key_id: "one" } }],
     initialize: [{ setup: { request: requests } }],
   };
-  cluster = await LocalCluster.create({ directory, nodes: 1, basePort: await basePort(), config });
+  cluster = await createCluster({ directory, nodes: 1, basePort: await basePort(), config });
   return cluster;
 }
 

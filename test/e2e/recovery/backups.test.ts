@@ -18,10 +18,11 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { BucketStore, parseBackupName } from "@strongroom/backup";
 import { SEAWEED_KEYS, seaweedBucket, seaweedIsReady } from "@strongroom/backup/testing";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { Service } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
@@ -332,7 +333,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     await firstBackup("shared", { ...local("shared"), interval: "1h" });
     const [original = ""] = backupsIn("shared");
     const content = readFileSync(join(folder, "shared", original));
-    const copy = await LocalCluster.create({ directory: join(folder, "copy"), nodes: 1, basePort: await copyPort() });
+    const copy = await createCluster({ directory: join(folder, "copy"), nodes: 1, basePort: await copyPort() });
     try {
       const dataDir = copy.nodes[0]?.dataDir ?? "";
       await commandAt(

@@ -5,9 +5,10 @@ import { createReadStream, mkdtempSync, readdirSync, readFileSync, rmSync, write
 import { request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { afterAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
@@ -99,7 +100,7 @@ describe("a drill", { timeout: 120_000 }, () => {
 
   it("opens a backup with its key service, and names the key if it is missing", async () => {
     const seal = (key: string) => ({ seal: { static: { current_key_id: key, current_key: key.repeat(64) } } });
-    const other = await LocalCluster.create({
+    const other = await createCluster({
       directory: join(folder, "other"),
       nodes: 1,
       basePort: await otherPort(),

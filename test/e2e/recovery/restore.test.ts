@@ -8,9 +8,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LocalCluster, type LocalNode } from "@strongroom/cli";
+import type { LocalCluster, LocalNode } from "@strongroom/cli";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 3 });
@@ -23,7 +24,7 @@ let lastLeader = 0;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
   backup = join(directory, "backup.snap");
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort() });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
   await cluster.up();
 }, 180_000);
 

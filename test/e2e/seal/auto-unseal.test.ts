@@ -2,10 +2,11 @@
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ClientLoad } from "../client-load.ts";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 3 });
@@ -19,7 +20,7 @@ const get = async (index: number, path: string): Promise<Readonly<Record<string,
 beforeAll(async () => {
   writeFileSync(keyFile, "0123456789abcdef".repeat(4));
   const seal = [{ static: { current_key: `file://${keyFile}`, current_key_id: "one" } }];
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort(), config: { seal } });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort(), config: { seal } });
   await cluster.startNode(0);
   await cluster.initialize();
   await cluster.waitUntilServing(0);

@@ -8,9 +8,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { SeededRandom, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -45,7 +46,7 @@ let shares: readonly string[];
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-e2e-"));
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort(), workers: 1 });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort(), workers: 1 });
   await cluster.up();
   shares = cluster.unsealKeys.slice(0, Number((await cluster.request(0, STATUS)).json?.["t"]));
 }, 180_000);

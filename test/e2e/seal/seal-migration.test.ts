@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 3 });
@@ -15,7 +16,7 @@ const staticSeal = (name: string, more: object = {}) => ({
 });
 
 beforeAll(async () => {
-  cluster = await LocalCluster.create({ directory, nodes: 3, basePort: await basePort() });
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
   await cluster.up();
 }, 180_000);
 

@@ -4,10 +4,11 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import type { LocalCluster } from "@strongroom/cli";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const basePort = portBlock({ nodes: 2 });
@@ -51,7 +52,7 @@ function command(...args: readonly string[]): string {
 }
 
 beforeAll(async () => {
-  cluster = await LocalCluster.create({ directory, nodes: 2, basePort: await basePort(), config: { seal: seal("1") } });
+  cluster = await createCluster({ directory, nodes: 2, basePort: await basePort(), config: { seal: seal("1") } });
   await cluster.startNode(0);
   await cluster.initialize();
   await cluster.waitUntilServing(0);
