@@ -367,6 +367,11 @@ describe("the files", () => {
     expect(new Set(found)).toEqual(new Set(CONDITIONAL_TESTS));
   });
 
+  it("each end-to-end test lies in the folder of an area", () => {
+    const loose = files.filter((file) => /^test\/e2e\/[^/]+\.test\.ts$/.test(file));
+    expect(loose.filter((file) => !files.includes(file.replace(".test.ts", ".ts")))).toEqual([]);
+  });
+
   it("bytes are copied by copyBytes: the slice of a Buffer is a view", () => {
     const production = sources.filter((file) => !isTest(file) && !file.startsWith("packages/raft/"));
     const copying = production.filter((file) => /^(?!\s*(?:\*|\/)).*\.slice\(\)/m.test(text(file)));
