@@ -29,13 +29,13 @@ export interface DelegationOrigin {
   readonly mountUuid: string;
   /** The roles of that mount which may have given the last of `tokens` its policies; see `Backend.rolesOfLogin`. */
   readonly roles: readonly string[];
-  readonly creator?: Creator | undefined;
+  readonly creator?: TokenCreators | undefined;
   /** The `generation` of the first role. */
   readonly generation?: string | undefined;
 }
 
-/** The token and all that created it, even through orphans, as the lineage of a child would name them. */
-interface Creator {
+/** The tokens behind a token or a delegation, the nearest first, even through orphans. The names are those of the last. */
+export interface TokenCreators {
   readonly accessors: readonly string[];
   readonly roles: readonly string[];
   readonly entityId: string;
@@ -72,7 +72,7 @@ export interface StandingOwner {
   readonly paths: readonly string[];
   /** Undefined for a link from before cluster version 9, of which only the entity is known. */
   readonly sinceMs: number | undefined;
-  readonly creator?: Creator | undefined;
+  readonly creator?: TokenCreators | undefined;
 }
 
 /** A delegation as one transaction evaluates it. A stopped one has no permission. */

@@ -20,7 +20,14 @@ export type { JobMemory, Pacer } from "./budgets.ts";
 export type { ChangeKind, SecretChange, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
-export type { DelegatingToken, Delegation, DelegationOrigin, Mandate, StandingOwner } from "./delegation.ts";
+export type {
+  DelegatingToken,
+  Delegation,
+  DelegationOrigin,
+  Mandate,
+  StandingOwner,
+  TokenCreators,
+} from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
 export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./dispatch.ts";

@@ -1,6 +1,7 @@
 /** Compares two ACLs: on which paths do their capabilities or conditions differ? */
+import type { Pacer } from "@strongroom/logical";
 import type { CompiledAcl } from "./acl.ts";
-import { commonPaths } from "./common-paths.ts";
+import { Patterns } from "./common-paths.ts";
 import type { AclQuery } from "./decision.ts";
 import type { MergedRule } from "./merged-rule.ts";
 
@@ -17,46 +18,43 @@ type Resolve = (path: string) => Pick<AclQuery, "path" | "canonicalPath" | "spel
 
 /**
  * Returns the changes, sorted by path. Only one pattern applies to a path, so a decision changes only where a changed
- * rule wins or loses against another rule. `spend` receives the number of pairs of rules that are compared next.
+ * rule wins or loses against another rule.
  */
-export function aclChanges(
+export async function aclChanges(
   { before, after }: { readonly before: CompiledAcl; readonly after: CompiledAcl },
   resolve: Resolve,
-  spend: (pairs: number) => void,
-): readonly AclChange[] {
+  pacer: Pacer,
+): Promise<readonly AclChange[]> {
+  const conditions = new Conditions();
+  const summaries = ({ rules }: CompiledAcl): ReadonlyMap<string, string> =>
+    new Map(rules.map((rule) => [rule.pattern.key, `${rule.mask}${conditions.of(rule)}`]));
   const [old, current] = [summaries(before), summaries(after)];
   const patterns = [
     ...new Map([...before.rules, ...after.rules].map(({ pattern }) => [pattern.key, pattern])).values(),
   ];
   const changed = patterns.filter(({ key }) => old.get(key) !== current.get(key));
-  spend(changed.length * patterns.length);
-  const maxDepth = patterns.reduce((depth, { key }) => Math.max(depth, key.split("/").length), 0) + 1;
+  await pacer.step(patterns.length);
   const changes = new Map<string, AclChange>();
-  for (const pattern of changed) {
-    for (const other of patterns) {
-      let shallower = "";
-      for (const path of commonPaths(pattern, other, maxDepth)) {
-        const change = changeAt(before, after, resolve(path));
-        const text = JSON.stringify(change) ?? "";
-        if (change !== undefined && text !== shallower) changes.set(path, { path, ...change });
-        shallower = text;
-      }
-    }
-  }
+  await new Patterns(patterns).visit<string>(changed, pacer, (path, shorter) => {
+    const change = changeAt({ before, after }, resolve(path), conditions);
+    const text = JSON.stringify(change) ?? "";
+    if (change !== undefined && text !== shorter) changes.set(path, { path, ...change });
+    return text;
+  });
   return [...changes.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 function changeAt(
-  before: CompiledAcl,
-  after: CompiledAcl,
+  { before, after }: { readonly before: CompiledAcl; readonly after: CompiledAcl },
   asked: ReturnType<Resolve>,
+  known: Conditions,
 ): Omit<AclChange, "path"> | undefined {
   const granted = (acl: CompiledAcl): readonly string[] =>
     acl.capabilities(asked.path, asked.canonicalPath, asked.spelling).filter((capability) => capability !== "deny");
   const conditions = (acl: CompiledAcl): string =>
     (["read", "list"] as const)
       .flatMap((operation) => acl.deciding({ ...asked, operation }))
-      .map(conditionsOf)
+      .map((rule) => known.of(rule))
       .join("");
   const [had, has] = [granted(before), granted(after)];
   const gained = has.filter((capability) => !had.includes(capability));
@@ -65,11 +63,24 @@ function changeAt(
   return gained.length > 0 || lost.length > 0 || conditionsChanged ? { gained, lost, conditionsChanged } : undefined;
 }
 
-function summaries({ rules }: CompiledAcl): ReadonlyMap<string, string> {
-  return new Map(rules.map((rule) => [rule.pattern.key, `${rule.mask}${conditionsOf(rule)}`]));
+/** Numbers the conditions of rules, which can be long and are compared on many paths. */
+class Conditions {
+  readonly #byText = new Map<string, string>([["", ""]]);
+  readonly #byRule = new Map<MergedRule, string>();
+
+  /** Returns a short text that is equal for equal conditions, and empty for none. */
+  of(rule: MergedRule): string {
+    let name = this.#byRule.get(rule);
+    if (name === undefined) {
+      const text = conditionsOf(rule);
+      name = this.#byText.get(text) ?? `#${this.#byText.size}`;
+      this.#byText.set(text, name);
+      this.#byRule.set(rule, name);
+    }
+    return name;
+  }
 }
 
-/** Returns a text that is equal for equal conditions, and empty for none. */
 function conditionsOf(rule: MergedRule): string {
   const { restrictsParameters, listFilter, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
   if (!restrictsParameters && min === 0 && max === 0 && listFilter === undefined) return "";

@@ -57,6 +57,9 @@ export const NEEDED: Readonly<Record<Exclude<AclOperation, "help">, Capability>>
 /** Operations whose parameters can be restricted by rules. */
 const WITH_PARAMETERS: ReadonlySet<AclOperation> = new Set(["read", "create", "update", "patch"]);
 
+/** Each suggestion costs a decision, which can visit all rules. */
+const SUGGESTIONS_MAX = 100;
+
 const UNRULED = { rules: [], grantingPolicies: [], minWrappingTtlSeconds: 0, maxWrappingTtlSeconds: 0 } as const;
 const ROOT_DECISION: Decision = {
   ...UNRULED,
@@ -126,7 +129,8 @@ export class CompiledAcl implements Acl {
 
   /**
    * True if any path below `folder`, which ends in a slash, may be read. Each rule suggests one path: the part of its
-   * pattern that lies deeper than the folder, with the wildcards as names.
+   * pattern that lies deeper than the folder, with the wildcards as names. False if the first hundred rules that grant reads
+   * there are all overruled.
    */
   readsBelow(folder: string): boolean {
     const depth = (this.#prefix + folder).split("/").length - 1;
@@ -134,7 +138,10 @@ export class CompiledAcl implements Acl {
       const path = folder + (pattern.key.split("/").slice(depth).join("/") || "*");
       return this.checkParameters({ path, operation: "read" }, undefined).outcome === "allowed";
     };
-    return this.root || this.rules.some(suggestsReadable);
+    const below = this.#prefix + folder;
+    const mayGrant = (rule: MergedRule): boolean =>
+      rule.grants("read") && (liesBelow(rule, below) || rule.matches(`${below}*`));
+    return this.root || this.rules.filter(mayGrant).slice(0, SUGGESTIONS_MAX).some(suggestsReadable);
   }
 
   /** The filters of a list or a scan. A key must pass all of them. */
@@ -259,7 +266,7 @@ function withoutLeadingSlashes(path: string): string {
 /** True if any path below `mountPath` can match. */
 function liesBelow({ pattern }: MergedRule, mountPath: string): boolean {
   if (pattern.kind !== "segments") return pattern.literal.startsWith(mountPath);
-  const wanted = pattern.literal.split("/");
   const mount = mountPath.split("/").slice(0, -1);
+  const wanted = pattern.literal.split("/", mount.length + 1);
   return wanted.length > mount.length && mount.every((segment, i) => wanted[i] === "+" || wanted[i] === segment);
 }

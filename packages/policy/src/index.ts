@@ -5,7 +5,7 @@
 export { CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
 export { type AclChange, aclChanges } from "./acl-changes.ts";
 export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in-policies.ts";
-export { widestPattern } from "./common-paths.ts";
+export { commonPath, Patterns, widestPattern } from "./common-paths.ts";
 export { deadRuleWarnings } from "./dead-rules.ts";
 export type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
 export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
@@ -16,7 +16,7 @@ export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
-export { matchesPattern } from "./path-pattern.ts";
+export { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
 export type { Capability, ParameterValue, ParameterValues, PathRule, Policy, RuleOrigin } from "./policy.ts";
 export { isPlainPolicyName, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
 export type { TemplateSelector } from "./template.ts";

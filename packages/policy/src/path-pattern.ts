@@ -65,12 +65,13 @@ export function precedenceOf(winner: PathPattern, loser: PathPattern): Precedenc
 export function matchesPattern(pattern: PathPattern, path: string): boolean {
   if (pattern.kind === "exact") return path === pattern.literal;
   if (pattern.kind === "prefix") return path.startsWith(pattern.literal);
-  const wanted = pattern.literal.split("/");
-  const given = path.split("/");
-  if (given.length < wanted.length || (!pattern.glob && given.length !== wanted.length)) return false;
-  return wanted.every((segment, i) => {
-    const at = given[i] as string;
-    if (segment === "+" || segment === at) return true;
-    return pattern.glob && i === wanted.length - 1 && at.startsWith(segment);
-  });
+  const { literal, glob } = pattern;
+  // Compares in place: a path can have thousands of segments, and be compared with thousands of patterns.
+  let at = 0;
+  for (let i = 0; i < literal.length; i++) {
+    const isPlus = literal[i] === "+" && (i === 0 || literal[i - 1] === "/") && (literal[i + 1] ?? "/") === "/";
+    if (isPlus) while (at < path.length && path[at] !== "/") at++;
+    else if (literal[i] !== path[at++]) return false;
+  }
+  return glob || at === path.length;
 }

@@ -1,7 +1,7 @@
 /** The owners of links and webhooks, and each decision that ends or pauses their access. */
 import { GoogleServer } from "@strongroom/cloud/testing";
 import { Receiver } from "@strongroom/secrets/testing";
-import { authOf, type CallOptions, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, setClusterVersion } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
 
@@ -61,6 +61,13 @@ async function delivered(options: CallOptions = {}): Promise<readonly boolean[]>
 const standing = async () => (await world.call("read", "sys/standing"))?.["items"] as readonly Body[];
 const states = async () => (await standing()).map(({ state }) => state);
 
+async function reviewed(endpoint: string, body: Body): Promise<readonly Body[]> {
+  const { holders } = bodyOf(await world.node.call("update", `sys/policies/${endpoint}`, { body })) as {
+    holders: Body[];
+  };
+  return holders.filter(({ kind }) => kind === "link" || kind === "webhook");
+}
+
 async function expiring(): Promise<readonly string[]> {
   const items = (await world.call("read", "sys/expiring"))?.["items"] as readonly Record<string, string>[];
   return items.filter(({ name }) => name?.startsWith("secret/")).map(({ kind, name }) => `${kind} ${name}`);
@@ -83,6 +90,37 @@ describe("a link and a webhook", () => {
       expect(await world.call("read", path)).toMatchObject({ owner: "userpass-eve", owner_entity_id: eve.entityId });
     }
     expect(await expiring()).toEqual([]);
+  });
+
+  it("are listed by who-can and diff with their owner and destination, until they stop", async () => {
+    const eve = await loginAsEve();
+    await setUp(eve);
+    const owner = { name: "userpass-eve", entity_id: eve.entityId, role: "auth/userpass/users/eve" };
+    const link = { kind: "link", name: "cloud", id: "secret/links/cloud", owner };
+    const webhook = { kind: "webhook", owner, destination: new URL(webhook_url).origin };
+    expect(await reviewed("who-can", { path: "secret/data/app/a" })).toMatchObject([link]);
+    expect(await reviewed("who-can", { path: "secret/data/", client: "eve" })).toMatchObject([
+      { ...link, reaches: ["secret/data/app/*"] },
+      { ...webhook, reaches: ["secret/data/db"] },
+    ]);
+    expect(await reviewed("who-can", { path: "secret/data/other" })).toEqual([]);
+    expect(await reviewed("diff", { name: "link", policy: rule("other", "read") })).toMatchObject([
+      { ...link, changes: [{ path: "secret/data/app/*", lost: ["read"] }] },
+      { ...webhook, changes: [{ path: "secret/data/db" }] },
+    ]);
+    await world.call("delete", "auth/userpass/users/eve");
+    expect(await reviewed("who-can", { path: "secret/*" })).toEqual([]);
+  });
+
+  it("count for the person behind the orphan that made them, in who-can and in audit search", async () => {
+    await world.policy("admin", ADMIN + rule("auth/token/create-orphan", "update"));
+    await setUp(await tokenFrom("auth/token/create-orphan", {}, await loginAsEve()));
+    await delivered();
+    expect(await reviewed("who-can", { path: "secret/data/", client: "eve" })).toHaveLength(2);
+    const query = new Map(Object.entries({ client: ["eve"], path: ["secret/data/db"], operations: ["read"] }));
+    expect(bodyOf(await world.node.call("read", "sys/audit-search", { query }))).toMatchObject({
+      requests: [{ client: "webhook", person: "userpass-eve", role: "auth/userpass/users/eve" }],
+    });
   });
 
   const ENDS: Readonly<Record<string, (entityId: string) => Promise<unknown>>> = {
@@ -352,6 +390,14 @@ describe("a link and a webhook from before cluster version 9", () => {
     await setClusterVersion(world.node, 9);
     expect(await delivered()).toEqual([true, true]);
     expect(await standing()).toMatchObject([{ owner: null }, { owner: null }]);
+    expect(await reviewed("who-can", { path: "secret/data/", client: "root" })).toMatchObject([
+      { owner: null },
+      { owner: null },
+    ]);
+    const diff = await world.node.call("update", "sys/policies/diff", { body: { name: "link", policy: ALL_DATA } });
+    expect(diff).toMatchObject({
+      warnings: expect.arrayContaining([expect.stringContaining(`${ROTATION} has no owner`)]),
+    });
     expect(await expiring()).toEqual(["unowned_access secret/links/cloud", `unowned_access ${ROTATION}`]);
     await world.write("sys/standing/stop", { path: ROTATION });
     expect(await delivered()).toEqual([true, false]);

@@ -1,5 +1,5 @@
 /** The content of a record in clear. HMACs are computed when it is written. */
-import type { JsonValue } from "@strongroom/logical";
+import type { JsonValue, TokenCreators } from "@strongroom/logical";
 
 /** The caller, or the identity created by a login. Empty and absent members are left out of the record. */
 export interface AuditAuth {
@@ -28,15 +28,7 @@ export interface TokenLineage {
   /** The role or user of its login, or its token role; empty if it has none. */
   readonly role: string;
   /** Missing for the token of a login. */
-  readonly creator?: {
-    /** The token that created it, then the creator of that one, and so on. */
-    readonly accessors: readonly string[];
-    /** The roles of these tokens, in the same order. */
-    readonly roles: readonly string[];
-    /** The entity and the display name of the last of these tokens, which no token created. */
-    readonly entityId: string;
-    readonly displayName: string;
-  };
+  readonly creator?: TokenCreators;
 }
 
 /** How a request ended, as the server knows it. */

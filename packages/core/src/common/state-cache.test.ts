@@ -4,6 +4,21 @@ import { describe, expect, it } from "vitest";
 import { StateCache } from "./state-cache.ts";
 
 describe("StateCache", () => {
+  it("evicts as much as a heavy value weighs, and frees that weight with it", () => {
+    const cache = new StateCache<number>(4);
+    const kept = () =>
+      "abcdef"
+        .split("")
+        .filter((key) => cache.get(key, 0) !== undefined)
+        .join("");
+    for (const key of "abc") cache.fill(key, 0, 1);
+    cache.fill("d", 0, 1, 3);
+    expect(kept()).toBe("cd");
+    cache.drop("d", 0);
+    for (const key of "ef") cache.fill(key, 0, 1);
+    expect(kept()).toBe("cef");
+  });
+
   it("never returns a value that the transaction's snapshot does not contain", () => {
     // One row whose value is the index of its last write; a reader reads any snapshot that was reached.
     const step = fc.oneof(

@@ -10,12 +10,13 @@ const KEPT_SHARE = 0.98;
 export class StateCache<V> {
   readonly #capacity: number;
   /** Keyed by `mapKey`. */
-  readonly #entries = new Map<string, { readonly value: V; readonly filledAt: number }>();
+  readonly #entries = new Map<string, { readonly value: V; readonly filledAt: number; readonly weight: number }>();
+  #weight = 0;
   /** Entry count by key suffix. Lets `invalidate` skip most changed rows without building the string key. */
   readonly #endings = new Map<number, number>();
   #changedAt = 0;
 
-  /** Holds at most `capacity` entries and evicts the oldest first. */
+  /** Holds entries up to a total weight of `capacity`, and evicts the oldest first. */
   constructor(capacity: number) {
     this.#capacity = capacity;
   }
@@ -26,11 +27,13 @@ export class StateCache<V> {
     return entry !== undefined && entry.filledAt <= appliedIndex ? entry.value : undefined;
   }
 
-  fill(key: string, appliedIndex: number, value: V): void {
+  fill(key: string, appliedIndex: number, value: V, weight = 1): void {
     if (appliedIndex < this.#changedAt) return;
-    if (this.#entries.size >= this.#capacity) this.#evict();
-    if (!this.#entries.has(key)) this.#count(endingOf(key), 1);
-    this.#entries.set(key, { value, filledAt: appliedIndex });
+    if (this.#weight + weight > this.#capacity) this.#evict(weight);
+    const replaced = this.#entries.get(key);
+    if (replaced === undefined) this.#count(endingOf(key), 1);
+    this.#entries.set(key, { value, filledAt: appliedIndex, weight });
+    this.#weight += weight - (replaced?.weight ?? 0);
   }
 
   /** The row `key` was written at `index`. */
@@ -48,19 +51,21 @@ export class StateCache<V> {
   clear(index: number): void {
     this.#changedAt = Math.max(this.#changedAt, index);
     this.#entries.clear();
+    this.#weight = 0;
     this.#endings.clear();
   }
 
   /** Evicts many entries at once: to find its first entry, a `Map` passes all that were recently deleted. */
-  #evict(): void {
-    const kept = Math.floor(this.#capacity * KEPT_SHARE);
+  #evict(room: number): void {
+    const kept = Math.min(Math.floor(this.#capacity * KEPT_SHARE), this.#capacity - room);
     for (const key of this.#entries.keys()) {
-      if (this.#entries.size <= kept) return;
+      if (this.#weight <= kept) return;
       this.#remove(key);
     }
   }
 
   #remove(key: string): void {
+    this.#weight -= this.#entries.get(key)?.weight ?? 0;
     if (this.#entries.delete(key)) this.#count(endingOf(key), -1);
   }
 

@@ -5,7 +5,8 @@ import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
 import { aclPathOf, type Target } from "../endpoint/target.ts";
 import { keyFilter } from "../policies/permission.ts";
-import { deniedByPolicy } from "../request/errors.ts";
+import { OVERSIZED_ACL, OVERSIZED_MESSAGE } from "../policies/policy-size.ts";
+import { deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -42,7 +43,8 @@ export class Authorization {
       ...(wrap === undefined ? undefined : { wrapTtlSeconds: wrap }),
     };
     const decision = acl.check(query);
-    if (decision.outcome === "denied") throw deniedByPolicy();
+    if (decision.outcome === "denied")
+      throw acl === OVERSIZED_ACL ? new PermissionDeniedError(OVERSIZED_MESSAGE) : deniedByPolicy();
     return new Authorization(acl, query, decision);
   }
 

@@ -1,3 +1,4 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { isOversized } from "./policy-size.ts";
 export { PolicyStore, selectorsOf } from "./policy-store.ts";

@@ -42,10 +42,11 @@ import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
+import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 
 const DIRECTORY = "core/policies/acl";
 const ROW = new JsonRow<{ readonly text: string }>("a policy's row", { version: 1 });
-/** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. */
+/** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
 const CACHED_SETS = 1_000;
 const CACHED_ACLS = 2_000;
 /** With more policies, a write guards the one epoch of all policies of the namespace, until it has lost a conflict. */
@@ -55,7 +56,8 @@ const GUARDED_POLICIES_AFTER_CONFLICT = 4_096;
 interface PolicySet extends Stamp {
   /** Differs from that of every other set, also of an earlier one with the same names. */
   readonly id: string;
-  readonly policies: readonly Policy[];
+  /** Undefined if they are too large for one token. */
+  readonly policies: readonly Policy[] | undefined;
   /** The templates of the set, without duplicates. */
   readonly selectors: readonly TemplateSelector[];
   /** One epoch for each name whose policy can change, whether or not it exists. */
@@ -74,6 +76,7 @@ export class PolicyStore {
   readonly #identities: Pick<Identities, "ofToken">;
   readonly #sets = new StateCache<PolicySet>(CACHED_SETS);
   readonly #acls = new StateCache<CompiledAcl>(CACHED_ACLS);
+  readonly #shared = new StateCache<WeakRef<Policy>>(CACHED_ACLS);
   readonly #epochs = new Epochs();
   #loadedSets = 0;
 
@@ -129,17 +132,17 @@ export class PolicyStore {
     const key = (values.length === 0 ? set.id : `${set.id}${JSON.stringify(values)}`) + prefix;
     let acl = this.#acls.get(key, tx.appliedIndex);
     if (acl === undefined) {
+      if (set.policies === undefined) return OVERSIZED_ACL;
       acl = compileAcl(set.policies, identity, prefix);
       // A transaction's own writes are not committed yet.
-      if (!tx.dirty) this.#acls.fill(key, tx.appliedIndex, acl);
+      if (!tx.dirty) this.#acls.fill(key, tx.appliedIndex, acl, weightOfAcl(acl, set.policies));
     }
     return acl;
   }
 
   /** `name` is in canonical form; finds stored and built-in policies. */
   get(tx: Transaction, name: string): Policy | undefined {
-    const bytes = policyNameOf(name) === name ? this.#view(tx).get(pathOf(name)) : undefined;
-    return bytes === undefined ? BUILT_IN_POLICIES.get(name) : parsePolicy(name, ROW.decode(bytes).text);
+    return this.#parsed(tx, name, this.#textOf(tx, name));
   }
 
   /** `name` is in canonical form. */
@@ -198,7 +201,7 @@ export class PolicyStore {
 
   #load(tx: Transaction, key: string, names: readonly string[]): PolicySet {
     const unique = [...new Set(names)];
-    const policies = tx.unguarded(() => unique.flatMap((name) => this.get(tx, name) ?? []));
+    const policies = tx.unguarded(() => this.#all(tx, unique));
     const view = this.#view(tx);
     const policyEpochs = unique
       .filter((name) => policyNameOf(name) === name && !isImmutablePolicy(name))
@@ -206,14 +209,41 @@ export class PolicyStore {
     const set = {
       id: `${this.#loadedSets++}\n`,
       policies,
-      selectors: selectorsOf(policies),
+      selectors: selectorsOf(policies ?? []),
       policyEpochs,
       // The policies of a sealed namespace must not be used from the cache.
       epochs: [...policyEpochs, ...lineageEpochs(namespaceOf(tx))],
       currentAt: tx.appliedIndex,
     };
-    if (!tx.dirty) this.#sets.fill(key, tx.appliedIndex, set);
+    if (!tx.dirty) this.#sets.fill(key, tx.appliedIndex, set, weightOfPolicies(policies ?? []));
     return set;
+  }
+
+  /** Parses nothing if the policies are too large. */
+  #all(tx: Transaction, names: readonly string[]): readonly Policy[] | undefined {
+    const texts: (string | undefined)[] = [];
+    let characters = 0;
+    for (const name of names) {
+      texts.push(this.#textOf(tx, name));
+      characters += texts.at(-1)?.length ?? 0;
+      if (isOversized(namespaceOf(tx), characters)) return undefined;
+    }
+    return names.flatMap((name, i) => this.#parsed(tx, name, texts[i]) ?? []);
+  }
+
+  #textOf(tx: Transaction, name: string): string | undefined {
+    return policyNameOf(name) === name ? ROW.read(this.#view(tx), pathOf(name))?.text : undefined;
+  }
+
+  /** The sets that name a policy share its rules, for as long as one of them is cached. */
+  #parsed(tx: Transaction, name: string, text: string | undefined): Policy | undefined {
+    if (text === undefined) return BUILT_IN_POLICIES.get(name);
+    const key = namespaceOf(tx).id + name;
+    const known = this.#shared.get(key, 0)?.deref();
+    if (known?.text === text) return known;
+    const policy = parsePolicy(name, text);
+    this.#shared.fill(key, 0, new WeakRef(policy));
+    return policy;
   }
 
   #view(tx: Transaction): BarrierView {

@@ -10,7 +10,7 @@ import { ROOT_POLICY } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
-import { lineageBelow } from "../token/token-lineage.ts";
+import { creatorsWith } from "../token/token-lineage.ts";
 import { choosesFreely, type MandateParts } from "./mandate.ts";
 import { checkOwner, loginMountOf } from "./owner-check.ts";
 
@@ -67,7 +67,7 @@ async function originOf(parts: MandateParts, tx: Transaction, token: TokenEntry)
       role,
       seenMs: parts.tokens.cutoffs.latestMs(tx, rest),
     })),
-    creator: lineageBelow(token, "").creator,
+    creator: creatorsWith(token),
     mountUuid: token.origin,
     ...(await rolesOf(parts, tx, oldest)),
   };

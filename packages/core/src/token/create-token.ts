@@ -8,7 +8,7 @@ import type { Bearer } from "./authenticator.ts";
 import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import type { NewToken } from "./token-issuer.ts";
-import { lineageBelow } from "./token-lineage.ts";
+import { creatorsWith } from "./token-lineage.ts";
 import { grantPolicies } from "./token-policies.ts";
 import type { TokenRole } from "./token-role.ts";
 
@@ -96,7 +96,10 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
     renewable: type === "service" && !endless && wish.renewable && role?.renewable !== false,
     boundCidrs: endless ? [] : boundCidrs,
     role: named?.name ?? "",
-    lineage: lineageBelow(bearer.entry, named ? `${maker.namespace.path}auth/token/roles/${named.name}` : ""),
+    lineage: {
+      role: named ? `${maker.namespace.path}auth/token/roles/${named.name}` : "",
+      creator: creatorsWith(bearer.entry),
+    },
     noDefaultPolicy: wish.noDefaultPolicy,
     mountUuid: mount.uuid,
     internal: {},

@@ -1,23 +1,20 @@
-/** Derives the lineage of a new token: its role, and the tokens and the login behind it. */
-import type { TokenLineage } from "@strongroom/audit";
+/** Derives the tokens and the login behind a new token or delegation. */
+import type { TokenCreators } from "@strongroom/logical";
 import type { TokenEntry } from "./token-entry.ts";
 
 /** Bounds a token's row and each of its audit records. */
 const ANCESTORS_MAX = 16;
 
-/** Unlike a parent, the `creator` is recorded for an orphan too. `role` is a path from the root namespace, or empty. */
-export function lineageBelow(creator: TokenEntry, role: string): TokenLineage {
-  const above = creator.lineage?.creator;
-  const roles = new Set([creator.lineage?.role ?? "", ...(above?.roles ?? [])]);
-  roles.delete("");
+/** Returns the creators of a token or a delegation that `token` creates. */
+export function creatorsWith(token: TokenEntry): TokenCreators {
+  const above = token.lineage?.creator;
+  const known = (names: readonly string[]): readonly string[] =>
+    bounded([...new Set(names)].filter((name) => name !== ""));
   return {
-    role,
-    creator: {
-      accessors: bounded([creator.accessor, ...(above?.accessors ?? [])]),
-      roles: bounded([...roles]),
-      entityId: above?.entityId ?? creator.entityId,
-      displayName: above?.displayName ?? creator.displayName,
-    },
+    accessors: known([token.accessor, ...(above?.accessors ?? [])]),
+    roles: known([token.lineage?.role ?? "", ...(above?.roles ?? [])]),
+    entityId: above?.entityId ?? token.entityId,
+    displayName: above?.displayName ?? token.displayName,
   };
 }
 

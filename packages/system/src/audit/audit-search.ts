@@ -12,7 +12,7 @@ import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
-import { type Review, reviewOf } from "../policies/holders.ts";
+import { type Review, reviewOf } from "../policies/review.ts";
 import { requireAuditAccess } from "./audit-access.ts";
 import { withPeople } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";

@@ -2,7 +2,7 @@
 import type { FoundRequest } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 
 /** A request keeps its recorded name if the entity is deleted, or belongs to a namespace above `within`. */
 export async function withPeople(

@@ -5,7 +5,7 @@ import { accessorRowKey } from "@strongroom/barrier";
 import { isWithin, type Namespace } from "@strongroom/core/common";
 import { ACCESSOR_RANGE } from "@strongroom/core/token";
 import { utf8 } from "@strongroom/runtime";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
 
 const PAGE = 256;

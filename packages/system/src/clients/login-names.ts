@@ -2,7 +2,7 @@
 import type { Namespace } from "@strongroom/core/common";
 import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
-import type { Review } from "../policies/holders.ts";
+import type { Review } from "../policies/review.ts";
 
 const GENERATED_NAME = /^entity_[0-9a-f]{8}$/;
 

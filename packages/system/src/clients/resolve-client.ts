@@ -7,7 +7,7 @@ import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/comm
 import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import { invalid, type LogicalError, type LoginRole } from "@strongroom/logical";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
 import { tokensNamed } from "./find-token.ts";
 import { authMountsOf, displayPrefixOf, loginNamesOf } from "./login-names.ts";

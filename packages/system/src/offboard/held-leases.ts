@@ -16,7 +16,7 @@ import {
 } from "@strongroom/core/lease";
 import { recordSubject } from "@strongroom/core/token";
 import type { KeyRange } from "@strongroom/storage";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
 import { rowsOf } from "./rows-of.ts";
 

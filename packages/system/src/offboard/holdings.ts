@@ -14,7 +14,7 @@ import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { toHex } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange } from "@strongroom/storage";
 import { auditIdOf, type Client, isTokenOf } from "../clients/client.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import { rowsOf } from "./rows-of.ts";
 
 const TOKEN_ROWS = prefixRange(makeKey(KEY_KIND.token));

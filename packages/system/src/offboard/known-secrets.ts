@@ -7,7 +7,7 @@ import type { Standing } from "@strongroom/core/standing";
 import type { Exposure, ExposureHooks, PastRead } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { ClientRead } from "../clients/client-reads.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
 
 /** A path below a mount. */

@@ -5,7 +5,7 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { type Review, reviewOf } from "../policies/holders.ts";
+import { type Review, reviewOf } from "../policies/review.ts";
 import { Report } from "./report.ts";
 
 type Context = Omit<SystemContext, "transaction">;

@@ -1,5 +1,5 @@
 import type { KeyedRow, KeyRange } from "@strongroom/storage";
-import { type Review, STEPS_OF_A_ROW } from "../policies/holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 
 const PAGE = 256;
 

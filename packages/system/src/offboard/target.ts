@@ -8,7 +8,7 @@ import { invalid } from "@strongroom/logical";
 import type { Client } from "../clients/client.ts";
 import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
 import { resolveClient } from "../clients/resolve-client.ts";
-import type { Review } from "../policies/holders.ts";
+import type { Review } from "../policies/review.ts";
 
 const TOKEN_ROLES = "auth/token/roles/";
 /** These methods accept users that they do not store, so only a disabled entity refuses a login. */

@@ -1,20 +1,30 @@
 /** Walks everything that holds policies in a namespace: entities, groups, live tokens and login roles. */
 
-import { inNamespace, type Namespace, ownerId } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import type { Group } from "@strongroom/core/identity";
+import { enterNamespace, inNamespace, type Namespace, namespaceOf, ownerId } from "@strongroom/core/common";
+import type { Entity, Group } from "@strongroom/core/identity";
 import { allPolicies, EMPTY_IDENTITY, type Identity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
-import { cleanPolicies, DEFAULT_POLICY, liveTokens, matcher, WRAPPING_POLICY } from "@strongroom/core/token";
-import { canonicalPolicyName, type LoginRole, type Pacer } from "@strongroom/logical";
+import {
+  cleanPolicies,
+  DEFAULT_POLICY,
+  liveTokens,
+  matcher,
+  type TokenEntry,
+  WRAPPING_POLICY,
+} from "@strongroom/core/token";
+import { canonicalPolicyName, type LoginRole } from "@strongroom/logical";
 import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
-import type { Transaction } from "@strongroom/storage";
+import { type Review, STEPS_OF_A_ROW } from "./review.ts";
 
 export interface Holder {
-  readonly kind: "entity" | "group" | "token" | "role";
-  /** The id of an entity or group, the accessor of a token, the path of a role. */
+  readonly kind: "entity" | "group" | "token" | "batch" | "role";
+  /** The id of an entity or group, the accessor of a token, the path of a role, the id of a record of batch tokens. */
   readonly id: string;
   readonly name: string;
+  /** The entity that it is, or that its tokens have. */
+  readonly entity?: Entity | undefined;
+  /** The token, or one that stands for the batch tokens. */
+  readonly entry?: TokenEntry;
   /** The sets of policies that its tokens can have. Only a token role has several. */
   readonly policySets: readonly (readonly string[])[];
   readonly templates: TemplateContext;
@@ -25,27 +35,9 @@ export interface Holder {
   sourceOf(policy: string): string;
 }
 
-/** The state that a review reads. */
-export interface Review {
-  readonly services: CoreServices;
-  readonly tx: Transaction;
-  readonly nowMs: number;
-  readonly pacer: Pacer;
-}
-
-/** The cost of decrypting and parsing a row, for the pacer. */
-export const STEPS_OF_A_ROW = 200;
-
-export function reviewOf(
-  services: CoreServices,
-  context: Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs" | "request">,
-): Review {
-  return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
-}
-
 /** Yields the holders, and lets the worker serve other requests in between. Throws at the request's deadline. */
 export async function* holdersOf(review: Review, home: Namespace): AsyncGenerator<Holder> {
-  for (const kind of [entities, groups, tokens, loginRoles, tokenRoles]) {
+  for (const kind of [entities, groups, tokens, batchTokens, loginRoles, tokenRoles]) {
     for await (const holder of kind(review, home)) {
       yield holder;
       await review.pacer.step(STEPS_OF_A_ROW);
@@ -58,6 +50,7 @@ async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder
   const own = [DEFAULT_POLICY];
   for (const id of await inNamespace(tx, home, () => services.identities.entities.ids(tx))) {
     const identity = inNamespace(tx, home, () => services.identities.listed(tx, id));
+    if (identity === undefined) await review.pacer.step(STEPS_OF_A_ROW);
     if (identity?.entity === undefined) continue;
     const { name } = identity.entity;
     yield { kind: "entity", id, name, ...withIdentity(review, home, own, identity) };
@@ -87,6 +80,7 @@ async function* groups({ services, tx }: Review, home: Namespace): AsyncGenerato
 async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
+    await review.pacer.step(STEPS_OF_A_ROW);
     if (ownerId(entry) !== home.id || (entry.origin !== "" && !services.mounts.isEnabled(tx, entry.origin))) continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
     if (identity === undefined) continue;
@@ -94,8 +88,41 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
       kind: "token",
       id: accessor,
       name: entry.displayName,
+      entry,
       ...withIdentity(review, home, entry.policies, identity),
     };
+  }
+}
+
+/** Batch tokens keep the policies of their login, also when its role has changed or is gone. */
+async function* batchTokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
+  const { services, tx, nowMs } = review;
+  for await (const entry of within(tx, home, services.tokens.batchLogins.live(tx, nowMs))) {
+    const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
+    if (identity === undefined) continue;
+    const id = entry.record?.id ?? "";
+    yield {
+      kind: "batch",
+      id,
+      name: entry.displayName,
+      entry,
+      ...withIdentity(review, home, entry.policies, identity),
+    };
+  }
+}
+
+/** Binds the transaction to `home` while the generator runs, and not while its caller does. */
+async function* within<T>(tx: Review["tx"], home: Namespace, values: AsyncGenerator<T>): AsyncGenerator<T> {
+  const before = namespaceOf(tx);
+  try {
+    enterNamespace(tx, home);
+    for await (const value of values) {
+      enterNamespace(tx, before);
+      yield value;
+      enterNamespace(tx, home);
+    }
+  } finally {
+    enterNamespace(tx, before);
   }
 }
 
@@ -120,7 +147,7 @@ async function* loginRoles(review: Review, home: Namespace): AsyncGenerator<Hold
 }
 
 /** The creator of a token chooses among the role's policies, and one of them may deny what another grants. */
-async function* tokenRoles({ services, tx }: Review, home: Namespace): AsyncGenerator<Holder> {
+async function* tokenRoles({ services, tx, pacer }: Review, home: Namespace): AsyncGenerator<Holder> {
   const store = services.roles;
   const existing = await inNamespace(tx, home, () => services.policies.list(tx));
   for (const name of await inNamespace(tx, home, () => store.list(tx))) {
@@ -128,9 +155,11 @@ async function* tokenRoles({ services, tx }: Review, home: Namespace): AsyncGene
     if (role === undefined) continue;
     const isAllowed = matcher(role.allowedPolicies, role.allowedPoliciesGlob);
     const isForbidden = matcher([...role.disallowedPolicies, ROOT_POLICY], role.disallowedPoliciesGlob);
-    const allowed = [...new Set([...role.allowedPolicies, ...existing])].filter(
-      (each) => isAllowed(each) && !isForbidden(each),
-    );
+    const allowed: string[] = [];
+    for (const each of new Set([...role.allowedPolicies, ...existing])) {
+      await pacer.step(role.allowedPoliciesGlob.length + role.disallowedPoliciesGlob.length);
+      if (isAllowed(each) && !isForbidden(each)) allowed.push(each);
+    }
     // Without a list of its own, a role passes on only what the creator has.
     if (allowed.length === 0) continue;
     const addDefault = !role.noDefaultPolicy && !isForbidden(DEFAULT_POLICY);
@@ -170,9 +199,10 @@ function withIdentity(
   home: Namespace,
   own: readonly string[],
   identity: Identity,
-): Pick<Holder, "policySets" | "templates" | "isShared" | "sourceOf"> {
+): Pick<Holder, "entity" | "policySets" | "templates" | "isShared" | "sourceOf"> {
   const { entity, templates } = identity;
   return {
+    entity,
     policySets: [allPolicies(own, identity)],
     templates,
     isShared: false,

@@ -1,8 +1,10 @@
 /** `sys/policies/diff`: shows which holders would gain and lose access if a policy had another text. */
 
+import { isBehindSeal } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
-import { type JsonValue, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import type { Standing } from "@strongroom/core/standing";
+import { type LogicalResponse, refused } from "@strongroom/logical";
 import {
   type AclChange,
   aclChanges,
@@ -14,13 +16,14 @@ import {
   renderLiterally,
   requirePolicyName,
 } from "@strongroom/policy";
-import { type Holder, holdersOf, reviewOf } from "./holders.ts";
+import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
+import type { Holder } from "./holders.ts";
 import { locatePath, policyTextOf } from "./policy-body.ts";
+import { pacerOfAcl, queuedReview, type Review, STEPS_OF_A_ROW } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
+import { usedChanges } from "./standing-holders.ts";
 
-/** One comparison does not yield to other requests, and the whole response is in memory. */
-const MAX_PAIRS_OF_RULES = 100_000;
-const MAX_CHANGES = 200_000;
+type Templates = Pick<Holder, "templates" | "isShared">;
 
 export function policiesDiffPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -37,6 +40,7 @@ export function policiesDiffPath(services: CoreServices, systems: () => readonly
         default: "",
       },
       policy: { type: "string", size: "body", description: "The proposed text, plain or in base64.", default: "" },
+      client: CLIENT_FIELD,
     },
     operations: {
       update: {
@@ -45,71 +49,94 @@ export function policiesDiffPath(services: CoreServices, systems: () => readonly
         prepare: async (context, fields) => {
           const name = requirePolicyName(fields.get("name"));
           if (isImmutablePolicy(name)) throw refused(`cannot update ${JSON.stringify(name)} policy`);
-          return diff(services, systems(), context, parsePolicy(name, policyTextOf(fields.get("policy"))));
+          return await queuedReview(services, context, async (review) => {
+            const proposed = parsePolicy(name, policyTextOf(fields.get("policy")));
+            await review.pacer.step(proposed.text.length);
+            const list = await HolderList.open(review, context, fields.get("client"));
+            await diff({ review, systems: systems(), list }, context, proposed);
+            return list.response({ name });
+          });
         },
         handler: ({ prepared }) => prepared as LogicalResponse,
       },
     },
     synopsis: "The effect of a policy before it is written.",
     description:
-      "Lists the entities, groups, tokens and login roles whose capabilities would change, taking their other policies " +
-      "into account. Nothing is written.",
+      "Lists the entities, groups, tokens, login roles, links and webhooks whose capabilities would change, taking their " +
+      "other policies into account. Nothing is written.",
   });
 }
 
 async function diff(
-  services: CoreServices,
-  systems: readonly SystemBackend[],
-  context: SystemContext,
+  {
+    review,
+    systems,
+    list,
+  }: { readonly review: Review; readonly systems: readonly SystemBackend[]; readonly list: HolderList },
+  { namespace }: SystemContext,
   proposed: Policy,
-): Promise<LogicalResponse> {
-  const review = reviewOf(services, context);
-  const { namespace } = context;
+): Promise<void> {
   const policies = new ReviewPolicies(review, namespace);
-  const resolve = (path: string) => locatePath(services, systems, review.tx, path).askedFrom(namespace);
+  const resolve = (path: string) => locatePath(review.services, systems, review.tx, path).askedFrom(namespace);
   const compared = new Map<string, readonly AclChange[]>();
-  const changesOf = (holder: Holder, names: readonly string[]): readonly AclChange[] => {
-    const before = policies.named(names);
-    const after = [...before.filter(({ name }) => name !== proposed.name), proposed];
+  const changesOf = async (holder: Templates, names: readonly string[]): Promise<readonly AclChange[]> => {
+    const before = await policies.named(names);
     const key = `${holder.isShared}${aclKeyOf([...before, proposed], holder.templates)}`;
-    const compile = (set: readonly Policy[]) =>
-      compileAcl(holder.isShared ? set.map((each) => withOpenTemplates(each, holder)) : set, holder.templates);
-    const changes = compared.get(key) ?? aclChanges({ before: compile(before), after: compile(after) }, resolve, spend);
+    const known = compared.get(key);
+    if (known !== undefined) return known;
+    const compile = async (set: readonly Policy[]) => {
+      const acl = compileAcl(
+        holder.isShared ? set.map((each) => withOpenTemplates(each, holder)) : set,
+        holder.templates,
+      );
+      await review.pacer.step(acl.rules.length);
+      return acl;
+    };
+    const after = [...before.filter(({ name }) => name !== proposed.name), proposed];
+    const acls = { before: await compile(before), after: await compile(after) };
+    const changes = await aclChanges(acls, resolve, pacerOfAcl(review, "compare fewer rules at a time"));
     compared.set(key, changes);
     return changes;
   };
 
-  const holders: JsonValue[] = [];
-  const warnings = [...deadRuleWarnings(proposed)];
-  let total = 0;
-  for await (const holder of holdersOf(review, namespace)) {
-    if (holder.computesPolicies) warnings.push(`logins with ${holder.id} compute their policies, and may get this one`);
+  for (const warning of deadRuleWarnings(proposed)) list.warn(warning);
+  await list.addHolders(namespace, async (holder) => {
+    if (holder.computesPolicies) list.warn(`logins with ${holder.id} compute their policies, and may get this one`);
     // The last set is the smallest one: a token role can issue the policy by itself.
     const names = holder.policySets.findLast((set) => set.includes(proposed.name));
-    const changes = names === undefined ? [] : changesOf(holder, names);
-    total += changes.length;
-    if (total > MAX_CHANGES) throw refused(`there are more than ${MAX_CHANGES} changes: compare fewer rules at a time`);
-    if (changes.length > 0)
-      holders.push({ kind: holder.kind, id: holder.id, name: holder.name, changes: changes.map(bodyOf) });
+    const changes = names === undefined ? [] : await changesOf(holder, names);
+    return changes.length === 0 ? undefined : { changes: changes.map(bodyOf) };
+  });
+  const standingChanges = async (standing: Standing): Promise<object | undefined> => {
+    const place = list.placeOf(standing.namespace);
+    if (standing.bounds.length === 0)
+      list.warn(`the ${standing.kind} ${place}${standing.path} has no owner, so no policy limits it`);
+    const changes = new Map<string, object>();
+    for (const { home, policies: names, templates } of standing.bounds) {
+      if (home.id !== namespace.id || !names.includes(proposed.name)) continue;
+      const all = await changesOf({ templates, isShared: false }, names);
+      await review.pacer.step(all.length);
+      for (const change of usedChanges(standing, place, all)) changes.set(JSON.stringify(change), bodyOf(change));
+    }
+    return changes.size === 0 ? undefined : { changes: [...changes.values()] };
+  };
+  // An owner's policies also limit its links in the namespaces below its own.
+  for (const home of [namespace, ...review.services.namespaces.tree(review.tx, "read").descendants(namespace)]) {
+    await review.pacer.step(STEPS_OF_A_ROW);
+    if (isBehindSeal(home))
+      list.warn(`the namespace ${list.placeOf(home)} is sealed, so its links and webhooks are not listed`);
+    else await list.addStanding(home, standingChanges);
   }
-  return withWarnings({ kind: "data", data: { name: proposed.name, holders } }, warnings);
 }
 
 /** Keeps templates without a value as text, so that their paths stand for those of any identity. */
-function withOpenTemplates(policy: Policy, { templates }: Holder): Policy {
+function withOpenTemplates(policy: Policy, { templates }: Templates): Policy {
   const rules = policy.rules.map((rule) =>
     renderLiterally(rule.template, templates) === undefined ? { ...rule, template: [rule.pattern] } : rule,
   );
   return { ...policy, rules };
 }
 
-function spend(pairs: number): void {
-  if (pairs <= MAX_PAIRS_OF_RULES) return;
-  throw refused(
-    `the changed rules times all rules of a token exceed ${MAX_PAIRS_OF_RULES}: compare fewer rules at a time`,
-  );
-}
-
-function bodyOf({ path, gained, lost, conditionsChanged }: AclChange): JsonValue {
+function bodyOf({ path, gained, lost, conditionsChanged }: AclChange): object {
   return { path, gained, lost, conditions_changed: conditionsChanged };
 }

@@ -49,7 +49,9 @@ export function policiesExplainPath(services: CoreServices, systems: () => reado
     operations: {
       update: {
         summary: "Why a request would be allowed or denied.",
-        handler: (context, fields) => {
+        handler: async (context, fields) => {
+          const pacer = services.budgets.pacer(context);
+          await pacer.step();
           const { transaction, token: own } = context;
           const acl = policies.aclOf(transaction, own, "read");
           const [id, accessor] = [fields.get("token"), fields.get("accessor")];
@@ -76,13 +78,15 @@ export function policiesExplainPath(services: CoreServices, systems: () => reado
           const home = present(namespaces.tree(transaction, "read").ownerOf(token), "a valid token has a namespace");
           const names = inNamespace(transaction, home, () => policies.namesOf(transaction, token));
           const reader = inNamespace(transaction, home, () => policies.aclOf(transaction, own, "read"));
+          let mayReadAll = true;
+          for (const name of names) {
+            await pacer.step(name.length);
+            mayReadAll &&= mayRead(reader, name);
+          }
           const explanation = takesPolicy(target, operation)
-            ? explain(
-                asker,
-                query,
-                names.every((name) => mayRead(reader, name)),
-              )
+            ? explain(asker, query, mayReadAll)
             : explainOpen(asker, query);
+          await pacer.step(path.length);
           const granted = withOpenOperations(explanation.granted, target);
           return { kind: "data", data: explanationBody(query, { ...explanation, granted }, names) };
         },

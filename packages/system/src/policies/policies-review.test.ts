@@ -13,6 +13,8 @@ interface Listed {
   name: string;
   rules: { policy: string; path: string; line: number; from: string }[];
   conditions: string[];
+  reaches: string[];
+  except: string[];
   changes: { path: string; gained: string[]; lost: string[]; conditions_changed: boolean }[];
 }
 
@@ -119,8 +121,24 @@ describe("with random policies, groups and roles", () => {
         expect(listed.sort(), path).toEqual(before.get(path));
       }
 
-      const changed = await holders("diff", { name: "p", policy: proposed });
       const real = (path: string) => path.replace(/[+*]/g, "z");
+      const covers = (part: string, path: string) =>
+        new RegExp(`^${part.replaceAll("+", "[^/]+").replaceAll("*", ".*")}$`).test(path);
+      for (const scope of ["kv/*", "kv/a/*", "kv/+/b", "kv/+/a*"]) {
+        const listed = await holders("who-can", { path: scope });
+        for (const [id, token] of tokens) {
+          const { reaches = [], except = [] } = listed.find((holder) => holder.id === id) ?? {};
+          for (const part of reaches) expect(await mayRead(token, real(part)), part).toBe(true);
+          for (const part of except) expect(await mayRead(token, real(part)), part).toBe(false);
+          for (const path of PATHS.filter((each) => covers(scope, each) && before.get(each)?.includes(id)))
+            expect(
+              reaches.some((part) => covers(part, path)),
+              `${scope} ${path}`,
+            ).toBe(true);
+        }
+      }
+
+      const changed = await holders("diff", { name: "p", policy: proposed });
       const reported = changed
         .filter((holder) => tokens.has(holder.id))
         .flatMap((holder) =>
@@ -137,11 +155,7 @@ describe("with random policies, groups and roles", () => {
         for (const holder of tokens.keys()) {
           const [had, has] = [before, after].map((state) => state.get(path)?.includes(holder));
           if (had === has) continue;
-          const covering = reported.filter(
-            (change) =>
-              change.id === holder &&
-              new RegExp(`^${change.path.replaceAll("+", "[^/]+").replaceAll("*", ".*")}$`).test(path),
-          );
+          const covering = reported.filter((change) => change.id === holder && covers(change.path, path));
           expect(
             covering.some(({ gained, lost }) => (has ? gained : lost).includes("read")),
             path,
@@ -244,7 +258,7 @@ describe("sys/policies/diff", () => {
 
   it("refuses a malformed policy and too large a comparison", async () => {
     await expect(holders("diff", { name: "shop", policy: "path {" })).rejects.toThrow("line 1");
-    const policy = Array.from({ length: 400 }, (_, i) => rule(`shop/${i}`, ["read"])).join("");
+    const policy = Array.from({ length: 500 }, (_, i) => rule(`shop/${i}/${"x".repeat(1000)}`, ["read"])).join("");
     await expect(holders("diff", { name: "shop", policy })).rejects.toThrow("compare fewer rules");
   });
 });

@@ -1,10 +1,10 @@
 /** `sys/policies/validate`: checks a policy's text, for editors. */
 
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonValue } from "@strongroom/logical";
 import { deadRuleWarnings, PolicyParseError, parsePolicy } from "@strongroom/policy";
 
-export function policiesValidatePath(): SystemPath {
+export function policiesValidatePath({ budgets }: CoreServices): SystemPath {
   return defineSystemPath({
     pattern: "policies/validate",
     access: "authenticated",
@@ -14,7 +14,14 @@ export function policiesValidatePath(): SystemPath {
     operations: {
       update: {
         summary: "Check a policy's text.",
-        handler: (_context, fields) => ({ kind: "data", data: verdictOn(fields.get("policy")) }),
+        handler: async (context, fields) => {
+          const text = fields.get("policy");
+          const pacer = budgets.pacer(context);
+          await pacer.step(text.length);
+          const data = verdictOn(text);
+          await pacer.step();
+          return { kind: "data", data };
+        },
       },
     },
     synopsis: "The first error in a policy's text, or its warnings.",

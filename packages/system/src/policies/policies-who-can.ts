@@ -1,6 +1,6 @@
-/** `sys/policies/who-can`: lists the entities, groups, tokens and login roles that have an operation on a path. */
+/** `sys/policies/who-can`: lists everything that has an operation on a path, or on any path of a pattern. */
 
-import { isWithin, type Namespace } from "@strongroom/core/common";
+import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import {
   defineSystemPath,
@@ -9,13 +9,17 @@ import {
   type Target,
   takesPolicy,
 } from "@strongroom/core/endpoint";
-import { type JsonValue, LogicalError, type LogicalResponse, withWarnings } from "@strongroom/logical";
-import { type Holder, holdersOf, reviewOf } from "./holders.ts";
-import { type Access, PathAccess } from "./path-access.ts";
-import { locatePath, pathOf } from "./policy-body.ts";
-
-const OPERATIONS = ["read", "list", "scan", "create", "update", "patch", "delete"] as const;
-type Asked = { readonly path: string; readonly operation: (typeof OPERATIONS)[number] };
+import type { Standing } from "@strongroom/core/standing";
+import type { LogicalResponse } from "@strongroom/logical";
+import { commonPath, parsePattern } from "@strongroom/policy";
+import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
+import { HolderAccess } from "./holder-access.ts";
+import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
+import { PathQuestion } from "./path-question.ts";
+import { PatternQuestion } from "./pattern-question.ts";
+import { locatePath } from "./policy-body.ts";
+import { queuedReview, type Review } from "./review.ts";
+import { hasWildcards, reachedParts } from "./standing-holders.ts";
 
 export function policiesWhoCanPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -25,80 +29,114 @@ export function policiesWhoCanPath(services: CoreServices, systems: () => readon
     reply: "envelope",
     omitsAuditedData: true,
     fields: {
-      path: { type: "string", description: "The path as in the API, such as secret/data/app.", default: "" },
-      operation: { type: "string", description: `One of ${OPERATIONS.join(", ")}.`, default: "read" },
+      path: {
+        type: "string",
+        description:
+          "The path as in the API, such as secret/data/app, a folder that ends in /, or a pattern with + and *.",
+        default: "",
+      },
+      operation: { type: "string", description: `One of ${OPERATION_NAMES}.`, default: "read" },
+      client: CLIENT_FIELD,
     },
     operations: {
       update: {
         summary: "List the holders of an operation on a path.",
         // A preparation reads one state, and guards none of its rows.
-        prepare: (context, fields) =>
-          whoCan(services, systems(), context, askedOf(fields.get("path"), fields.get("operation"))),
+        prepare: async (context, fields) => {
+          const asked = askedOf(fields.get("path"), fields.get("operation"));
+          return await queuedReview(services, context, async (review) => {
+            const list = await HolderList.open(review, context, fields.get("client"));
+            await whoCan({ review, systems: systems(), list }, context, asked);
+            return list.response({ path: asked.path, operation: asked.operation });
+          });
+        },
         handler: ({ prepared }) => prepared as LogicalResponse,
       },
     },
-    synopsis: "The entities, groups, tokens and login roles that have an operation on a path.",
+    synopsis: "The entities, groups, tokens, login roles, links and webhooks that have an operation on a path.",
     description:
-      "Each comes with the rules that grant the operation. Batch tokens are not stored, so only the roles that issue them " +
-      "are listed. The holders of namespaces that enclose the request's are not listed.",
+      "Each comes with the rules that grant the operation, and for a pattern with the parts that it reaches. The warnings " +
+      "name what is not listed, such as the holders of namespaces that enclose the request's.",
   });
 }
 
-function askedOf(rawPath: string, rawOperation: string): Asked {
-  const operation = OPERATIONS.find((each) => each === rawOperation);
-  if (operation === undefined) {
-    throw new LogicalError("invalid_request", `operation must be one of ${OPERATIONS.join(", ")}`);
-  }
-  const path = pathOf(rawPath);
-  const isFolder = operation === "list" || operation === "scan";
-  return { operation, path: isFolder && !path.endsWith("/") ? `${path}/` : path };
+interface Parts {
+  readonly review: Review;
+  readonly systems: readonly SystemBackend[];
+  readonly list: HolderList;
 }
 
-async function whoCan(
-  services: CoreServices,
-  systems: readonly SystemBackend[],
-  context: SystemContext,
-  { path, operation }: Asked,
-): Promise<LogicalResponse> {
-  const review = reviewOf(services, context);
-  const { namespace, target, askedFrom } = locatePath(services, systems, review.tx, path);
-  const holders: JsonValue[] = [];
-  for (let home: Namespace | undefined = namespace; home && isWithin(home, context.namespace); home = home.parent) {
-    const access = new PathAccess(review, home, { ...askedFrom(home), operation });
-    const place = home.path.slice(context.namespace.path.length);
-    for await (const holder of holdersOf(review, home)) {
-      const found = access.of(holder);
-      if (found !== undefined) holders.push(bodyOf(holder, place, found));
-    }
+async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promise<void> {
+  const { review, systems, list } = parts;
+  const { services, tx } = review;
+  const { namespace, target } = locatePath(services, systems, tx, asked.path);
+  if (target !== undefined || !asked.isPattern)
+    for (const warning of warningsAbout(target, asked, list.placeOf(namespace))) list.warn(warning);
+  for (const home of homesOf(services.namespaces.tree(tx, "read"), context.namespace, asked)) {
+    if (isBehindSeal(home.namespace))
+      list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`);
+    else await addHome(parts, home, asked);
   }
-  const warnings = warningsAbout(target, operation, namespace.path.slice(context.namespace.path.length));
-  if (context.namespace.parent !== undefined) {
-    warnings.push("tokens of the enclosing namespaces may have this access too, and are not listed");
-  }
-  return withWarnings({ kind: "data", data: { path, operation, holders } }, warnings);
+  if (context.namespace.parent !== undefined)
+    list.warn("tokens of the enclosing namespaces may have this access too, and are not listed");
 }
 
-function bodyOf(holder: Holder, namespace: string, { rules, conditions }: Access): JsonValue {
-  const { kind, id, name } = holder;
-  return {
-    kind,
-    namespace,
-    id,
-    name,
-    rules: rules.map((rule) => ({ ...rule, from: holder.sourceOf(rule.policy) })),
-    conditions,
+async function addHome({ review, systems, list }: Parts, { namespace, path }: Home, asked: Asked): Promise<void> {
+  const { services, tx } = review;
+  const { operation } = asked;
+  const resolve = (below: string) =>
+    inNamespace(tx, namespace, () => locatePath(services, systems, tx, below).askedFrom(namespace));
+  const question = asked.isPattern
+    ? new PatternQuestion(review, { pattern: path, operation }, resolve)
+    : new PathQuestion({ ...resolve(path), operation });
+  const access = new HolderAccess(review, namespace, question);
+  const place = list.placeOf(namespace);
+  await list.addHolders(namespace, async (holder) => {
+    const found = await access.of(holder);
+    if (found === undefined) return undefined;
+    const rules = found.rules.map((rule) => ({ ...rule, from: holder.sourceOf(rule.policy) }));
+    const { conditions, parts: { reaches, except } = { reaches: [path], except: [] } } = found;
+    if (!asked.isPattern) return { rules, conditions };
+    return {
+      rules,
+      conditions,
+      reaches: reaches.map((each) => place + each),
+      except: except.map((each) => place + each),
+    };
+  });
+  const pattern = parsePattern(path);
+  const standingAccess = (standing: Standing): object | undefined => {
+    const parts = reachedParts(standing, path, operation === "scan" ? "list" : operation);
+    if (parts.length === 0) return undefined;
+    const access = {
+      rules: [],
+      conditions: standing.bounds.length > 0 && parts.some(hasWildcards) ? ["policies"] : [],
+    };
+    return asked.isPattern ? { ...access, reaches: parts.map((each) => place + each), except: [] } : access;
   };
+  await list.addStanding(
+    namespace,
+    standingAccess,
+    (mount) => commonPath(pattern, parsePattern(`${mount}*`)) !== undefined,
+  );
+  if (question instanceof PathQuestion && question.hasRulesBelow && !path.endsWith("/"))
+    list.warn(`some rules name paths below this one: to ask about all of them, use the folder ${asked.path}/`);
 }
 
 /** `prefix` has the namespaces at the start of the path. */
-function warningsAbout(target: Target | undefined, operation: Asked["operation"], prefix: string): string[] {
+function warningsAbout(target: Target | undefined, { operation, isPattern }: Asked, prefix: string): string[] {
   if (target === undefined) return ["no mount serves this path"];
   if (!takesPolicy(target, operation === "scan" ? "list" : operation)) {
     return ["this path needs no policy, so clients that are not listed can use it too"];
   }
   const isVersioned =
     target.kind === "engine" && target.engine.entry.type === "kv" && target.mount.options.get("version") === "2";
-  if (!isVersioned || target.match?.route.pattern.startsWith("*") === false) return [];
+  if (
+    !isVersioned ||
+    (isPattern && /^[^/]*\*$|^\+/.test(target.below)) ||
+    target.match?.route.pattern.startsWith("*") === false
+  )
+    return [];
   const folder = operation === "list" || operation === "scan" ? "metadata" : "data";
   return [
     `this mount keeps versions: a request for this secret has the path ${prefix}${target.mount.path}${folder}/${target.below}`,

@@ -7,7 +7,7 @@ import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import { invalid, PreparedStaleError } from "@strongroom/logical";
 import { resolveClient } from "../clients/resolve-client.ts";
-import { reviewOf } from "../policies/holders.ts";
+import { reviewOf } from "../policies/review.ts";
 
 const LIST_ACCESSORS = { path: "auth/token/accessors/", operation: "list", sudo: true } as const;
 const ACCESSOR = /^[0-9A-Za-z]{24}$/;

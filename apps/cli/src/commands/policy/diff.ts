@@ -5,7 +5,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
-import { type Holder, holderCells, inOrder } from "./holders.ts";
+import { CLIENT_FLAG, HOLDER_HEADER, type Holder, holderCells, inOrder } from "./holders.ts";
 
 interface Changed extends Holder {
   readonly changes: readonly {
@@ -18,17 +18,21 @@ interface Changed extends Holder {
 
 export const policyDiff: Command = defineCommand({
   usage: "[options] NAME (FILE | -)",
-  description: `Shows which entities, groups, live tokens and login roles would gain and lose access if FILE became the policy NAME. Their other policies are taken into account. Nothing is written. The token needs update and sudo on sys/policies/diff.
+  description: `Shows which entities, groups, tokens, login roles, links and webhooks would gain and lose access if FILE became the policy NAME. Their other policies are taken into account. Nothing is written. The token needs update and sudo on sys/policies/diff.
 
   strongroom policy diff app app.hcl`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
   positional: { min: 2, max: 2 },
   async run(context, { flags, positional }) {
     const [name = "", file = ""] = positional;
     const format = formatFrom(context, flags.format);
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
-    const request = { method: "POST", path: "sys/policies/diff", body: JSON.stringify({ name, policy }) } as const;
+    const request = {
+      method: "POST",
+      path: "sys/policies/diff",
+      body: JSON.stringify({ name, policy, client: flags.client }),
+    } as const;
     const body = (await api.call(request)).json ?? {};
     const holders = (body.data?.["holders"] ?? []) as readonly Changed[];
     await print(context, format, { body, table: () => text(holders) });
@@ -37,7 +41,7 @@ export const policyDiff: Command = defineCommand({
 });
 
 function text(holders: readonly Changed[]): string {
-  if (holders.length === 0) return "No entity, group, token or login role gains or loses access.\n";
+  if (holders.length === 0) return "No entity, group, token, login role, link or webhook gains or loses access.\n";
   const rows = inOrder(holders).flatMap((holder) =>
     holder.changes.map(({ path, gained, lost, conditions_changed }) => {
       const parts = [
@@ -48,5 +52,5 @@ function text(holders: readonly Changed[]): string {
       return [...holderCells(holder), path, parts.join("; ")];
     }),
   );
-  return table(["Kind", "Name", "ID or accessor", "Path", "Change"], rows);
+  return table([...HOLDER_HEADER, "Path", "Change"], rows);
 }

@@ -1,13 +1,37 @@
-/** The entities, groups, tokens and login roles in the output of `who-can` and `diff`. */
+/** The entities, groups, tokens, login roles, links and webhooks in the output of `who-can` and `diff`. */
+import { withoutControls } from "../../output/stream-output.ts";
 
 export interface Holder {
   readonly kind: string;
   readonly namespace?: string;
   readonly id: string;
   readonly name: string;
+  readonly logins?: readonly string[];
+  readonly token?: string;
+  readonly role?: string;
+  readonly created_by?: string;
+  readonly login_path?: string;
+  readonly expire_time?: string;
+  readonly destination?: string;
+  readonly owner?: {
+    readonly name: string;
+    readonly entity_id: string;
+    readonly login: string;
+    readonly role: string;
+  } | null;
 }
 
-const KINDS = ["entity", "group", "token", "role"];
+export const CLIENT_FLAG = {
+  client: {
+    kind: "string",
+    value: "NAME",
+    help: "List only this person, role or token, and the tokens that it created.",
+  },
+} as const;
+
+export const HOLDER_HEADER: readonly string[] = ["Kind", "Name", "ID or accessor", "Details"];
+
+const KINDS = ["entity", "group", "token", "batch", "role", "link", "webhook"];
 
 export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
   return holders.toSorted(
@@ -15,7 +39,33 @@ export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
   );
 }
 
-/** Returns the cells for the kind, the name and the id. The id of a role is its name. */
-export function holderCells({ kind, namespace = "", id, name }: Holder): readonly string[] {
-  return [kind, namespace + name, id === name ? "" : id];
+/** Returns the cells under `HOLDER_HEADER`. The id of a role is its name, and batch tokens have none that a command takes. */
+export function holderCells(holder: Holder): readonly string[] {
+  const { kind, namespace = "", id, name } = holder;
+  return [kind, namespace + name, id === name || kind === "batch" ? "" : id, detailsOf(holder)].map(withoutControls);
+}
+
+function detailsOf({
+  name,
+  logins = [],
+  token,
+  role,
+  created_by,
+  login_path,
+  expire_time,
+  destination,
+  owner,
+}: Holder): string {
+  const details = [
+    ...logins.filter((login) => login !== name && login !== role),
+    role,
+    created_by && !logins.includes(created_by) && `created by ${created_by}`,
+    token && `id ${token}`,
+    login_path && `from ${login_path} until ${expire_time}`,
+    destination && `to ${destination}`,
+    owner === null ? "no owner" : owner && `owner ${owner.name || owner.entity_id}`,
+    owner?.login && owner.login !== owner.name && `created by ${owner.login}`,
+    owner?.role,
+  ];
+  return details.filter(Boolean).join(", ");
 }

@@ -4,7 +4,8 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
-import { type Holder, holderCells, inOrder } from "./holders.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+import { CLIENT_FLAG, HOLDER_HEADER, type Holder, holderCells, inOrder } from "./holders.ts";
 
 interface Granted extends Holder {
   readonly rules: readonly {
@@ -14,6 +15,9 @@ interface Granted extends Holder {
     readonly from: string;
   }[];
   readonly conditions: readonly string[];
+  /** Only in the answer for a pattern. */
+  readonly reaches?: readonly string[];
+  readonly except?: readonly string[];
 }
 
 const CONDITIONS: Readonly<Record<string, string>> = {
@@ -21,15 +25,18 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   wrapping: "only wrapped",
   identity: "only for some identities",
   claims: "if the login computes such a policy",
+  sudo: "only where no sudo is needed",
+  policies: "as far as its policies allow",
 };
 
 export const policyWhoCan: Command = defineCommand({
   usage: "[options] OPERATION PATH",
-  description: `Lists the entities, groups, live tokens and login roles that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the path of the API, as in policies. The token needs update and sudo on sys/policies/who-can.
+  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the path of the API, as in policies. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
 
   strongroom policy who-can read secret/data/app/db
+  strongroom policy who-can -client=userpass-mia read 'secret/data/*'
   strongroom policy who-can update sys/policies/acl/admin`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
   positional: { min: 2, max: 2 },
   async run(context, { flags, positional }) {
     const [operation = "", path = ""] = positional;
@@ -38,7 +45,7 @@ export const policyWhoCan: Command = defineCommand({
     const request = {
       method: "POST",
       path: "sys/policies/who-can",
-      body: JSON.stringify({ operation, path }),
+      body: JSON.stringify({ operation, path, client: flags.client }),
     } as const;
     const body = (await api.call(request)).json ?? {};
     const holders = (body.data?.["holders"] ?? []) as readonly Granted[];
@@ -48,14 +55,17 @@ export const policyWhoCan: Command = defineCommand({
 });
 
 function text(holders: readonly Granted[]): string {
-  if (holders.length === 0) return "No entity, group, token or login role has this access.\n";
+  if (holders.length === 0) return "No entity, group, token, login role, link or webhook has this access.\n";
   const rows = inOrder(holders).map((holder) => {
     const rules = holder.rules.map(({ policy, path, line, from }) => {
       const rule = line === 0 ? policy : `${policy}:${line} "${path}"`;
       return from === "" ? rule : `${rule} from ${from}`;
     });
     const conditions = holder.conditions.map((condition) => CONDITIONS[condition] ?? condition);
-    return [...holderCells(holder), [...rules, ...conditions].join("; ")];
+    const { reaches, except = [] } = holder;
+    const parts =
+      reaches === undefined ? [] : [reaches.join(", ") + (except.length > 0 ? ` except ${except.join(", ")}` : "")];
+    return [...holderCells(holder), ...[...parts, [...rules, ...conditions].join("; ")].map(withoutControls)];
   });
-  return table(["Kind", "Name", "ID or accessor", "Granted by"], rows);
+  return table([...HOLDER_HEADER, ...(holders[0]?.reaches ? ["Reaches"] : []), "Granted by"], rows);
 }

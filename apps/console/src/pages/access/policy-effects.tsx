@@ -6,12 +6,10 @@ import { type Envelope, hasStatus, request } from "../../api/request.ts";
 import { Badge } from "../../components/layout.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
+import { HolderName, type NamedHolder } from "./holder-name.tsx";
 import "./policy-effects.css";
 
-interface Holder {
-  readonly kind: string;
-  readonly id: string;
-  readonly name: string;
+interface Holder extends NamedHolder {
   readonly changes: readonly {
     readonly path: string;
     readonly gained: readonly string[];
@@ -33,7 +31,7 @@ export function TextChanges({ before, after }: { readonly before: string; readon
   );
 }
 
-/** Lists the entities, groups, tokens and login roles that would gain or lose access. */
+/** Lists the entities, groups, tokens, login roles, links and webhooks that would gain or lose access. */
 export function Effects({ name, text }: { readonly name: string; readonly text: string }): ReactNode {
   const call = { operation: "update", path: "sys/policies/diff", body: { name, policy: text } } as const;
   const query = useLoad(["diff", name, text], (signal) =>
@@ -53,18 +51,18 @@ export function Effects({ name, text }: { readonly name: string; readonly text: 
         <>
           <h3>Who gains and who loses</h3>
           {holders.length === 0 ? (
-            <p className="muted">No entity, group, token or login role gains or loses access.</p>
+            <p className="muted">No entity, group, token, login role, link or webhook gains or loses access.</p>
           ) : (
             <div className="card">
               <Table
                 label="Changes of access"
                 rowsAtOnce={20}
                 rows={holders.flatMap((holder) => holder.changes.map((change) => ({ ...holder, ...change })))}
-                keyOf={({ kind, id, path }) => `${kind} ${id} ${path}`}
+                keyOf={(_row, index) => String(index)}
                 columns={{
                   Holder: (row) => (
                     <>
-                      {row.name || row.id} <span className="muted">{row.kind}</span>
+                      <HolderName holder={row} /> <span className="muted">{row.kind}</span>
                     </>
                   ),
                   Path: ({ path }) => <code>{path}</code>,

@@ -7,15 +7,13 @@ import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
+import { HolderName, type NamedHolder } from "./holder-name.tsx";
 import { PolicyLink } from "./policy-link.tsx";
 import { type Question, QuestionForm } from "./question.tsx";
 
-interface Holder {
-  readonly kind: string;
-  /** The holder's namespace below the page's. */
-  readonly namespace: string;
-  readonly id: string;
-  readonly name: string;
+interface Holder extends NamedHolder {
+  readonly reaches?: readonly string[];
+  readonly except?: readonly string[];
   readonly rules: readonly { policy: string; path: string; line: number; from: string }[];
   readonly conditions: readonly string[];
 }
@@ -29,9 +27,19 @@ export function WhoCan(): ReactNode {
         <Holders {...question} />
       ) : (
         <Empty icon={Users} title="Who can use a path?">
-          The node lists the entities, groups, tokens and login roles, each with the rule that grants the access.
+          The node lists the entities, groups, tokens, login roles, links and webhooks, each with the rule that grants
+          the access. The path can be a folder that ends in /, or a pattern with + and *.
         </Empty>
       )}
+    </>
+  );
+}
+
+function partsOf({ reaches = [], except = [] }: Holder): ReactNode {
+  return (
+    <>
+      <code>{reaches.join(", ")}</code>
+      {except.length > 0 && <div className="muted small">except {except.join(", ")}</div>}
     </>
   );
 }
@@ -73,13 +81,14 @@ export function Holders({ path, operation }: Question): ReactNode {
                 rows={holders}
                 keyOf={({ kind, namespace, id }) => `${kind} ${namespace} ${id}`}
                 columns={{
-                  Holder: ({ name, namespace, id }) => (
+                  Holder: (holder) => (
                     <>
-                      <div>{namespace + (name || id)}</div>
-                      <code className="muted">{id}</code>
+                      <HolderName holder={holder} />
+                      <code className="muted">{holder.id}</code>
                     </>
                   ),
                   Kind: ({ kind }) => <Badge>{kind}</Badge>,
+                  ...(holders[0]?.reaches && { Reaches: partsOf }),
                   "Granted by": rulesOf,
                 }}
               />

@@ -1,0 +1,61 @@
+/** The path in a question about access: one path, a folder or a pattern, and the namespaces whose policies can reach it. */
+import { isWithin, type Namespace } from "@strongroom/core/common";
+import type { NamespaceTree } from "@strongroom/core/namespaces";
+import { invalid } from "@strongroom/logical";
+import { commonPath, parsePattern } from "@strongroom/policy";
+import { pathOf } from "./policy-body.ts";
+
+const OPERATIONS = ["read", "list", "scan", "create", "update", "patch", "delete"] as const;
+
+export const OPERATION_NAMES: string = OPERATIONS.join(", ");
+
+export interface Asked {
+  /** A folder is a pattern that ends in `*`, unless the folder itself is listed. */
+  readonly path: string;
+  readonly isPattern: boolean;
+  readonly operation: (typeof OPERATIONS)[number];
+}
+
+/** A namespace with holders, and the asked path as its policies name it. */
+export interface Home {
+  readonly namespace: Namespace;
+  readonly path: string;
+}
+
+/** Throws `LogicalError`. */
+export function askedOf(rawPath: string, rawOperation: string): Asked {
+  const operation = OPERATIONS.find((each) => each === rawOperation);
+  if (operation === undefined) throw invalid(`operation must be one of ${OPERATION_NAMES}`);
+  const path = pathOf(rawPath);
+  if (path.slice(0, -1).includes("*") || /(?:^|\/)\+\*$/.test(path))
+    throw invalid("as in a policy, * is a wildcard only at the end of a path, and + stands for one whole segment");
+  const isPattern = path.endsWith("*") || path.split("/").includes("+");
+  if (operation === "list" || operation === "scan")
+    return { operation, isPattern, path: path.endsWith("/") || path.endsWith("*") ? path : `${path}/` };
+  return path.endsWith("/") ? { operation, isPattern: true, path: `${path}*` } : { operation, isPattern, path };
+}
+
+/** Returns the namespace of the path, those above it up to `within`, and those below it that a pattern reaches into. */
+export function homesOf(tree: NamespaceTree, within: Namespace, { path, isPattern }: Asked): Home[] {
+  const { namespace } = tree.resolve(within, path);
+  const homes: Home[] = [];
+  for (let home: Namespace | undefined = namespace; home && isWithin(home, within); home = home.parent)
+    homes.push({ namespace: home, path: path.slice(home.path.length - within.path.length) });
+  const pattern = parsePattern(path);
+  for (const below of isPattern ? tree.descendants(namespace) : []) {
+    const prefix = below.path.slice(within.path.length);
+    const common = commonPath(pattern, parsePattern(`${prefix}*`));
+    if (common !== undefined) homes.push({ namespace: below, path: restOf(path, prefix) });
+  }
+  return homes;
+}
+
+/** Returns what a pattern that reaches into `prefix` matches below it. */
+function restOf(pattern: string, prefix: string): string {
+  return (
+    pattern
+      .split("/")
+      .slice(prefix.split("/").length - 1)
+      .join("/") || "*"
+  );
+}

@@ -1,0 +1,114 @@
+/** Answers one question about access for many holders, with the evaluator that decides about requests. */
+import type { Namespace } from "@strongroom/core/common";
+import { type AclQuery, type CompiledAcl, NEEDED, type PathRule, type Policy, ROOT_POLICY } from "@strongroom/policy";
+import type { Holder } from "./holders.ts";
+import type { Review } from "./review.ts";
+import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
+
+/**
+ * What an access also depends on: the request's `parameters`, its `wrapping`, the `identity` that logs in, the `claims` from
+ * which a login computes policies, or a path that needs no `sudo`.
+ */
+type Condition = "parameters" | "wrapping" | "identity" | "claims" | "sudo";
+
+export interface Access {
+  /** The rules that grant it; `line` is 0 for the root policy. */
+  readonly rules: readonly { readonly policy: string; readonly path: string; readonly line: number }[];
+  readonly conditions: readonly Condition[];
+  /** The parts of a pattern that it covers, and the parts of these that it does not. Missing: all that was asked. */
+  readonly parts?: { readonly reaches: readonly string[]; readonly except: readonly string[] };
+}
+
+export type Query = AclQuery & { readonly operation: keyof typeof NEEDED };
+
+/** An operation on a path or on a pattern, as the policies of one namespace name it. */
+export interface Question {
+  /** Returns the rules that may match. Without the others, most holders have equal policies and share an answer. */
+  relevantRules(policy: Policy): readonly PathRule[];
+  answer(
+    policies: readonly Policy[],
+    holder: Pick<Holder, "templates" | "isShared">,
+  ): Promise<Access | undefined> | Access | undefined;
+}
+
+const OF_ROOT: Access = { rules: [{ policy: ROOT_POLICY, path: "*", line: 0 }], conditions: [] };
+
+export class HolderAccess {
+  readonly #review: Review;
+  readonly #question: Question;
+  readonly #policies: ReviewPolicies;
+  readonly #answers = new Map<string, Access | undefined>();
+
+  constructor(review: Review, home: Namespace, question: Question) {
+    this.#review = review;
+    this.#question = question;
+    this.#policies = new ReviewPolicies(review, home, (policy) => {
+      const rules = question.relevantRules(policy);
+      return rules.length === 0 ? undefined : { ...policy, text: "", rules };
+    });
+  }
+
+  /** Undefined if none of the holder's tokens has the access. */
+  async of(holder: Holder): Promise<Access | undefined> {
+    const found: Access[] = [];
+    for (const names of holder.policySets) {
+      if (names.includes(ROOT_POLICY)) return OF_ROOT;
+      const policies = await this.#policies.named(names);
+      if (policies.length === 0) continue;
+      const key = `${holder.isShared}${aclKeyOf(policies, holder.templates)}`;
+      if (!this.#answers.has(key)) this.#answers.set(key, await this.#question.answer(policies, holder));
+      const access = this.#answers.get(key);
+      if (access !== undefined) found.push(access);
+      if (holder.policySets.length > 1) await this.#review.pacer.step(key.length);
+    }
+    if (found.length > 1 && found[0]?.parts !== undefined) return unionOf(found);
+    const best = found.find(({ conditions }) => conditions.length === 0) ?? found[0];
+    return best ?? (holder.computesPolicies ? { rules: [], conditions: ["claims"] } : undefined);
+  }
+}
+
+/** Decides about one request. Returns undefined if it is denied whatever its parameters and its wrapping are. */
+export function accessTo(acl: CompiledAcl, query: Query): Access | undefined {
+  const plain = acl.check(query);
+  const isWrapped = plain.reason.type === "wrapping";
+  const wrapTtlSeconds = Math.max(1, plain.minWrappingTtlSeconds);
+  const { outcome } = isWrapped ? acl.check({ ...query, wrapTtlSeconds }) : plain;
+  if (outcome === "denied") return undefined;
+  const sources = acl.deciding(query).flatMap((rule) => rule.sources);
+  return {
+    rules: granting(sources, query.operation),
+    conditions: [
+      ...(outcome === "parameters" ? ["parameters" as const] : []),
+      ...(isWrapped ? ["wrapping" as const] : []),
+    ],
+  };
+}
+
+export function granting(rules: readonly PathRule[], operation: Query["operation"]): Access["rules"] {
+  return rules
+    .filter(({ capabilities }) => capabilities.has(NEEDED[operation]))
+    .map(({ policy, pattern, at }) => ({ policy, path: pattern, line: at.line }));
+}
+
+/** An exception remains only if all have it, so the result never claims less access than there is. */
+export function unionOf(all: readonly Access[]): Access {
+  const rules = new Map(
+    all.flatMap((each) => each.rules.map((rule) => [`${rule.line} ${rule.policy} ${rule.path}`, rule])),
+  );
+  const excepted = Map.groupBy(
+    all.flatMap(({ parts }) => parts?.except ?? []),
+    (path) => path,
+  );
+  return {
+    rules: [...rules.values()],
+    conditions: [...new Set(all.flatMap(({ conditions }) => conditions))],
+    parts: {
+      reaches: [...new Set(all.flatMap(({ parts }) => parts?.reaches ?? []))].sort(),
+      except: [...excepted].flatMap(([path, { length }]) => (length === all.length ? [path] : [])),
+    },
+  };
+}
+
+export function isTemplated({ template }: PathRule): boolean {
+  return template.some((part) => typeof part !== "string");
+}

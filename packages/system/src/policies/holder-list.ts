@@ -1,0 +1,180 @@
+/** The holders in the response of a review, under the names that the other tools accept, and what the review could not see. */
+import { isNamed } from "@strongroom/audit";
+import { inNamespace, isWithin, type Namespace } from "@strongroom/core/common";
+import type { SystemContext } from "@strongroom/core/endpoint";
+import type { Standing } from "@strongroom/core/standing";
+import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
+import { utf8 } from "@strongroom/runtime";
+import { auditIdOf, type Client, isTokenOf } from "../clients/client.ts";
+import { type AuthMounts, authMountsOf, loginNamesOf } from "../clients/login-names.ts";
+import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
+import { type Holder, holdersOf } from "./holders.ts";
+import { type Review, STEPS_OF_A_ROW } from "./review.ts";
+
+export const CLIENT_FIELD = {
+  type: "string",
+  description: "List only this person, role or token, and the tokens that it has created.",
+  default: "",
+} as const;
+
+const RESPONSE_MIB_MAX = 32;
+const WARNINGS_MAX = 100;
+
+export class HolderList {
+  readonly #review: Review;
+  readonly #within: Namespace;
+  readonly #client: Client | undefined;
+  readonly #mounts = new Map<Namespace, AuthMounts>();
+  /** Each holder is encoded when it is added, so that a long list does not block the worker at the end. */
+  readonly #encoded: string[] = [];
+  readonly #warnings = new Set<string>();
+  #characters = 0;
+  #isClientKnown: boolean;
+
+  private constructor(review: Review, within: Namespace, client: Client | undefined) {
+    this.#review = review;
+    this.#within = within;
+    this.#client = client;
+    this.#isClientKnown = client?.kind !== "unknown";
+  }
+
+  /** An empty `client` selects all holders. Throws `LogicalError` if it is ambiguous. */
+  static async open(review: Review, { namespace }: SystemContext, client: string): Promise<HolderList> {
+    return new HolderList(
+      review,
+      namespace,
+      client === "" ? undefined : await resolveClient(review, namespace, client),
+    );
+  }
+
+  /** Calls `describe` for each selected holder of a namespace, and lists those for which it returns members. */
+  async addHolders(home: Namespace, describe: (holder: Holder) => Promise<object | undefined>): Promise<void> {
+    const { services, tx, nowMs } = this.#review;
+    for await (const holder of holdersOf(this.#review, home)) {
+      const members = this.#selects(holder, home) ? await describe(holder) : undefined;
+      if (members !== undefined) this.#add({ ...this.#namesOf(holder, home), ...members });
+    }
+    const untilMs = inNamespace(tx, home, () => services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs));
+    if (untilMs === 0) return;
+    const place = this.placeOf(home);
+    this.warn(
+      `batch tokens from before the upgrade to 0.4.0 are not listed${place && ` for ${place}`}, and may be valid until ${formatTimestamp(untilMs)}`,
+    );
+  }
+
+  /** Works like `addHolders` for the links and webhooks that are not stopped. `selects` takes the paths of mounts. */
+  async addStanding(
+    home: Namespace,
+    describe: (standing: Standing) => Promise<object | undefined> | object | undefined,
+    selects?: (mountPath: string) => boolean,
+  ): Promise<void> {
+    const { services, tx, pacer } = this.#review;
+    for await (const standing of services.standing.list(tx, home, selects)) {
+      await pacer.step(STEPS_OF_A_ROW);
+      const members = standing.state !== "stopped" && this.#isOwned(standing) ? await describe(standing) : undefined;
+      if (members === undefined) continue;
+      const { kind, path, name, destination, state } = standing;
+      this.#add({
+        kind,
+        namespace: this.placeOf(home),
+        id: path,
+        name,
+        destination,
+        state,
+        owner: this.#ownerOf(standing),
+        ...members,
+      });
+    }
+  }
+
+  /** Returns the path of a namespace below the request's. */
+  placeOf({ path }: Namespace): string {
+    return path.slice(this.#within.path.length);
+  }
+
+  warn(warning: string): void {
+    this.#warnings.add(this.#warnings.size < WARNINGS_MAX ? warning : "there are more warnings than these");
+  }
+
+  /** Throws `LogicalError` if nothing had the name of the client. */
+  response(data: Readonly<Record<string, string>>): LogicalResponse {
+    if (!this.#isClientKnown) throw unknownClient(this.#client?.name ?? "");
+    const holders = new RawJson(utf8(`[${this.#encoded.join(",")}]`));
+    return withWarnings({ kind: "data", data: { ...data, holders } }, [...this.#warnings]);
+  }
+
+  #add(body: object): void {
+    const text = JSON.stringify(body);
+    this.#encoded.push(text);
+    this.#characters += text.length;
+    if (this.#characters > RESPONSE_MIB_MAX * 1024 * 1024)
+      throw refused(
+        `the list of holders exceeds ${RESPONSE_MIB_MAX} MiB: ask about one client, or about fewer paths at a time`,
+      );
+  }
+
+  #selects({ kind, id, entity, entry }: Holder, home: Namespace): boolean {
+    const client = this.#client;
+    if (client === undefined) return true;
+    const isSelected =
+      (entry !== undefined && isTokenOf(this.#review.services, client, entry)) ||
+      (entity !== undefined && client.names.entityIds.includes(entity.id)) ||
+      (kind === "role" && client.kind === "role" && client.path === id && client.namespace.id === home.id);
+    this.#isClientKnown ||= isSelected;
+    return isSelected;
+  }
+
+  /** One without an owner may be anyone's, so it is listed for every client. */
+  #isOwned({ owner }: Standing): boolean {
+    if (this.#client === undefined || owner === undefined) return true;
+    const { services, tx } = this.#review;
+    const prefix = services.namespaces.tree(tx, "read").ownerOf(owner)?.path ?? "";
+    const { accessors = [], roles = [], entityId = "", displayName = "" } = owner.creator ?? {};
+    const isOwned = isNamed(this.#client.names, {
+      tokens: [...owner.accessors, ...accessors].flatMap((accessor) => [accessor, auditIdOf(services, accessor)]),
+      entityIds: [owner.entityId, entityId],
+      roles: [...owner.roles.map((role) => prefix + role), ...roles],
+      displayNames: [owner.displayName, displayName],
+      roleName: "",
+      namespaceId: owner.namespaceId,
+    });
+    this.#isClientKnown ||= isOwned;
+    return isOwned;
+  }
+
+  /** A tenant learns no more of an owner from an enclosing namespace than the audit trail shows it. */
+  #ownerOf({ owner }: Standing): object | null {
+    if (owner === undefined) return null;
+    const { services, tx } = this.#review;
+    const home = services.namespaces.tree(tx, "read").ownerOf(owner);
+    const isVisible = home !== undefined && isWithin(home, this.#within);
+    const [accessor] = owner.accessors;
+    return {
+      name: owner.displayName || (isVisible ? owner.entityName : ""),
+      entity_id: owner.entityId,
+      login: owner.creator?.displayName ?? "",
+      role: isVisible && owner.roles[0] !== undefined ? this.placeOf(home) + owner.roles[0] : "",
+      token: accessor === undefined ? "" : auditIdOf(services, accessor),
+    };
+  }
+
+  #namesOf({ kind, id, name, entity, entry }: Holder, home: Namespace): object {
+    const names = { kind, namespace: this.placeOf(home), id, name };
+    if (kind === "group" || kind === "role") return names;
+    const mounts = this.#mounts.get(home) ?? authMountsOf(this.#review, home);
+    this.#mounts.set(home, mounts);
+    const logins = entity === undefined ? [] : loginNamesOf(mounts, entity);
+    if (entry === undefined) return { ...names, logins };
+    const { role = "", creator } = entry.lineage ?? {};
+    const roles = [role, ...(creator?.roles ?? [])].filter((each) => each !== "" && each.startsWith(this.#within.path));
+    return {
+      ...names,
+      logins,
+      role: roles[0]?.slice(this.#within.path.length) ?? "",
+      created_by: creator?.displayName ?? "",
+      ...(kind === "batch"
+        ? { login_path: entry.path, expire_time: formatTimestamp(entry.expireTimeMs) }
+        : { token: auditIdOf(this.#review.services, id) }),
+    };
+  }
+}

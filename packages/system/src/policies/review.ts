@@ -1,0 +1,76 @@
+/**
+ * A review: a long computation over one state of the policies and their holders. It pauses for other requests and ends at
+ * its request's deadline.
+ */
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import { LogicalError, type Pacer, refused } from "@strongroom/logical";
+import { Budget } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+
+export interface Review {
+  readonly services: CoreServices;
+  readonly tx: Transaction;
+  readonly nowMs: number;
+  readonly pacer: Pacer;
+}
+
+type Context = Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs" | "request">;
+
+/** The cost of decrypting and parsing a row, for the pacer. */
+export const STEPS_OF_A_ROW = 200;
+/** A few seconds of work. */
+const STEPS_OF_AN_ACL_MAX = 30_000_000;
+const REVIEWS_OF_A_TENANT_MAX = 64;
+
+/** The reviews of each tenant that run or wait, by worker. */
+const queues = new WeakMap<CoreServices, Map<string, { last: Promise<unknown>; length: number }>>();
+
+export function reviewOf(services: CoreServices, context: Context): Review {
+  return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
+}
+
+/**
+ * Runs a review after the earlier ones of its tenant. Together they would get no more CPU time, and each would keep its
+ * policies in memory. Throws `LogicalError` if too many wait.
+ */
+export async function queuedReview<T>(
+  services: CoreServices,
+  context: Context,
+  run: (review: Review) => Promise<T>,
+): Promise<T> {
+  const byTenant = queues.get(services) ?? new Map();
+  queues.set(services, byTenant);
+  const tenant = context.token.namespaceId === undefined ? "" : (context.namespace.path.split("/")[0] ?? "");
+  const queue = byTenant.get(tenant) ?? { last: Promise.resolve(), length: 0 };
+  if (queue.length >= REVIEWS_OF_A_TENANT_MAX)
+    throw new LogicalError(
+      "overloaded",
+      `this namespace has ${REVIEWS_OF_A_TENANT_MAX} reviews of access in progress; try again later`,
+    );
+  const result: Promise<T> = queue.last.then(async () => {
+    const review = reviewOf(services, context);
+    await review.pacer.step();
+    return await run(review);
+  });
+  byTenant.set(tenant, queue);
+  queue.last = result.catch(() => undefined);
+  queue.length++;
+  try {
+    return await result;
+  } finally {
+    if (--queue.length === 0) byTenant.delete(tenant);
+  }
+}
+
+/** Returns a pacer for the work on one ACL, which also throws `LogicalError` if that is too much. */
+export function pacerOfAcl({ pacer }: Review, advice: string): Pacer {
+  const budget = new Budget({ steps: STEPS_OF_AN_ACL_MAX, bytes: 0 }, (reason) =>
+    refused(`the rules of one holder cannot be compared, because ${reason}: ${advice}`),
+  );
+  return {
+    step(count = 1) {
+      budget.spend(count);
+      return pacer.step(count);
+    },
+  };
+}
