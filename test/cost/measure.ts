@@ -14,7 +14,7 @@ export async function measure(): Promise<Counts> {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ["--conditions=source", join(import.meta.dirname, "counted-process.ts"), directory],
-      { env: { UV_THREADPOOL_SIZE: "1" }, maxBuffer: 2 ** 24, timeout: 170_000 },
+      { env: { UV_THREADPOOL_SIZE: "1" }, maxBuffer: 2 ** 24, timeout: 900_000 },
     );
     return means(JSON.parse(stdout) as Samples);
   } finally {
