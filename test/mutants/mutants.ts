@@ -1,5 +1,6 @@
 /** All mutants, by name. */
 
+import { CLIENT_MUTANTS } from "./client-mutants.ts";
 import { CORE_MUTANTS } from "./core-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
@@ -13,6 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,
+  ...CLIENT_MUTANTS,
 ];
 
 /** The mutant that this process must load, from `MUTANT_VARIABLE`; undefined if the variable is not set. */
