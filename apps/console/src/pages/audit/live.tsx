@@ -14,6 +14,8 @@ import { type Filter, flagsOf } from "./search.tsx";
 interface AuditRecord {
   readonly time: string;
   readonly error?: string;
+  /** The code of the error. Releases before 0.4.0 record none. */
+  readonly status?: string;
   readonly auth?: { readonly display_name?: string };
   readonly request?: {
     readonly id?: string;
@@ -103,10 +105,12 @@ function requestOf({ node, record }: Extract<Message, { type: "record" }>): Audi
   const {
     time,
     error = "",
+    status,
     auth,
     request: { id = "", operation = "", path = "", remote_address: address = "", namespace } = {},
   } = record;
-  const result = error === "" ? "ok" : error.includes("permission denied") ? "denied" : "error";
+  const isDenied = status === undefined ? error.includes("permission denied") : status === "permission_denied";
+  const result = error === "" ? "ok" : isDenied ? "denied" : "error";
   const client = auth?.display_name ?? "";
   return {
     time,
