@@ -5,7 +5,6 @@
  */
 
 import { readFileSync } from "node:fs";
-import { DEFAULT_JSON_LIMITS, JsonError, scanJson } from "@strongroom/logical";
 import { asError, parseExactly, utf8 } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
@@ -101,6 +100,8 @@ async function readObject(context: Context, argument: string): Promise<string> {
   }
   if (text.trim() === "") throw new LocalError(`There is no data in ${source}.`);
   const bytes = utf8(text);
+  // That package loads the storage engine, which would slow the start of every command.
+  const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/logical");
   try {
     scanJson(bytes, DEFAULT_JSON_LIMITS);
   } catch (cause) {

@@ -1,4 +1,4 @@
-import { formatDuration } from "@strongroom/logical";
+import { formatDuration } from "@strongroom/logical/duration";
 import { parseDurationMs } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 

@@ -1,6 +1,6 @@
 /** The flags of `run`. The functions throw `LocalError` for invalid values. */
 import { readFileSync } from "node:fs";
-import { parseDuration } from "@strongroom/logical";
+import { parseDuration } from "@strongroom/logical/duration";
 import { asError } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";

@@ -1,7 +1,7 @@
 import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
-import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { atNode, CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
 
@@ -31,7 +31,7 @@ export const operatorSeal: Command = defineCommand({
     let failures = 0;
     for (const { name, address } of [...others, { name: "this node", address: connection.address }]) {
       try {
-        await seal({ ...connection, address });
+        await seal(atNode(connection, address));
         context.terminal.out(`Sealed: ${name} (${address.origin})\n`);
       } catch (error) {
         failures += 1;
