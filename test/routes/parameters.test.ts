@@ -21,6 +21,8 @@ const ONLY_INSPECTED: readonly RegExp[] = [
   / (issuer_name|key_name|issuer_ref): toLowerCase$/,
   // The probe is no valid metadata.
   /secret-id metadata: /,
+  // Looked up among the entities, whose names are refused here.
+  /-accessor accessor: toLowerCase$/,
   // Tested for being blank.
   /template: trim$/,
   // Keys and cursors have encodings of their own, and no rule lists their values.

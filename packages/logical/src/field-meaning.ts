@@ -3,7 +3,7 @@
  * `"1"` is `true`, `"60m"` is `"1h"`, and `"a, Admin"` contains `admin`.
  */
 import { isIP, SocketAddress } from "node:net";
-import { fromUtf8, trimAround, utf8 } from "@strongroom/runtime";
+import { canonicalJson, fromUtf8, trimAround, utf8 } from "@strongroom/runtime";
 import { coerceField, type FieldInput, valueOfNull } from "./coerce.ts";
 import { parseDuration } from "./duration.ts";
 import { LogicalError } from "./errors.ts";
@@ -29,7 +29,7 @@ const MEANINGS: Readonly<Record<Extract<Meaning, string>, Exclude<Meaning, strin
   address: (text) => (isIP(text) === 6 ? new SocketAddress({ address: text, family: "ipv6" }).address : text),
   document: (text) => {
     try {
-      return canonicalJson(parseJson(utf8(text), DEFAULT_JSON_LIMITS).root);
+      return textOf(parseJson(utf8(text), DEFAULT_JSON_LIMITS).root);
     } catch {
       return text.trim();
     }
@@ -96,25 +96,12 @@ function entriesOf(members: FieldSchemas, object: JsonNode): readonly string[] {
     const schema = schemaOf(members, key);
     const name = JSON.stringify(schema === undefined ? key : namesOfSetting(members, key)[0]);
     const elements = schema && elementsOf(schema, value);
-    if (elements === undefined) return `${name}:${canonicalJson(value)}`;
+    if (elements === undefined) return `${name}:${textOf(value)}`;
     return elements.length === 0 ? name : elements.map((element) => `${name}=${element}`);
   });
 }
 
-/** The same text for all notations of a value. Recurses as deep as the JSON of a body may nest. */
-function canonicalJson(node: JsonNode): string {
-  switch (node.kind) {
-    case "array":
-      return `[${node.elements().map(canonicalJson).join(",")}]`;
-    case "object": {
-      const members = node.members().map(({ key, value }) => `${JSON.stringify(key)}:${canonicalJson(value)}`);
-      return `{${members.sort().join(",")}}`;
-    }
-    case "number":
-      return String(Number(node.asNumberText()));
-    case "string":
-    case "boolean":
-    case "null":
-      return JSON.stringify(node.asString() ?? node.asBoolean() ?? null);
-  }
+/** The same text for all notations of a value. */
+function textOf(node: JsonNode): string {
+  return canonicalJson(JSON.parse(fromUtf8(node.bytes())));
 }

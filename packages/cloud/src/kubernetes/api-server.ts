@@ -50,14 +50,14 @@ export function hostUrl(host: string): URL {
 }
 
 /** The frame of a certificate around too little to be the remains of one, such as dots. */
-const PLACEHOLDER = /^-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----$/;
+const PLACEHOLDER = /^\s*-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----\s*$/;
 
 /**
  * Accepts an empty text, certificates, or a placeholder, and returns the warnings. A placeholder still replaces the system's
  * authorities, so no server is trusted. Throws `LogicalError`.
  */
 export function checkCaCert(pem: string): readonly string[] {
-  if (PLACEHOLDER.test(pem.trim())) {
+  if (PLACEHOLDER.test(pem)) {
     return ["kubernetes_ca_cert holds no certificate: connections over HTTPS fail until it is replaced"];
   }
   readPemField("kubernetes_ca_cert", pem, ["certificate"]);
