@@ -30,6 +30,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  await world.node.core.close();
   receiver.close();
   await vault.close();
 });
@@ -111,6 +112,7 @@ describe("offboarding a person", () => {
 
     const report = await offboard("userpass-mia");
     expect(report).toMatchObject({ clean: true, problems: [], logins: [{ kind: "entity", state: "disabled" }] });
+    expect(column(report.tokens, "type", "origin")).toEqual(tokens);
     expect(column(report.standing, "state")).toEqual(["stopped", "stopped"]);
     await expect(login("mia")).rejects.toThrow("permission denied");
     await world.write(`identity/entity/id/${mia.entityId}`, { disabled: false });
@@ -154,6 +156,20 @@ describe("offboarding a person", () => {
     expect(outcome).toBe("true permission_denied: permission denied");
   });
 
+  it("is not clean while a member's audit records cannot be searched", async () => {
+    await start();
+    const mia = await login("mia");
+    const { dependencies } = world.node;
+    const members = await dependencies.auditMembers();
+    const gaps = [{ node: "node-2", kind: "unreachable", message: "it does not answer" }] as const;
+    const page = { requests: [], more: false, gaps, namesTokens: true } as const;
+    const away = members.map((member) => ({ ...member, search: async () => page }));
+    const core = world.node.openCore({ auditMembers: async () => [...members, ...away] });
+    const problems = ["the audit search is incomplete: node-2: it does not answer"];
+    expect(await offboard("mia", {}, { core })).toMatchObject({ clean: false, problems });
+    expect(await works(mia)).toBe(false);
+  });
+
   it("refuses the caller's own token unless that is confirmed", async () => {
     await start();
     await world.policy("link", rule("sys/*", "read", "update", "sudo"));
@@ -178,7 +194,8 @@ describe("offboarding a role or a token", () => {
     await setClusterVersion(world.node, 9);
     tokens.push(await loginTo("ci"), await loginTo("web"));
     await expect(offboard("approle")).rejects.toThrow("no entity, login, role");
-    const { logins } = await offboard("auth/approle/role/ci");
+    const { logins, tokens: listed } = await offboard("auth/approle/role/ci");
+    expect(column(listed, "type", "state")).toEqual(["batch revoked"]);
     expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
     expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
     expect(await world.call("read", "auth/approle/role/ci")).toBeUndefined();
@@ -242,7 +259,7 @@ describe("offboarding a role or a token", () => {
       expect(await offboard(mia.accessor, { rotate: true })).toMatchObject({ clean: true });
       expect(await Promise.all(tokens.map(works))).not.toContain(true);
       expect([await world.version("db"), await due()]).toEqual([2, ["secret/data/api"]]);
-      await world.node.core.close();
+      if (!isDone) await world.node.core.close();
     }
   });
 });
@@ -358,6 +375,14 @@ describe("offboarding in a namespace", () => {
     await read({ ...above, ...team }, "secret/data/db");
     expect((await offboard(above.accessor, {}, team)).problems).toEqual([expect.stringContaining("above this one")]);
     expect(await works(above)).toBe(true);
+  });
+
+  it("is not clean while a namespace below is sealed", async () => {
+    await start();
+    await login("mia");
+    await world.write("sys/namespaces/team", { seal: 'seal "shamir" { shares = 1\n threshold = 1 }' });
+    expect((await offboard("mia")).problems).toEqual([expect.stringContaining("team/ is sealed")]);
+    await expect(offboard("team/userpass-mia")).rejects.toThrow("sealed");
   });
 
   it("ends the access in a locked namespace, and is not clean", async () => {

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { expiringRows } from "@strongroom/logical";
-import { type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
@@ -89,10 +89,6 @@ export class BatchLogins implements BackgroundTask {
     const sinceMs = this.#sinceMs(tx) ?? Math.floor(nowMs);
     const untilMs = sinceMs + longestTokenTtlMs(this.#parts.mounts.table(tx, "read"));
     return untilMs > nowMs ? untilMs : 0;
-  }
-
-  wakesOn(event: Invalidation): boolean {
-    return event.type === "all" || event.keys.some((key) => key[0] === KEY_KIND.cluster);
   }
 
   async run(store: LeaderStore): Promise<void> {

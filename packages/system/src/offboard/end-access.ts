@@ -4,7 +4,7 @@ import { recordSubject } from "@strongroom/core/token";
 import type { Transaction } from "@strongroom/storage";
 import type { Client } from "../clients/client.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
-import { type HeldToken, type Holdings, holdingsOf } from "./holdings.ts";
+import { batchTokensIn, type HeldToken, type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
 import type { Offboarding } from "./offboarding.ts";
 import type { Target } from "./target.ts";
 
@@ -27,6 +27,11 @@ export async function endLogins(run: Offboarding, target: Target): Promise<boole
   const { client, entity, role, subjects } = target;
   // Only a token can be named there.
   if (isBehindSeal(client.namespace)) return true;
+  // No later look finds the batch tokens that the cutoff ends.
+  await run.review(async (review) => {
+    const isOwn = ownerTest(review, client);
+    for await (const token of batchTokensIn(review, client.namespace, isOwn)) run.report.token(token, "revoked");
+  });
   await run.commands.write((tx) => {
     enterNamespace(tx, client.namespace);
     const { entities } = identities;

@@ -40,7 +40,7 @@ export interface Holdings {
 }
 
 export async function holdingsOf(review: Review, within: Namespace, client: Client): Promise<Holdings> {
-  const { services, tx, nowMs, pacer } = review;
+  const { services, tx, nowMs } = review;
   const tree = services.namespaces.tree(tx, "read");
   const namespaces = [within, ...tree.descendants(within)].filter(({ closing }) => !closing);
   const byId = new Map(namespaces.map((each) => [each.id, each]));
@@ -62,16 +62,24 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       continue;
     }
     if (lockedBy(namespace)) unseen.add(`the namespace ${path} is locked, so its secrets were not examined`);
-    for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.live(tx, nowMs))) {
-      await pacer.step(STEPS_OF_A_ROW);
-      if (isOwn(entry)) tokens.push({ hash: undefined, entry, namespace, isLive: true });
-    }
+    for await (const token of batchTokensIn(review, namespace, isOwn)) tokens.push(token);
     for await (const each of services.standing.list(tx, namespace)) {
       if (each.owner === undefined) ownerless.push(each);
       else if (isOwnerOf(review, client, each)) standing.push(each);
     }
   }
   return { namespaces, tokens, standing, ownerless, unseen: [...unseen] };
+}
+
+export async function* batchTokensIn(
+  { services, tx, nowMs, pacer }: Review,
+  namespace: Namespace,
+  isOwn: (entry: TokenEntry) => boolean,
+): AsyncGenerator<HeldToken> {
+  for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.live(tx, nowMs))) {
+    await pacer.step(STEPS_OF_A_ROW);
+    if (isOwn(entry)) yield { hash: undefined, entry, namespace, isLive: true };
+  }
 }
 
 /** Works like `isTokenOf`. A token from before cluster version 9 has no lineage, so its parents and its lease stand in. */
