@@ -26,6 +26,8 @@ export interface ListOptions {
 export interface WalkedRow {
   readonly path: string;
   readonly storageKey: Uint8Array;
+  /** Decrypts the value. Unlike `get`, it neither hashes the path nor reads the row again. */
+  value(): Uint8Array;
 }
 
 /** Caches whose owner reports every change of the store. Without one nothing is cached. */
@@ -163,7 +165,7 @@ export class BarrierView {
           const path = openHiddenName(sealer, key, row);
           const fits = key.length === SCOPE_BYTES + path.split("/").length * SEGMENT_BYTES;
           nameBelow(path.split("/"), segments, fits);
-          walked.push({ path, storageKey: key });
+          walked.push({ path, storageKey: key, value: () => openHiddenValue(sealer, key, path, row) });
         }
       }
       return walked;

@@ -61,6 +61,13 @@ function nodeOf<T extends { readonly pattern: PathPattern }>(patterns: readonly 
   const at = endOfRun(patterns, from);
   const run = at === from ? NONE : (patterns[0]?.text.slice(from, at).split(PLUS_SEGMENT) ?? NONE);
   const node: Node<T> = { run, literals: undefined, plus: undefined, end: undefined, tails: NONE };
+  const [only] = patterns;
+  if (only !== undefined && patterns.length === 1) {
+    const tail = only.text.slice(at);
+    if (only.value.pattern.glob) node.tails = [{ length: tail.length, byText: new Map([[tail, only]]) }];
+    else node.end = only;
+    return node;
+  }
   const groups = Map.groupBy(patterns, ({ text }) => text.slice(at, Math.max(at, text.indexOf("/", at) + 1)));
   for (const [segment, group] of groups) {
     if (segment === "") {

@@ -8,10 +8,19 @@ import { type LogicalError, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
-import { type IdentityRows, readJson, readJsonOnce, readText, writeJson, writeText } from "./identity-rows.ts";
+import {
+  decodeJson,
+  type IdentityRows,
+  readJson,
+  readJsonOnce,
+  readText,
+  writeJson,
+  writeText,
+} from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
 const COUNT_PAGE = 512;
+const ENTITIES_PAGE = 64;
 const names = new NameIndex("entity-name");
 
 export class EntityStore {
@@ -53,6 +62,14 @@ export class EntityStore {
 
   ids(tx: Transaction): Promise<readonly string[]> {
     return this.#rows.view(tx).list("entity/");
+  }
+
+  /**
+   * Yields all entities of the namespace that the transaction has now, a few at a time and in storage order. It reads past the
+   * caches, from which it would displace the entities of running requests.
+   */
+  pages(tx: Transaction): AsyncGenerator<readonly Entity[]> {
+    return entitiesIn(this.#rows.view(tx));
   }
 
   /** Unlike a list, not limited in number. */
@@ -128,6 +145,16 @@ export class EntityStore {
 }
 
 const NOTHING = new Uint8Array(0);
+
+async function* entitiesIn(view: BarrierView): AsyncGenerator<readonly Entity[]> {
+  for (let after: Uint8Array | undefined; ; ) {
+    const page = await view.walk("entity/", { after, limit: COUNT_PAGE });
+    if (page.length === 0) return;
+    for (let at = 0; at < page.length; at += ENTITIES_PAGE)
+      yield page.slice(at, at + ENTITIES_PAGE).map((row) => decodeJson<Entity>(row.value()));
+    after = page.at(-1)?.storageKey;
+  }
+}
 
 /** The ids of a group's members are the names below this directory. */
 export function membersDirectory(groupId: string): string {

@@ -13,6 +13,7 @@ import { StateCache } from "../common/state-cache.ts";
 import type { Entity } from "./entity.ts";
 import { EntityStore } from "./entity-store.ts";
 import { ExpiringRows } from "./expiring-rows.ts";
+import type { Group } from "./group.ts";
 import { GroupStore } from "./group-store.ts";
 import { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 import { GROUPS_KEY, type IdentityRows } from "./identity-rows.ts";
@@ -68,12 +69,6 @@ export class Identities {
     return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId));
   }
 
-  /** Works like `of` for a walk over all entities, which would otherwise displace those of running requests from the caches. */
-  listed(tx: Transaction, entityId: string): Identity | undefined {
-    const entity = this.entities.listed(tx, entityId);
-    return entity === undefined || entity.disabled ? undefined : this.#resolve(tx, entity);
-  }
-
   onInvalidation(event: Invalidation): void {
     this.rows.onInvalidation(event);
     this.#epochs.onInvalidation(event);
@@ -98,43 +93,43 @@ export class Identities {
     }
     const entity = this.entities.get(tx, entityId);
     if (entity === undefined) return undefined;
-    const identity = this.#resolve(tx, entity);
+    const { direct, inherited } = this.groups.ofEntity(tx, entity);
+    const identity = identityOf(entity, [...direct, ...inherited]);
     const groupsRow = tx.get(GROUPS_KEY);
     const stamp = { epochs: [groups], currentAt: tx.appliedIndex };
     if (!tx.dirty) this.#cache.fill(id, tx.appliedIndex, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
     return identity;
   }
+}
 
-  #resolve(tx: Transaction, entity: Entity): Identity {
-    const { direct, inherited } = this.groups.ofEntity(tx, entity);
-    const groups = [...direct, ...inherited];
-    const { id, name, metadata, aliases } = entity;
-    const facts = (record: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
-      new Map(Object.entries(record));
-    return {
-      entity,
-      policies: identityPolicies([entity, ...groups].flatMap(({ policies }) => policies)),
-      templates: {
-        entity: {
-          id,
-          name,
-          metadata: facts(metadata),
-          aliases: new Map(
-            aliases.map((alias) => [
-              alias.mountAccessor,
-              {
-                id: alias.id,
-                name: alias.name,
-                metadata: facts(alias.metadata),
-                customMetadata: facts(alias.customMetadata),
-              },
-            ]),
-          ),
-        },
-        groups: groups.map((group) => ({ id: group.id, name: group.name, metadata: facts(group.metadata) })),
+/** `groups` are all that the entity is a member of, directly or not. */
+export function identityOf(entity: Entity, groups: readonly Group[]): Identity {
+  const { id, name, metadata, aliases } = entity;
+  const facts = (record: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
+    new Map(Object.entries(record));
+  return {
+    entity,
+    policies: identityPolicies([entity, ...groups].flatMap(({ policies }) => policies)),
+    templates: {
+      entity: {
+        id,
+        name,
+        metadata: facts(metadata),
+        aliases: new Map(
+          aliases.map((alias) => [
+            alias.mountAccessor,
+            {
+              id: alias.id,
+              name: alias.name,
+              metadata: facts(alias.metadata),
+              customMetadata: facts(alias.customMetadata),
+            },
+          ]),
+        ),
       },
-    };
-  }
+      groups: groups.map((group) => ({ id: group.id, name: group.name, metadata: facts(group.metadata) })),
+    },
+  };
 }
 
 /** In canonical form, sorted, without duplicates, and without those that no identity can have. */

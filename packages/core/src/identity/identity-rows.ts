@@ -61,6 +61,10 @@ export function readJsonOnce<T extends object>(view: Pick<BarrierView, "get">, p
   return ROW.read(view, path) as T | undefined;
 }
 
+export function decodeJson<T extends object>(bytes: Uint8Array): T {
+  return ROW.decode(bytes) as T;
+}
+
 export function writeText(view: BarrierView, path: string, text: string): void {
   view.put(path, utf8(text));
 }

@@ -1,9 +1,11 @@
 /** A client of the cluster under all of its names: an entity, a token or a role. */
 import { type ClientNames, isNamed, roleNameOf, tokenIdOf } from "@strongroom/audit";
-import { type Namespace, ownerId } from "@strongroom/core/common";
+import { type Namespace, ownedBy, ownerId } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
+import type { Standing } from "@strongroom/core/standing";
 import type { TokenEntry } from "@strongroom/core/token";
+import type { Review } from "../policies/review.ts";
 
 export type Client = {
   /** A name that resolves to this client again, relative to `namespace`. */
@@ -42,5 +44,21 @@ export function isTokenOf(services: CoreServices, client: Client, entry: TokenEn
     displayNames: [displayName, lineage?.creator?.displayName ?? ""],
     roleName: lineage === undefined ? roleNameOf(displayName, entry.meta) : "",
     namespaceId: ownerId(entry),
+  });
+}
+
+/** True if the client, or a token that it has created, made the link or the webhook. */
+export function isOwnerOf({ services, tx }: Review, { names }: Client, { owner }: Standing): boolean {
+  if (owner === undefined) return false;
+  const { creator, namespaceId } = owner;
+  const home = services.namespaces.tree(tx, "read").ownerOf(ownedBy({ id: namespaceId }));
+  const accessors = [...owner.accessors, ...(creator?.accessors ?? [])];
+  return isNamed(names, {
+    tokens: [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
+    entityIds: [owner.entityId, creator?.entityId ?? ""],
+    roles: [...owner.roles.map((role) => (home?.path ?? "") + role), ...(creator?.roles ?? [])],
+    displayNames: [owner.displayName, creator?.displayName ?? ""],
+    roleName: "",
+    namespaceId,
   });
 }

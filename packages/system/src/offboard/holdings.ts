@@ -1,19 +1,9 @@
-/** Finds the tokens, links and webhooks of a client in one state. */
-import { isNamed } from "@strongroom/audit";
-import {
-  enclosingOwner,
-  inNamespace,
-  isBehindSeal,
-  lockedBy,
-  type Namespace,
-  ownedBy,
-  ownerId,
-} from "@strongroom/core/common";
+import { enclosingOwner, inNamespace, isBehindSeal, lockedBy, type Namespace, ownerId } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { toHex } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange } from "@strongroom/storage";
-import { auditIdOf, type Client, isTokenOf } from "../clients/client.ts";
+import { type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
 import { rowsOf } from "./rows-of.ts";
 
@@ -114,19 +104,4 @@ export function ownerTest({ services, tx }: Review, client: Client): (entry: Tok
     for (const id of visited) parents.set(id, verdict);
     return verdict;
   };
-}
-
-function isOwnerOf({ services, tx }: Review, { names }: Client, { owner }: Standing): boolean {
-  if (owner === undefined) return false;
-  const { creator, namespaceId } = owner;
-  const home = services.namespaces.tree(tx, "read").ownerOf(ownedBy({ id: namespaceId }));
-  const accessors = [...owner.accessors, ...(creator?.accessors ?? [])];
-  return isNamed(names, {
-    tokens: [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
-    entityIds: [owner.entityId, creator?.entityId ?? ""],
-    roles: [...owner.roles.map((role) => (home?.path ?? "") + role), ...(creator?.roles ?? [])],
-    displayNames: [owner.displayName, creator?.displayName ?? ""],
-    roleName: "",
-    namespaceId,
-  });
 }

@@ -1,11 +1,10 @@
 /** The holders in the response of a review, under the names that the other tools accept, and what the review could not see. */
-import { isNamed } from "@strongroom/audit";
 import { inNamespace, isWithin, type Namespace } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { auditIdOf, type Client, isTokenOf } from "../clients/client.ts";
+import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import { type AuthMounts, authMountsOf, loginNamesOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
 import { type Holder, holdersOf } from "./holders.ts";
@@ -125,19 +124,9 @@ export class HolderList {
   }
 
   /** One without an owner may be anyone's, so it is listed for every client. */
-  #isOwned({ owner }: Standing): boolean {
-    if (this.#client === undefined || owner === undefined) return true;
-    const { services, tx } = this.#review;
-    const prefix = services.namespaces.tree(tx, "read").ownerOf(owner)?.path ?? "";
-    const { accessors = [], roles = [], entityId = "", displayName = "" } = owner.creator ?? {};
-    const isOwned = isNamed(this.#client.names, {
-      tokens: [...owner.accessors, ...accessors].flatMap((accessor) => [accessor, auditIdOf(services, accessor)]),
-      entityIds: [owner.entityId, entityId],
-      roles: [...owner.roles.map((role) => prefix + role), ...roles],
-      displayNames: [owner.displayName, displayName],
-      roleName: "",
-      namespaceId: owner.namespaceId,
-    });
+  #isOwned(standing: Standing): boolean {
+    if (this.#client === undefined || standing.owner === undefined) return true;
+    const isOwned = isOwnerOf(this.#review, this.#client, standing);
     this.#isClientKnown ||= isOwned;
     return isOwned;
   }

@@ -2,7 +2,7 @@
 
 import { enterNamespace, inNamespace, type Namespace, namespaceOf, ownerId } from "@strongroom/core/common";
 import type { Entity, Group } from "@strongroom/core/identity";
-import { allPolicies, EMPTY_IDENTITY, type Identity } from "@strongroom/core/identity";
+import { allPolicies, EMPTY_IDENTITY, type Identity, identityOf } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import {
   cleanPolicies,
@@ -35,6 +35,8 @@ export interface Holder {
   sourceOf(policy: string): string;
 }
 
+const KNOWN_GROUP_SETS = 10_000;
+
 /** Yields the holders, and lets the worker serve other requests in between. Throws at the request's deadline. */
 export async function* holdersOf(review: Review, home: Namespace): AsyncGenerator<Holder> {
   for (const kind of [entities, groups, tokens, batchTokens, loginRoles, tokenRoles]) {
@@ -46,14 +48,19 @@ export async function* holdersOf(review: Review, home: Namespace): AsyncGenerato
 }
 
 async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder> {
-  const { services, tx } = review;
+  const { services, tx, pacer } = review;
   const own = [DEFAULT_POLICY];
-  for (const id of await inNamespace(tx, home, () => services.identities.entities.ids(tx))) {
-    const identity = inNamespace(tx, home, () => services.identities.listed(tx, id));
-    if (identity === undefined) await review.pacer.step(STEPS_OF_A_ROW);
-    if (identity?.entity === undefined) continue;
-    const { name } = identity.entity;
-    yield { kind: "entity", id, name, ...withIdentity(review, home, own, identity) };
+  // Most entities have the same groups as many others.
+  const known = new Map<string, readonly Group[]>();
+  for await (const page of inNamespace(tx, home, () => services.identities.entities.pages(tx))) {
+    await pacer.step(page.length);
+    for (const entity of page.filter(({ disabled }) => !disabled)) {
+      const key = entity.groupIds.join();
+      const all = known.get(key) ?? groupsOf(review, home, entity);
+      if (known.size < KNOWN_GROUP_SETS) known.set(key, all);
+      const { id, name } = entity;
+      yield { kind: "entity", id, name, ...withIdentity(review, home, own, identityOf(entity, all), all) };
+    }
   }
 }
 
@@ -195,12 +202,14 @@ function identityOfRole(
 }
 
 function withIdentity(
-  { services, tx }: Review,
+  review: Review,
   home: Namespace,
   own: readonly string[],
   identity: Identity,
+  knownGroups?: readonly Group[],
 ): Pick<Holder, "entity" | "policySets" | "templates" | "isShared" | "sourceOf"> {
   const { entity, templates } = identity;
+  let all = knownGroups;
   return {
     entity,
     policySets: [allPolicies(own, identity)],
@@ -209,10 +218,15 @@ function withIdentity(
     sourceOf(policy) {
       if (entity === undefined || own.includes(policy)) return "";
       if (entity.policies.includes(policy)) return `entity ${entity.name}`;
-      const { direct, inherited } = inNamespace(tx, home, () => services.identities.groups.ofEntity(tx, entity));
-      return groupWith([...direct, ...inherited], policy);
+      all ??= groupsOf(review, home, entity);
+      return groupWith(all, policy);
     },
   };
+}
+
+function groupsOf({ services, tx }: Review, home: Namespace, entity: Entity): readonly Group[] {
+  const { direct, inherited } = inNamespace(tx, home, () => services.identities.groups.ofEntity(tx, entity));
+  return [...direct, ...inherited];
 }
 
 function groupWith(candidates: readonly Group[], policy: string): string {
