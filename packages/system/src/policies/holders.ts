@@ -104,7 +104,8 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
 /** Batch tokens keep the policies of their login, also when its role has changed or is gone. */
 async function* batchTokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
-  for await (const entry of within(tx, home, services.tokens.batchLogins.live(tx, nowMs))) {
+  const records = inNamespace(tx, home, () => services.tokens.batchLogins.live(tx, nowMs));
+  for await (const entry of within(tx, home, records)) {
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
     if (identity === undefined) continue;
     const id = entry.record?.id ?? "";

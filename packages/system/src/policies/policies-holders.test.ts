@@ -134,6 +134,17 @@ describe.each([
   });
 });
 
+describe("a review from an enclosing namespace", () => {
+  it("lists the batch tokens of the namespace that has the path", async () => {
+    const inTeam = { namespace: "team" };
+    await write("sys/namespaces/team", {});
+    await write("sys/policies/acl/app", { policy: rule("kv/*", "read") }, inTeam);
+    await write("auth/token/create", { type: "batch", policies: ["app"] }, inTeam);
+    const { holders } = await review("who-can", { path: "team/kv/a" });
+    expect(holders).toMatchObject([{ kind: "batch", namespace: "team/" }]);
+  });
+});
+
 describe("a large review", () => {
   const nested = (rules: number, depth: number) =>
     Array.from({ length: rules }, (_, i) => rule(`kv/${"a".repeat(i)}*`, "read")).join("") +
