@@ -135,6 +135,27 @@ describe("a leased secret", () => {
     expect([first.values.length, second.values.length, cluster.count("db/creds")]).toEqual([1, 1, 1]);
   });
 
+  it("is revoked once it is replaced, if no render has got as far as delivering it", async () => {
+    const { cluster, follow } = start();
+    cluster.denied = ["kv/data/a"];
+    const { values, subscription } = follow(async (reader) => [await user(reader), await kv("a")(reader)]);
+    await cluster.pass(1);
+    const [first] = cluster.live("db");
+    subscription.refresh({ reissue: true });
+    await cluster.pass(10);
+    expect([values, cluster.count("db/creds"), cluster.live("db").length]).toEqual([[], 2, 1]);
+    expect(cluster.live("db")).not.toContain(first);
+  });
+
+  it("stays valid if its delivery has failed, since the target may have it", async () => {
+    const { cluster, follow } = start();
+    const { subscription } = follow(user, { deliver: () => Promise.reject(new Error("the reload has failed")) });
+    await cluster.pass(1);
+    subscription.refresh({ reissue: true });
+    await cluster.pass(10);
+    expect(cluster.live("db")).toHaveLength(2);
+  });
+
   it("is saved before it is delivered, and restored only for the same server", async () => {
     const states: string[] = [];
     const { cluster, delivery, follow } = start({ save: (state) => void states.push(state) });

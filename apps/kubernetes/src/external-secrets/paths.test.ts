@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { kvPath } from "./paths.ts";
+import { kvPath, pathIn } from "./paths.ts";
 
 describe("kvPath", () => {
   it.each([
@@ -22,6 +22,20 @@ describe("kvPath", () => {
 
   it.each(["auth/token/lookup-self", "/team/auth//token/lookup/"])("refuses the store's own token at %s", (key) => {
     expect(() => kvPath({ version: "v1" }, key, "data")).toThrow("must not name the store's token");
+  });
+
+  it.each(["../other/app", "a/../../../sys/mounts", "kv/data/../../other/app", "a/./b", ".."])(
+    "does not let the key %s leave the store's mount",
+    (key) => {
+      for (const version of ["v1", "v2"] as const) {
+        expect(() => kvPath({ version, path: "kv" }, key, "data")).toThrow('the segment "." or ".."');
+        expect(() => pathIn({ version, path: "kv" }, key, "metadata")).toThrow('the segment "." or ".."');
+      }
+    },
+  );
+
+  it("reads a key that names another mount below the store's own", () => {
+    expect(kvPath({ version: "v2", path: "kv" }, "other/data/app", "data")).toBe("kv/data/other/data/app");
   });
 
   it("finds the metadata beside the data", () => {

@@ -60,6 +60,16 @@ describe("tenants", () => {
     await fc.assert(property, { seed: 1, numRuns: 8 });
   }, 60_000);
 
+  it("are refused in other namespaces also where a path needs no policy", async () => {
+    const world = await TenantWorld.open();
+    for (const prefix of ["a/", "b/"]) await world.tenant(prefix);
+    // A token without an entity, since its entity would not be found elsewhere either.
+    const token = await world.token("a/auth/token/create", { policies: ["admin"] });
+    const codeIn = (prefix: string) => world.code("read", `${prefix}sys/internal/ui/mounts`, { token });
+    expect(await codeIn("a/")).toBe("ok");
+    for (const prefix of ["", "b/"]) expect(await codeIn(prefix)).toMatch(/^permission_denied/);
+  });
+
   it("neither see nor end the tokens, leases and entities of others, even by their ids", async () => {
     for (const prefix of ["", "b/"]) {
       const world = await TenantWorld.open();

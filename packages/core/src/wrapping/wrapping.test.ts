@@ -175,6 +175,16 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await world.code("update", "sys/wrapping/unwrap", unwrapBody(token))).toBe(USED);
     });
 
+    it("cannot be forged in the cubbyhole of an ordinary token", async () => {
+      const { token } = await world.create({ policies: ["app"] });
+      const origin = { creation_path: "secret/data/a", creation_time: "2030-01-01T00:00:00Z", creation_ttl: 60 };
+      await world.call("update", "cubbyhole/wrapinfo", { token, body: { ...origin, wrapped_accessor: "" } });
+      await world.call("update", "cubbyhole/response", { token, body: { response: '{"data":{"forged":true}}' } });
+      for (const path of ["lookup", "unwrap"]) {
+        expect(await world.code("update", `sys/wrapping/${path}`, unwrapBody(token))).toBe(USED);
+      }
+    });
+
     it("can be revoked by its accessor, with its contents", async () => {
       const before = await world.census();
       const { token, accessor } = await wrapped();

@@ -1,0 +1,68 @@
+import { describe, expect, it } from "vitest";
+import { MemoryApi, objectOf } from "../testing/memory-api.ts";
+import type { Source } from "./catalog.ts";
+import { homeOf, loginOf } from "./login.ts";
+import { References } from "./references.ts";
+import type { KeyReference, Provider } from "./specs.ts";
+
+type Part = Omit<Provider, "server" | "version">;
+
+const OWN = { name: "own" };
+
+/** Every place at which a provider can name another object. */
+const PLACES: Readonly<Record<string, (named: KeyReference) => Part>> = {
+  caProvider: (named) => ({ caProvider: { ...named, type: "Secret" } }),
+  "tls.certSecretRef": (certSecretRef) => ({ tls: { certSecretRef } }),
+  "tls.keySecretRef": (keySecretRef) => ({ tls: { keySecretRef } }),
+  tokenSecretRef: (tokenSecretRef) => ({ auth: { tokenSecretRef } }),
+  "appRole.roleRef": (roleRef) => ({ auth: { appRole: { path: "approle", roleRef, secretRef: OWN } } }),
+  "appRole.secretRef": (secretRef) => ({ auth: { appRole: { path: "approle", secretRef } } }),
+  "kubernetes.serviceAccountRef": (serviceAccountRef) => ({
+    auth: { kubernetes: { mountPath: "k", role: "r", serviceAccountRef } },
+  }),
+  "kubernetes.secretRef": (secretRef) => ({ auth: { kubernetes: { mountPath: "k", role: "r", secretRef } } }),
+  "jwt.secretRef": (secretRef) => ({ auth: { jwt: { path: "jwt", secretRef } } }),
+  "jwt.kubernetesServiceAccountToken": (serviceAccountRef) => ({
+    auth: { jwt: { path: "jwt", kubernetesServiceAccountToken: { serviceAccountRef } } },
+  }),
+};
+
+const providerOf = (part: Part): Provider => ({ server: "https://strongroom.test", version: "v2", ...part });
+
+function storeOf(part: Part, namespace?: string): Source {
+  const object =
+    namespace === undefined ? objectOf("ClusterSecretStore", OWN) : objectOf("SecretStore", { ...OWN, namespace });
+  return { object, provider: providerOf(part), checkIntervalMs: 1 };
+}
+
+describe("homeOf", () => {
+  it.each(Object.entries(PLACES))("keeps %s of a SecretStore in the store's namespace", (_place, naming) => {
+    const homeWith = (named: KeyReference) => homeOf(storeOf(naming(named), "shop"), "shop");
+    expect([homeWith({ name: "a" }), homeWith({ name: "a", namespace: "shop" })]).toEqual(["shop", "shop"]);
+    expect(() => homeWith({ name: "a", namespace: "bank" })).toThrow("a SecretStore may refer only to its own");
+  });
+
+  it("shares the login of a ClusterSecretStore only if every reference names its namespace", () => {
+    const named = { name: "a", namespace: "strongroom" };
+    const auth = { tokenSecretRef: named };
+    expect(homeOf(storeOf({ auth, tls: { certSecretRef: named } }), "shop")).toBe("");
+    expect(homeOf(storeOf({ auth, tls: { certSecretRef: OWN } }), "shop")).toBe("shop");
+  });
+});
+
+describe("loginOf", () => {
+  const loginWith = (part: Part) => () => loginOf(providerOf(part), new References(new MemoryApi(), "shop"));
+
+  it("never falls back to the controller's own account", () => {
+    expect(loginWith({ auth: { kubernetes: { mountPath: "k", role: "r" } } })).toThrow("sends no token of its own");
+    expect(loginWith({})).toThrow("exactly one of");
+  });
+
+  it.each<Part>([
+    { auth: { appRole: { path: "../sys", roleId: "r", secretRef: OWN } } },
+    { auth: { kubernetes: { mountPath: "../sys", role: "r", secretRef: OWN } } },
+    { auth: { jwt: { path: "../sys", secretRef: OWN } } },
+  ])("sends credentials only to a path below auth/: %j", (part) => {
+    expect(loginWith(part)).toThrow('must not have the segment "." or ".."');
+  });
+});
