@@ -3,6 +3,7 @@
  * covers new endpoints without being changed.
  */
 import { wireStatus } from "@strongroom/api";
+import type { CoreResult } from "@strongroom/core";
 import type { Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
 import { asError, type Cancel, fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -91,20 +92,25 @@ export class RouteTable {
     });
   }
 
-  /** Sends `fields` in the body of a write, or else in the query. Errors get the status that HTTP would give them. */
-  async send(
+  /** Sends `fields` in the body of a write, or else in the query. */
+  call(
     operation: Operation,
     path: string,
     fields: Readonly<Record<string, unknown>> = {},
     token?: string,
-  ): Promise<Answer> {
+  ): Promise<CoreResult> {
     const contentType = operation === "patch" ? "application/merge-patch+json" : "application/json";
     const query = new Map(Object.entries(fields).map(([name, value]) => [name, [value].flat().map(String)]));
+    return this.node.call(operation === "create" ? "update" : operation, path, {
+      ...(isWrite(operation) ? { body: fields, contentType } : { query }),
+      ...(token === undefined ? undefined : { token }),
+    });
+  }
+
+  /** Works like `call`. Errors get the status that HTTP would give them. */
+  async send(...request: Parameters<RouteTable["call"]>): Promise<Answer> {
     try {
-      const result = await this.node.call(operation === "create" ? "update" : operation, path, {
-        ...(isWrite(operation) ? { body: fields, contentType } : { query }),
-        ...(token === undefined ? undefined : { token }),
-      });
+      const result = await this.call(...request);
       if (result.kind === "stream") await result.body[Symbol.asyncIterator]().return?.();
       const status = "status" in result ? result.status : { "not-found": 404, empty: 204, stream: 200 }[result.kind];
       return { status, data: bodyOf(result) };

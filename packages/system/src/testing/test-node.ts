@@ -124,6 +124,7 @@ export interface TestNodeOptions {
   readonly auditShareBytes?: number;
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
+  readonly backups?: CoreDependencies["backups"];
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
   readonly background?: boolean;
 }
@@ -136,6 +137,8 @@ function soon(callback: () => void): () => void {
 
 export interface CallOptions {
   readonly body?: unknown;
+  /** The body for a path that streams it. */
+  readonly upload?: CoreRequest["upload"];
   /** Serves the request in place of the node's own. */
   readonly core?: Core;
   /** Null sends none. */
@@ -192,7 +195,7 @@ export class TestNode {
       seal: this.gate,
       cluster: this.cluster,
       workers: options.workers ?? new TestWorkerCalls(),
-      backups: NO_BACKUP_HOST,
+      backups: options.backups ?? NO_BACKUP_HOST,
       backends,
       // Work that waits for its turn goes on while the test's time stands still.
       budgets: new Budgets({ clock, timers: nodeTimers, metrics }, options.limits),
@@ -292,6 +295,7 @@ export class TestNode {
       header: (name) => options.headers?.[name] ?? [],
       deadlineMs: this.store.clock.monotonicMs() + 10_000,
       ...(token === "" ? undefined : { token: utf8(token) }),
+      ...(options.upload === undefined ? undefined : { upload: options.upload }),
       ...(options.engine === undefined ? undefined : { engine: options.engine }),
       ...(options.wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds: options.wrapTtlSeconds }),
       ...(options.idempotencyKey === undefined ? undefined : { idempotencyKey: options.idempotencyKey }),

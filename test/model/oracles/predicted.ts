@@ -1,0 +1,29 @@
+/** `who-can` names the recipient of every value that leaves. */
+
+import type { Standing, Token } from "../rules/state.ts";
+import type { Cluster } from "../server/cluster.ts";
+import type { Access } from "../ways.ts";
+
+interface Holder {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly id: string;
+  readonly login_path?: string;
+}
+
+/** Returns what is wrong with the answer of `who-can`, if anything. A parcel is checked when it is wrapped. */
+export async function notPredicted(cluster: Cluster, { path, recipient }: Access): Promise<string | undefined> {
+  if (recipient.kind === "parcel") return undefined;
+  const { result, data, text } = await cluster.send("update", "sys/policies/who-can", { body: { path } });
+  if (result === undefined) return `who-can fails: ${text}`;
+  const holders = data["holders"] as readonly Holder[];
+  return holders.some((holder) => names(holder, recipient)) ? undefined : "who-can does not list the recipient";
+}
+
+function names({ kind, namespace, id, login_path: loginPath }: Holder, recipient: Token | Standing): boolean {
+  if (recipient.kind === "standing") return namespace + id === recipient.path;
+  if (recipient.type === "service") return kind === "token" && id === recipient.accessor;
+  // Batch tokens are not stored, so they are listed by the path that issued them.
+  const issuer = recipient.parent === undefined ? `auth/userpass/login/${recipient.user}` : "auth/token/create";
+  return kind === "batch" && namespace === recipient.namespace && loginPath === issuer;
+}

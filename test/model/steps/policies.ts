@@ -1,0 +1,85 @@
+/** Steps that write and delete policies. */
+
+import fc from "fast-check";
+import { type Capability, policyText, type Rule } from "../rules/policy.ts";
+import type { World } from "../world.ts";
+import { defineStep, homeIsOpen, POLICY, type StepKind } from "./step.ts";
+
+const LEVELS = {
+  all: ["create", "read", "update", "patch", "delete", "list", "recover"],
+  write: ["create", "update", "patch", "delete", "recover"],
+  read: ["read", "list"],
+  deny: ["deny"],
+} as const satisfies Record<string, readonly Capability[]>;
+
+type Grants = Readonly<Record<string, keyof typeof LEVELS>>;
+
+export const GENEROUS: Grants = { "secret/data/*": "all", "secret/metadata/*": "all", "plain/*": "all" };
+
+/** The endpoints that move values, but no value. Every user has this policy. */
+export const TOOLS = "tools";
+
+const PATTERN = fc.constantFrom(
+  ...["*", "app/*", "app/db", "app/deep/*", "misc/*"].map((each) => `secret/data/${each}`),
+  ...["*", "app/*", "app/deep/*"].map((each) => `secret/metadata/${each}`),
+  "plain/*",
+);
+
+export async function writePolicy(world: World, name: string, grants: Grants): Promise<void> {
+  const rules = Object.entries(grants).map(([pattern, level]) => inPlace(world, pattern, LEVELS[level]));
+  await writeRules(world, name, rules);
+}
+
+export async function writeTools(world: World): Promise<void> {
+  await writeRules(world, TOOLS, [
+    ...["copy", "copy/*", "move", "move/*", "rotate/*"].map((each) => inPlace(world, `secret/${each}`, ["update"])),
+    ...["links/*", "rotation/*"].map((each) => inPlace(world, `secret/${each}`, ["create", "update", "sudo"])),
+    { pattern: "auth/token/create", capabilities: ["update"] },
+    { pattern: "cubbyhole/*", capabilities: ["create", "read", "update"] },
+  ]);
+}
+
+export const POLICY_STEPS: readonly StepKind[] = [
+  defineStep("grant everything", {
+    weight: 6,
+    args: { name: POLICY },
+    applies: homeIsOpen,
+    run: (world, { name }) => writePolicy(world, name, GENEROUS),
+  }),
+  defineStep("grant with exceptions", {
+    weight: 6,
+    args: {
+      name: POLICY,
+      except: fc.dictionary(PATTERN, fc.constantFrom("deny", "write", "read", "all"), { minKeys: 1, maxKeys: 3 }),
+    },
+    applies: homeIsOpen,
+    run: (world, { name, except }) => writePolicy(world, name, { ...GENEROUS, ...except }),
+  }),
+  defineStep("withdraw list", {
+    weight: 5,
+    withdraws: true,
+    args: { folder: fc.constantFrom("", "app/", "app/deep/"), level: fc.constantFrom("deny", "write") },
+    applies: homeIsOpen,
+    run: (world, { folder, level }) => writePolicy(world, "p1", { ...GENEROUS, [`secret/metadata/${folder}*`]: level }),
+  }),
+  defineStep("delete policy", {
+    weight: 2,
+    withdraws: true,
+    args: { name: POLICY },
+    applies: homeIsOpen,
+    async run(world, { name }) {
+      await world.operate("delete", `${world.home}sys/policies/acl/${name}`);
+      world.state.policies.delete(name);
+    },
+  }),
+];
+
+async function writeRules(world: World, name: string, rules: readonly Rule[]): Promise<void> {
+  await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: policyText(rules) });
+  world.state.policies.set(name, rules);
+}
+
+/** A policy names the paths of a namespace below its own with that namespace. */
+function inPlace({ home, place }: World, pattern: string, capabilities: readonly Capability[]): Rule {
+  return { pattern: place.slice(home.length) + pattern, capabilities };
+}

@@ -1,0 +1,81 @@
+/** Steps that write values, and that read them alone and in batches. */
+
+import fc from "fast-check";
+import { markersIn } from "../markers.ts";
+import { Violation } from "../violation.ts";
+import type { World } from "../world.ts";
+import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, SLOT, type StepKind } from "./step.ts";
+import { tokenIn } from "./tokens.ts";
+
+export async function writeSecret(world: World, key: string): Promise<void> {
+  const path = world.secret(key);
+  await world.operate("update", path, { data: { value: world.newValue(path) } });
+}
+
+export async function writePlain(world: World): Promise<void> {
+  const path = plainPath(world);
+  await world.operate("update", path, { value: world.newValue(path) });
+}
+
+const plainPath = ({ place }: World): string => `${place}plain/note`;
+
+export const READ_STEPS: readonly StepKind[] = [
+  defineStep("write", {
+    weight: 14,
+    args: { key: KEY },
+    applies: placeIsOpen,
+    run: (world, { key }) => writeSecret(world, key),
+  }),
+  defineStep("read", {
+    weight: 14,
+    args: { client: CLIENT, key: KEY, version: fc.constantFrom(0, 0, 1) },
+    async run(world, { client, key, version }) {
+      const [recipient, path] = [tokenIn(world, client), world.secret(key)];
+      const query = new Map([["version", [String(version)]]]);
+      const answer = await world.cluster.send("read", path, { token: recipient.id, query });
+      world.expect({ way: "read", recipient, path }, answer);
+    },
+  }),
+  defineStep("read without versions", {
+    weight: 3,
+    args: { client: CLIENT },
+    async run(world, { client }) {
+      const [recipient, path] = [tokenIn(world, client), plainPath(world)];
+      const answer = await world.cluster.send("read", path, { token: recipient.id });
+      world.expect({ way: "read without versions", recipient, path }, answer);
+    },
+  }),
+  defineStep("use cubbyhole", {
+    weight: 4,
+    args: { slot: SLOT, writes: fc.boolean() },
+    applies: (world, { slot }) => tokenIn(world, slot).type === "service",
+    async run(world, { slot, writes }) {
+      const [recipient, path] = [tokenIn(world, slot), `${world.home}cubbyhole/note`];
+      if (writes) {
+        const value = world.newValue(path);
+        world.state.cubbyholes.set(value, recipient);
+        await world.ask("update", path, { token: recipient.id, body: { value } });
+      }
+      const answer = await world.cluster.send("read", path, { token: recipient.id });
+      world.expect({ way: "cubbyhole", recipient, path }, answer);
+    },
+  }),
+  defineStep("batch", {
+    weight: 5,
+    args: { client: CLIENT, keys: fc.shuffledSubarray([...KEYS], { minLength: 1 }) },
+    async run(world, { client, keys }) {
+      const recipient = tokenIn(world, client);
+      const paths = keys.map((key) => world.secret(key));
+      const body = { paths: paths.map((path) => path.slice(world.home.length)) };
+      const batch = await world.cluster.send("update", `${world.home}sys/batch-read`, { token: recipient.id, body });
+      const results = batch.data["results"] as readonly { readonly error?: unknown }[] | undefined;
+      if (results === undefined && batch.markers.length > 0) throw new Violation("the error of a batch has a value");
+      for (const [index, path] of paths.entries()) {
+        const own = results?.[index];
+        const text = JSON.stringify(own) ?? batch.text;
+        const result = own?.error === undefined ? own : undefined;
+        world.expect({ way: "batch", recipient, path }, { result, text, markers: markersIn(text) });
+      }
+    },
+  }),
+];

@@ -1,0 +1,44 @@
+/** Counts what the runs have reached. A run in which nothing leaves, or nothing is refused, proves nothing. */
+
+import { REASONS, type Reason } from "./rules/access.ts";
+import { WAYS, type Way } from "./ways.ts";
+
+export class Tally {
+  steps = 0;
+  readonly #delivered = new Map<string, number>();
+  readonly #refused = new Map<string, Map<Reason, number>>();
+
+  delivered(way: Way): void {
+    this.#delivered.set(way, (this.#delivered.get(way) ?? 0) + 1);
+  }
+
+  /** The model forbids an access, and the server has withheld the value. */
+  refused(way: Way, reason: Reason): void {
+    const reasons = this.#refused.get(way) ?? new Map<Reason, number>();
+    this.#refused.set(way, reasons.set(reason, (reasons.get(reason) ?? 0) + 1));
+  }
+
+  /** Describes each way that never delivered or was never refused, and each reason that never applied. */
+  gaps(): readonly string[] {
+    const ways = Object.keys(WAYS);
+    const met = new Set([...this.#refused.values()].flatMap((reasons) => [...reasons.keys()]));
+    return [
+      ...ways.filter((way) => !this.#delivered.has(way)).map((way) => `${way} never delivered`),
+      ...ways.filter((way) => !this.#refused.has(way)).map((way) => `${way} was never refused`),
+      ...REASONS.filter((reason) => !met.has(reason)).map((reason) => `nothing was refused because ${reason}`),
+    ];
+  }
+
+  lines(): readonly string[] {
+    return Object.keys(WAYS).flatMap((way) => [
+      `${way}: ${this.#delivered.get(way) ?? 0} delivered`,
+      ...[...(this.#refused.get(way) ?? [])]
+        .map(([reason, count]) => `  ${count} refused because ${reason}`)
+        .sort(byCount),
+    ]);
+  }
+}
+
+function byCount(a: string, b: string): number {
+  return Number.parseInt(b, 10) - Number.parseInt(a, 10);
+}
