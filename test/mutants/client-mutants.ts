@@ -1,73 +1,111 @@
 /** Mutants of the decisions about access that the proxy and the import make. */
 
-import type { Mutant } from "./mutant.ts";
+import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/move";
 
+const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });
+const move = (unit: string) => ({ file: `${MOVE}/${unit}.ts`, test: `${MOVE}/guard.test.ts` });
+
 export const CLIENT_MUTANTS: readonly Mutant[] = [
-  {
-    name: "proxy-shows-token",
-    breaks: "a client of the proxy learns the agent's token",
-    file: `${PROXY}/api-proxy.ts`,
-    find: 'if ("body" in answer) return withoutToken(answer, call);',
-    replace: 'if ("body" in answer) return answer;',
-    tests: ["proxy/api-proxy"],
-  },
-  {
-    name: "proxy-serves-pages",
-    breaks: "a web page uses the agent's token",
-    file: `${PROXY}/api-proxy.ts`,
-    find: "refuseWebPage(request.headers, listener);",
-    replace: "",
-    tests: ["proxy/api-proxy"],
-  },
-  {
-    name: "cache-keeps-dead-token",
-    breaks: "the cache hands out a token after its 403",
-    file: `${PROXY}/api-proxy.ts`,
-    find: "await this.#parts.cache?.check(call.token);",
-    replace: "",
-    tests: ["proxy/api-proxy"],
-  },
-  {
-    name: "cache-answers-login",
-    breaks: "an old password gets a live token",
-    file: `${PROXY}/lease-cache.ts`,
-    find: 'return token === "" || (owner !== "" && path.includes("/auth/token/create"));',
-    replace: "return true;",
-    tests: ["proxy/lease-cache"],
-  },
-  {
-    name: "cache-serves-expired-lease",
-    breaks: "the cache hands out a lease that has ended",
-    file: `${PROXY}/lease-cache.ts`,
-    find: " || entry.endMs - nowMs <= entry.ttlMs * LAST_SHARE",
-    replace: "",
-    tests: ["proxy/lease-cache"],
-  },
-  {
-    name: "import-ignores-unread-rules",
-    breaks: "a login arrives although its restrictions could not be read",
-    file: `${MOVE}/guard.ts`,
-    find: "if (closed !== undefined) return closed[1];",
-    replace: "",
-    tests: ["move/guard"],
-  },
-  {
-    name: "import-ignores-lost-limits",
-    breaks: "a policy arrives without its limit on parameters",
-    file: `${MOVE}/guard.ts`,
-    find: "if (limits(before).some((limit) => !limits(after).includes(limit))) return true;",
-    replace: "",
-    tests: ["move/guard"],
-  },
-  {
-    name: "import-hides-gains",
-    breaks: "the report omits access that a client has gained",
-    file: `${MOVE}/compare-access.ts`,
-    find: "if (gained.length > 0) gains.push({ ...about, capabilities: gained });",
-    replace: "",
-    tests: ["move/guard"],
-  },
+  ...mutantsOf(proxy("api-proxy"), [
+    [
+      "proxy-shows-token",
+      "a client of the proxy learns the agent's token",
+      'if ("body" in answer) return withoutToken(answer, call);',
+      'if ("body" in answer) return answer;',
+    ],
+    [
+      "proxy-wraps-token",
+      "a client gets the agent's token in a wrapped response",
+      "refuseSealedCopy({ path, namespace }, headers);",
+    ],
+    ["proxy-serves-pages", "a web page uses the agent's token", "refuseWebPage(request.headers, listener);"],
+    [
+      "cache-keeps-dead-token",
+      "the cache hands out a token after its 403",
+      "await this.#parts.cache?.check(call.token);",
+    ],
+  ]),
+  ...mutantsOf(proxy("web-pages"), [
+    ["proxy-serves-foreign-host", "a page reads secrets by DNS rebinding", "!isOwnHost(headers, listener)", "false"],
+    [
+      "proxy-serves-foreign-origin",
+      "a page of another origin sends requests",
+      "!isOwnOrigin(headers, listener)",
+      "false",
+    ],
+  ]),
+  ...mutantsOf(proxy("lease-cache"), [
+    [
+      "cache-answers-login",
+      "an old password gets a live token",
+      'return token === "" || (owner !== "" && path.includes("/auth/token/create"));',
+      "return true;",
+    ],
+    [
+      "cache-serves-expired-lease",
+      "the cache hands out a lease that has ended",
+      " || entry.endMs - nowMs <= entry.ttlMs * LAST_SHARE",
+    ],
+  ]),
+  ...mutantsOf(proxy("api-call", "lease-cache"), [
+    ["cache-shares-lease", "one token gets the lease of another", "    target,\n    token,\n", "    target,\n"],
+  ]),
+  ...mutantsOf(move("guard"), [
+    [
+      "import-opens-closed-mount",
+      "a login arrives although the restrictions of its mount did not",
+      "if (closed !== undefined) return closed[1];",
+    ],
+    [
+      "import-ignores-unread-rules",
+      "a login arrives although its restrictions could not be read",
+      "if (match !== undefined) this.closed",
+      "if (false) this.closed",
+    ],
+    [
+      "import-ignores-lost-limits",
+      "a policy arrives without its limit on parameters",
+      "if (limits(before).some((limit) => !limits(after).includes(limit))) return true;",
+    ],
+    [
+      "import-ignores-wider-policy",
+      "a login arrives whose policy grants more here",
+      "return this.#unsafe.get(path) === true;",
+      "return false;",
+    ],
+    [
+      "import-trusts-open-role",
+      "a role that may name any policy is judged by its own only",
+      "(namesAny ? all() : policiesOf(login))",
+      "policiesOf(login)",
+    ],
+    [
+      "import-drops-second-factor",
+      "a login arrives without its second factor",
+      "if (item.kind !== ENFORCEMENTS) return;",
+      "if (item) return;",
+    ],
+    [
+      "import-enables-entity",
+      "an entity that is disabled at the source logs in here",
+      'principal.body["disabled"] === true && found?.body["disabled"] !== true',
+      "false",
+    ],
+    [
+      "import-ignores-lost-alias",
+      "a login escapes the restrictions of its entity",
+      "!isLinked && (isDisabled || this.#isRestricted(principal))",
+      "false",
+    ],
+  ]),
+  ...mutantsOf(move("compare-access"), [
+    [
+      "import-hides-gains",
+      "the report omits access that a client has gained",
+      "if (gained.length > 0) gains.push({ ...about, capabilities: gained });",
+    ],
+  ]),
 ];

@@ -40,7 +40,9 @@ export function detectorsOf(mutant: Mutant): readonly Detector[] {
 export function detectorsFor(mutants: readonly Mutant[]): readonly Detector[] {
   const detectors: Detector[] = mutants.some(({ file }) => packageOf(file) === "raft") ? [transcripts()] : [];
   const tests = mutants.flatMap((mutant) =>
-    (mutant.tests ?? [""]).map((one) => `${mutant.file.split("/", 2).join("/")}/src/${one}`),
+    (mutant.tests ?? [""]).map((one) =>
+      one.endsWith(".test.ts") ? one : `${mutant.file.split("/", 2).join("/")}/src/${one}`,
+    ),
   );
   detectors.push(unitTests([...new Set(tests)]));
   for (const name of new Set(mutants.map(({ simulation }) => simulation))) {

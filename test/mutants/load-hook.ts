@@ -4,21 +4,19 @@
  */
 
 import { registerHooks } from "node:module";
-import { mutate } from "./mutant.ts";
+import { editsOf, mutate } from "./mutant.ts";
 import { chosenMutant } from "./mutants.ts";
 
-const mutant = chosenMutant();
-
-if (mutant !== undefined) {
-  const target = new URL(`../../${mutant.file}`, import.meta.url).href;
+for (const edit of editsOf(chosenMutant())) {
+  const target = new URL(`../../${edit.file}`, import.meta.url).href;
   registerHooks({
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
       if (url !== target) return loaded;
       const { source } = loaded;
-      if (source === undefined || source === null) throw new Error(`${mutant.file} was loaded without its source`);
+      if (source === undefined || source === null) throw new Error(`${edit.file} was loaded without its source`);
       const text = typeof source === "string" ? source : new TextDecoder().decode(source);
-      return { ...loaded, source: mutate(text, mutant) };
+      return { ...loaded, source: mutate(text, edit) };
     },
   });
 }

@@ -1,17 +1,28 @@
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { matchesGlob } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { filesOf } from "../suites.ts";
 import { detectorsOf, ROOT } from "./detectors.ts";
-import { MutantMismatch, mutate } from "./mutant.ts";
+import { editsOf, MutantMismatch, mutate } from "./mutant.ts";
 import { MUTANT_VARIABLE, MUTANTS } from "./mutants.ts";
 
 const LOAD_HOOK = fileURLToPath(new URL("load-hook.ts", import.meta.url));
 
 describe("the mutants", () => {
-  it.each(MUTANTS.map((mutant) => [mutant.name, mutant] as const))("%s still fits the code", (_, mutant) => {
-    const source = readFileSync(`${ROOT}/${mutant.file}`, "utf8");
-    expect(mutate(source, mutant)).not.toBe(source);
+  it.each(MUTANTS.flatMap(editsOf).map((edit) => [edit.name, edit] as const))("%s still fits the code", (_, edit) => {
+    const source = readFileSync(`${ROOT}/${edit.file}`, "utf8");
+    expect(mutate(source, edit)).not.toBe(source);
+  });
+
+  it("name only test files that npm test runs", () => {
+    const { include, exclude } = filesOf("quick");
+    const matches = (file: string, patterns: readonly string[]) => patterns.some((each) => matchesGlob(file, each));
+    const named = new Set(MUTANTS.flatMap(({ tests = [] }) => tests.filter((each) => each.endsWith(".test.ts"))));
+    const isQuick = (file: string) =>
+      existsSync(`${ROOT}/${file}`) && matches(file, include) && !matches(file, exclude);
+    expect([...named].filter((file) => !isQuick(file))).toEqual([]);
   });
 
   it("have unique names, are numerous, and many must be noticed by a simulation alone", () => {

@@ -1,12 +1,16 @@
 /** All mutants, by name. */
 
+import { ACCESS_MUTANTS } from "./access-mutants.ts";
 import { CLIENT_MUTANTS } from "./client-mutants.ts";
+import { CONTROLLER_MUTANTS } from "./controller-mutants.ts";
 import { CORE_MUTANTS } from "./core-mutants.ts";
+import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
+import { STANDING_MUTANTS } from "./standing-mutants.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   ...CORE_MUTANTS,
@@ -14,6 +18,10 @@ export const MUTANTS: readonly Mutant[] = [
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,
+  ...ACCESS_MUTANTS,
+  ...STANDING_MUTANTS,
+  ...CONTROLLER_MUTANTS,
+  ...DELIVERY_MUTANTS,
   ...CLIENT_MUTANTS,
 ];
 

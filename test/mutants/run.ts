@@ -1,5 +1,5 @@
 /**
- * `npm run mutants -- [--only NAME]…`: proves that the tests can fail. Each mutant is loaded in child processes and
+ * `npm run mutants -- [--only NAME|PATH]…`: proves that the tests can fail. Each mutant is loaded in child processes and
  * runs against its detectors, cheapest first: transcripts, tests, a simulation. It is killed if one of them notices it;
  * a simulation that it names must also notice it alone. The run fails if a mutant survives or no longer fits the code,
  * or if a detector fails without a mutant.
@@ -8,7 +8,7 @@
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { DetectorBroken, detectorsFor, detectorsOf, ROOT } from "./detectors.ts";
-import { type Mutant, MutantMismatch, mutate } from "./mutant.ts";
+import { editsOf, type Mutant, MutantMismatch, mutate } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
 
 const LIMIT_MS = 60_000;
@@ -25,13 +25,13 @@ interface Outcome {
 function main(): number {
   const { values } = parseArgs({ options: { only: { type: "string", multiple: true } } });
   const only = values.only;
-  const unknown = only?.find((name) => MUTANTS.every((mutant) => mutant.name !== name));
+  const unknown = only?.find((name) => !MUTANTS.some((mutant) => isSelected(mutant, name)));
   if (unknown !== undefined) {
     print(`there is no mutant ${unknown}; there are: ${MUTANTS.map(({ name }) => name).join(" ")}`);
     return 2;
   }
-  const chosen = MUTANTS.filter(({ name }) => only?.includes(name) ?? true);
-  for (const mutant of chosen) mutate(readFileSync(`${ROOT}/${mutant.file}`, "utf8"), mutant);
+  const chosen = MUTANTS.filter((mutant) => only?.some((name) => isSelected(mutant, name)) ?? true);
+  for (const edit of chosen.flatMap(editsOf)) mutate(readFileSync(`${ROOT}/${edit.file}`, "utf8"), edit);
   if (!contentWithoutMutant(chosen)) return 1;
   const outcomes = chosen.map(examine);
   const survived = outcomes.filter(({ killers, missed }) => killers.length === 0 || missed.length > 0);
@@ -42,6 +42,11 @@ function main(): number {
   }
   print(`mutants: ${outcomes.length - survived.length} killed, ${survived.length} survived`);
   return survived.length === 0 ? 0 : 1;
+}
+
+/** `--only` takes the name of a mutant, or a file or folder of sources. */
+function isSelected({ name, file }: Mutant, given: string): boolean {
+  return name === given || `${file}/`.startsWith(given.endsWith("/") ? given : `${given}/`);
 }
 
 /** A detector that fails without a mutant proves nothing. */

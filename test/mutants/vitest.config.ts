@@ -3,10 +3,10 @@
 import { defineConfig, type ViteUserConfig } from "vitest/config";
 import ordinary from "../../vitest.config.ts";
 import { ROOT } from "./detectors.ts";
-import { mutate } from "./mutant.ts";
+import { editsOf, mutate } from "./mutant.ts";
 import { chosenMutant } from "./mutants.ts";
 
-const mutant = chosenMutant();
+const edits = new Map(editsOf(chosenMutant()).map((edit) => [`${ROOT}/${edit.file}`, edit]));
 
 const config: ViteUserConfig = defineConfig({
   ...ordinary,
@@ -15,12 +15,15 @@ const config: ViteUserConfig = defineConfig({
     {
       name: "mutant",
       enforce: "pre",
-      transform: (code, id) =>
-        mutant !== undefined && id === `${ROOT}/${mutant.file}` ? mutate(code, mutant) : undefined,
+      transform(code, id) {
+        const edit = edits.get(id);
+        return edit && mutate(code, edit);
+      },
+      // A mutated file is neither taken from the cache of transformed modules nor put there.
+      configureVitest: ({ defineCacheKeyGenerator }) => defineCacheKeyGenerator(({ id }) => !edits.has(id) && ""),
     },
   ],
-  // Code transformed with one mutant must not be reused with another, or with none.
-  test: { ...ordinary.test, fsModuleCache: false, reporters: ["default"], bail: 1 },
+  test: { ...ordinary.test, reporters: ["default"], bail: 1 },
 });
 
 export default config;
