@@ -5,6 +5,7 @@ import { auditBench } from "./audit-bench.ts";
 import { auditSearchBench } from "./audit-search.ts";
 import { auditSigningBench } from "./audit-signing.ts";
 import { backupBench } from "./backup.ts";
+import { budgetsBench } from "./budgets.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
@@ -25,7 +26,6 @@ import { pkiBench } from "./pki.ts";
 import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
 import { soakBench } from "./soak.ts";
-import { tenantSettingsBench } from "./tenant-settings.ts";
 import { tenantsBench } from "./tenants.ts";
 import { transitBench } from "./transit.ts";
 import { vaultBench } from "./vault.ts";
@@ -35,6 +35,7 @@ import { whoCanBench } from "./who-can.ts";
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   backup: backupBench,
   agent: agentBench,
+  budgets: budgetsBench,
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,
@@ -57,7 +58,6 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   policy: policyBench,
   raft: raftBench,
   soak: soakBench,
-  "tenant-settings": tenantSettingsBench,
   tenants: tenantsBench,
   transit: transitBench,
   vault: vaultBench,

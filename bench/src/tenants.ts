@@ -1,201 +1,142 @@
 /**
- * `npm run bench -- tenants`: one tenant asks a cluster for more than it has, while a second one reads, writes and opens
- * streams. Both talk to the leader. The three nodes run as the chart runs them, and one that passes its memory is killed.
+ * Measures what one tenant's changes of settings cost another tenant. The nodes talk through delaying proxies. Tenant
+ * `busy` writes secrets, policies or mounts on the leader, while tenant `app` writes secrets through a follower.
  */
-import { fork } from "node:child_process";
-import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { get } from "node:https";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { LocalCluster } from "@strongroom/cli";
-import { HttpsPool } from "./https-pool.ts";
-import { nodeMetric } from "./node-metric.ts";
-import { openLoop } from "./open-loop.ts";
+import { LocalCluster, ServerApi } from "@strongroom/cli";
+import { SeededRandom } from "@strongroom/runtime/testing";
+import { median } from "./median.ts";
+import { ProxyNetwork } from "./network/proxy-network.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { processMemory } from "./process-memory.ts";
-import { quantile } from "./quantile.ts";
-import { callOf } from "./strongroom.ts";
-import { startTable } from "./table.ts";
-import type { LoadOrder } from "./tenants/load-process.ts";
-import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./tenants/loads.ts";
+import { announceProxies, callOf } from "./strongroom.ts";
 
-const MIB = 1024 * 1024;
-/** The chart's limit, and the number of workers that a node then starts. */
-const CHART = { memoryMib: 1536, workers: 2 };
-const PEAK_MIB_MAX = 1024;
-const P99_MS_MAX = 250;
-/** Small enough that the greedy tenant fills it within a run. */
-const AUDIT_STREAM = { segment_size: 16 * MIB, retention_size: 128 * MIB };
-const POLICY = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
-const OTHER = "other";
-/** The other tenant uses several connections, so that it meets each worker. */
-const CONNECTIONS = 8;
-const SETTLE_MS_MAX = 10_000;
+const NODES = 3;
+const WARM_UP_SECONDS = 3;
+/** The largest share of its writes that a tenant may lose. */
+const COST_MAX = 0.2;
+const POLICY = 'path "*" { capabilities = ["create", "read", "update"] }';
 
-interface Bench {
-  readonly cluster: LocalCluster;
-  readonly ca: string;
-  readonly tokens: { readonly greedy: string; readonly other: string };
-  readonly seconds: number;
-  readonly rate: number;
+type Write = (n: number) => readonly [path: string, body: object];
+
+const LOADS = {
+  secrets: (n) => [`secret/data/s${n}`, { data: { value: "0123456789abcdef" } }],
+  policies: (n) => [`sys/policies/acl/p${n}`, { policy: POLICY }],
+  mounts: (n) => [`sys/mounts/m${n}`, { type: "kv-v2" }],
+} as const satisfies Record<string, Write>;
+
+type Load = keyof typeof LOADS;
+
+interface Sample {
+  readonly load: Load;
+  readonly app: Pace;
+  readonly busy: Pace;
+}
+
+interface Pace {
+  readonly perSecond: number;
+  readonly slowestMs: number;
 }
 
 export async function tenantsBench(args: readonly string[]): Promise<void> {
-  const { scenario, size, seconds, rate, port, json } = benchOptions(args, {
-    scenario: ["all", `all, or one of ${Object.keys(LOADS).join(", ")}`],
-    size: [0, "copies of the load; 0 runs 1 and then 10"],
-    seconds: [12, "length of each load"],
-    rate: [50, "requests of the other tenant in a second"],
-    port: [25_600, "first port of the cluster"],
+  const { delay, links, clients, seconds, rounds, port, json } = benchOptions(args, {
+    delay: [30, "milliseconds between two nodes, in each direction"],
+    links: ["all", "the delayed links: all, or follower for those of the one follower"],
+    clients: [4, "clients of each tenant"],
+    seconds: [10, "length of each load in a round"],
+    rounds: [5, "rounds of the three loads"],
+    port: [25_500, "first port of the cluster"],
     json: ["bench/results/tenants.json", "where the figures are written"],
   });
-  const scenarios = (Object.keys(LOADS) as Scenario[]).filter((name) => scenario === "all" || scenario === name);
-  if (scenarios.length === 0) throw new UsageError(`there is no scenario "${scenario}"\n--help lists them.`);
+  if (links !== "all" && links !== "follower") throw new UsageError(`--links is all or follower, not "${links}"`);
   const directory = mkdtempSync(join(tmpdir(), "strongroom-tenants-bench-"));
-  const options = { workers: CHART.workers, config: { audit_stream: AUDIT_STREAM } };
-  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 3, basePort: port, ...options });
-  const watchdog = setInterval(() => killAboveLimit(cluster), 100);
+  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: NODES, basePort: port });
+  const pidOf = (node: number): number | undefined => cluster.nodes[node]?.pid;
+  const network = await ProxyNetwork.open({ nodes: NODES, basePort: port }, pidOf, new SeededRandom(1));
   try {
+    announceProxies(cluster, network);
     await cluster.up();
-    const bench = { cluster, ...(await prepare(cluster)), seconds, rate };
-    const print = startTable([
-      "scenario",
-      "size",
-      "peak MiB of nodes",
-      "elections",
-      "requests",
-      "failed",
-      "p50 ms",
-      "p99 ms",
-    ]);
-    const rows = [];
-    for (const name of scenarios) {
-      for (const copies of size === 0 ? [1, 10] : [size]) {
-        const row = await measure(bench, name, copies);
-        const peaks = row.peaksMib.map((mib) => mib.toFixed(0)).join(" / ");
-        print([name, copies, peaks, row.elections, row.requests, row.failures.length, row.medianMs, row.p99Ms]);
-        for (const failure of new Set(row.failures)) process.stdout.write(`  ${failure}\n`);
-        rows.push(row);
+    const leader = await cluster.leader();
+    const follower = (leader + 1) % NODES;
+    const [app, busy] = [await tenant(cluster, follower, "app"), await tenant(cluster, leader, "busy")];
+    for (const { index: from } of cluster.nodes) {
+      for (const { index: to } of cluster.nodes) {
+        if (links === "all" || from === follower || to === follower) network.delay(from, to, delay);
       }
     }
-    const keepsRecords = await keepsFirstRecord(cluster);
-    process.stdout.write(`\nThe other tenant's first audit record is ${keepsRecords ? "still there" : "LOST"}.\n`);
+    const sample = async (load: Load, lengthSeconds: number): Promise<Sample> => {
+      const paces = await Promise.all([app("secrets", clients, lengthSeconds), busy(load, clients, lengthSeconds)]);
+      return { load, app: paces[0], busy: paces[1] };
+    };
+    const loads = Object.keys(LOADS) as Load[];
+    for (const load of loads) await sample(load, WARM_UP_SECONDS);
+    const samples: Sample[] = [];
+    for (let round = 0; round < rounds; round++) {
+      for (const load of round % 2 === 0 ? loads : loads.toReversed()) samples.push(await sample(load, seconds));
+    }
+    if ((await cluster.leader()) !== leader) throw new Error("the leader changed during the run");
+    const figures = loads.map((load) => summary(samples, load));
+    print(figures);
     const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
     mkdirSync(dirname(json), { recursive: true });
-    writeFileSync(json, `${JSON.stringify({ machine, seconds, rate, rows, keepsRecords }, undefined, 2)}\n`);
-    const misses = rows.filter(
-      ({ peaksMib, elections, failures, p99Ms }) =>
-        Math.max(...peaksMib) >= PEAK_MIB_MAX || elections > 0 || failures.length > 0 || p99Ms >= P99_MS_MAX,
-    );
-    const targets = `under ${PEAK_MIB_MAX} MiB, no election, no failure, p99 under ${P99_MS_MAX} ms`;
-    process.stdout.write(`${rows.length - misses.length} of ${rows.length} runs meet the targets: ${targets}.\n`);
-    if (misses.length > 0 || !keepsRecords) process.exitCode = 1;
+    writeFileSync(json, `${JSON.stringify({ machine, delay, links, clients, figures }, undefined, 2)}\n`);
+    if (figures.some(({ cost }) => cost > COST_MAX)) process.exitCode = 1;
   } finally {
-    clearInterval(watchdog);
     await cluster.close();
+    await network.close();
   }
 }
 
-async function prepare(cluster: LocalCluster): Promise<Pick<Bench, "ca" | "tokens">> {
-  const asRoot = callOf(cluster, await cluster.leader());
-  const tenant = async (name: string): Promise<string> => {
-    await asRoot("POST", `sys/namespaces/${name}`, {});
-    await asRoot("POST", `${name}/sys/mounts/secret`, { type: "kv-v2" });
-    await asRoot("POST", `${name}/sys/policies/acl/${POLICY_NAME}`, { policy: POLICY });
-    const { auth } = await asRoot("POST", `${name}/auth/token/create`, { policies: [POLICY_NAME] });
-    return (auth as { readonly client_token: string }).client_token;
+/** Creates a namespace with a token of its own. The result runs a load with that token on `node`. */
+async function tenant(
+  cluster: LocalCluster,
+  node: number,
+  name: string,
+): Promise<(load: Load, clients: number, seconds: number) => Promise<Pace>> {
+  const asRoot = callOf(cluster, node);
+  await asRoot("POST", `sys/namespaces/${name}`, {});
+  await asRoot("POST", `${name}/sys/mounts/secret`, { type: "kv-v2" });
+  await asRoot("POST", `${name}/sys/policies/acl/admin`, { policy: POLICY });
+  const { auth } = await asRoot("POST", `${name}/auth/token/create`, { policies: ["admin"] });
+  const token = (auth as { readonly client_token: string }).client_token;
+  const api = new ServerApi({ ...cluster.connection(node), namespace: name, token, keepAlive: true });
+  let written = 0;
+  return async (load, clients, seconds) => {
+    const [first, startMs] = [written, performance.now()];
+    let slowestMs = 0;
+    const client = async (): Promise<void> => {
+      for (let nowMs = startMs; nowMs < startMs + seconds * 1000; nowMs = performance.now()) {
+        const [path, body] = LOADS[load](written++);
+        await api.call({ method: "POST", path, body: JSON.stringify(body) });
+        slowestMs = Math.max(slowestMs, performance.now() - nowMs);
+      }
+    };
+    await Promise.all(Array.from({ length: clients }, client));
+    return { perSecond: ((written - first) * 1000) / (performance.now() - startMs), slowestMs };
   };
-  const tokens = { greedy: await tenant(NAMESPACE), other: await tenant(OTHER) };
-  const keys = Object.fromEntries(Array.from({ length: 700 }, (_, index) => [`key${index}`, "value"]));
-  await asRoot("POST", `${NAMESPACE}/secret/data/${LARGE}`, { data: { value: "x".repeat(1_000_000) } });
-  await asRoot("POST", `${NAMESPACE}/secret/data/${MANY_KEYS}`, { data: keys });
-  const ca = readFileSync(cluster.caCertificateFile, "utf8");
-  const pool = new HttpsPool({ ca, token: tokens.other });
-  const leader = String(cluster.nodes[await cluster.leader()]?.apiAddress);
-  await pool.send(leader, `${OTHER}/secret/data/first`, '{"data":{"value":"small"}}');
-  pool.close();
-  return { ca, tokens };
 }
 
-async function measure(bench: Bench, scenario: Scenario, size: number) {
-  const { cluster, ca, tokens } = bench;
-  const leader = await cluster.leader();
-  const { apiAddress = "", grpcAddress = "" } = cluster.nodes[leader] ?? {};
-  const pids = cluster.nodes.map(({ pid }) => Number(pid));
-  const load = fork(new URL("./tenants/load-process.ts", import.meta.url));
-  const exited = once(load, "exit");
-  try {
-    await once(load, "message");
-    const termBefore = await nodeMetric(cluster, leader, "strongroom_raft_term");
-    // Resets the peak; see proc(5).
-    for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, "5");
-    load.send({ scenario, size, apiAddress, grpcAddress, ca, token: tokens.greedy } satisfies LoadOrder);
-    const served = await serveOther(bench, apiAddress);
-    if (load.connected) load.disconnect();
-    await exited;
-    if (load.exitCode !== 0) throw new Error(`the load ${scenario} has failed`);
-    await settle(cluster, leader);
-    const elections = (await nodeMetric(cluster, leader, "strongroom_raft_term")) - termBefore;
-    return { scenario, size, peaksMib: pids.map((pid) => processMemory(pid).peakMib), elections, ...served };
-  } finally {
-    load.kill();
-  }
-}
-
-/** Of ten requests, one writes a secret, one opens a stream on a new connection, and the others read. */
-async function serveOther({ ca, tokens, seconds, rate }: Bench, address: string) {
-  const pools = Array.from({ length: CONNECTIONS }, () => new HttpsPool({ ca, token: tokens.other }));
-  const send = (number: number): Promise<unknown> | undefined => {
-    const pool = pools[number % CONNECTIONS];
-    if (number % 10 === 0) return pool?.send(address, `${OTHER}/secret/data/written`, `{"data":{"n":${number}}}`);
-    if (number % 10 === 5) return openStream(address, { ca, token: tokens.other });
-    return pool?.send(address, `${OTHER}/secret/data/first`);
+function summary(samples: readonly Sample[], load: Load) {
+  const of = (wanted: Load): readonly Sample[] => samples.filter((sample) => sample.load === wanted);
+  const rateWith = (wanted: Load): number => median(of(wanted).map(({ app }) => app.perSecond));
+  return {
+    load,
+    busyPerSecond: median(of(load).map(({ busy }) => busy.perSecond)),
+    appPerSecond: rateWith(load),
+    appSlowestMs: Math.max(...of(load).map(({ app }) => app.slowestMs)),
+    cost: 1 - rateWith(load) / rateWith("secrets"),
   };
-  const [latencies, failures]: [number[], string[]] = [[], []];
-  let requests = 0;
-  await openLoop({ gapMs: () => 1000 / rate, seconds }, async (dueMs) => {
-    await send(requests++)?.catch((error: unknown) => failures.push(String(error)));
-    latencies.push(performance.now() - dueMs);
-  });
-  for (const pool of pools) pool.close();
-  return { requests, failures, medianMs: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99) };
 }
 
-/** Resolves with the first message of a stream. */
-function openStream(address: string, { ca, token }: { readonly ca: string; readonly token: string }): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const options = { ca, agent: false, headers: { "X-Vault-Token": token }, signal: AbortSignal.timeout(10_000) };
-    const sent = get(`${address}/v1/${OTHER}/sys/leases/watch`, options, (response) => {
-      response.on("error", reject).once("data", (chunk: Buffer) => {
-        if (chunk.includes('"errors"')) reject(new Error(`a stream was refused: ${chunk.toString().trim()}`));
-        else resolve();
-        sent.destroy();
-      });
-    });
-    sent.on("error", reject);
-  });
-}
-
-/** Waits until the node has done the requests of clients that have gone. The request for the metric counts itself. */
-async function settle(cluster: LocalCluster, node: number): Promise<void> {
-  const untilMs = performance.now() + SETTLE_MS_MAX;
-  const used = (): Promise<number> => nodeMetric(cluster, node, 'strongroom_budget_used{resource="responses"}');
-  while (performance.now() < untilMs && (await used()) > 4096) await sleep(100);
-}
-
-async function keepsFirstRecord(cluster: LocalCluster): Promise<boolean> {
-  const query = { path: `${OTHER}/secret/data/first`, operations: "create", limit: "1" };
-  const { json } = await cluster.request(0, { method: "GET", path: "sys/audit-search", query });
-  const requests = json?.data?.["requests"];
-  return Array.isArray(requests) && requests.length > 0;
-}
-
-function killAboveLimit(cluster: LocalCluster): void {
-  for (const { index, id, pid } of cluster.nodes) {
-    if (pid === undefined || processMemory(pid).residentMib < CHART.memoryMib) continue;
-    process.stdout.write(`${id} has passed ${CHART.memoryMib} MiB, and is killed\n`);
-    void cluster.kill(index);
-  }
+function print(figures: readonly ReturnType<typeof summary>[]): void {
+  const rows = figures.map(({ load, busyPerSecond, appPerSecond, appSlowestMs, cost }) => [
+    load,
+    busyPerSecond.toFixed(1),
+    appPerSecond.toFixed(1),
+    appSlowestMs.toFixed(0),
+    `${(cost * 100).toFixed(1)} %`,
+  ]);
+  const head = ["busy writes", "busy writes/s", "app writes/s", "app slowest ms", `cost (≤ ${COST_MAX * 100} %)`];
+  for (const cells of [head, ...rows]) process.stdout.write(`${cells.map((cell) => cell.padStart(16)).join("")}\n`);
 }

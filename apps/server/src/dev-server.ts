@@ -21,7 +21,7 @@ import {
 import {
   type Core,
   type CoreRequest,
-  DEFAULT_BUDGET_LIMITS,
+ 
   randomUuid,
   SYSTEM_LEASE_TTL_SECONDS,
 } from "@strongroom/core";
@@ -305,7 +305,7 @@ function settingsOf({
     // The temporary directory needs no reserve.
     disk: { lowBytes: 0, reserveBytes: 0 },
     workers: 1,
-    limits: DEFAULT_BUDGET_LIMITS,
+    limits: {},
     bodyMemoryBytes: 4 * listener.maxRequestBytes,
     sharesPorts: false,
     logLevel,

@@ -61,6 +61,24 @@ describe("streams", () => {
     expect(budgets.streams.used).toBe(0);
   });
 
+  it("count the leases that they watch", async () => {
+    const { world, a, budgets } = await tenants();
+    for (let index = 0; index < 20; index++) await world.lease("a/", a);
+    const watches = [await open(world, "a/sys/leases/watch", a.token), await open(world, "a/sys/leases/watch", a.token)];
+    expect(budgets.responses.used).toBe(2 * 20 * 512);
+    for (const { close } of watches) await close();
+    expect(budgets.responses.used).toBe(0);
+  });
+
+  it("all end with their token, although their checks take several turns", async () => {
+    const { world, a } = await tenants();
+    const watches = await Promise.all(Array.from({ length: 600 }, () => open(world, "a/sys/leases/watch", a.token)));
+    const ends = watches.map(({ messages }) => messages.next().catch(({ code }) => code));
+    await world.write("a/auth/token/revoke-self", {}, a);
+    world.time.advance(1000);
+    expect(new Set(await Promise.all(ends))).toEqual(new Set(["permission_denied"]));
+  });
+
   it("count a large message until the listener asks for the next", async () => {
     const { world, a, budgets } = await tenants();
     const { messages, close } = await open(world, "a/sys/watch/secret", a.token, new Map([["values", ["true"]]]));

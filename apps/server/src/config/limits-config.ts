@@ -1,25 +1,21 @@
 /** The block `limits`: how much of each resource the clients of one worker share. */
-import { type BudgetLimits, DEFAULT_BUDGET_LIMITS, RESOURCES } from "@strongroom/core";
+import { type BudgetLimits, RESOURCES } from "@strongroom/core";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 const MIB = 1024 * 1024;
+/** With less, a lone client could not read a whole batch, or follow the audit records. */
+const LEAST: BudgetLimits = { responses: 16 * MIB, streams: 200, jobs: 16 * MIB, audit: MIB, passwords: 4, searches: 4 };
 
-export function readLimits(reader: ObjectReader, warnings: string[]): BudgetLimits {
+/** Returns only the limits that the configuration sets. */
+export function readLimits(reader: ObjectReader, warnings: string[]): Partial<BudgetLimits> {
   const [section, second] = reader.sections("limits");
   if (second !== undefined) throw new ConfigError("there can be only one block limits", second.at);
-  if (section === undefined) return DEFAULT_BUDGET_LIMITS;
+  if (section === undefined) return {};
   const block = new ObjectReader(section, "limits", warnings);
-  const read = (resource: keyof BudgetLimits, least: number): number =>
-    block.integer(RESOURCES[resource].key, least, Number.MAX_SAFE_INTEGER) ?? DEFAULT_BUDGET_LIMITS[resource];
-  // With less, a lone client could not read a whole batch, or follow the audit records.
-  const limits = {
-    responses: read("responses", 16 * MIB),
-    streams: read("streams", 200),
-    jobs: read("jobs", 16 * MIB),
-    audit: read("audit", MIB),
-    passwords: read("passwords", 4),
-    searches: read("searches", 4),
-  };
+  const given = (Object.keys(LEAST) as (keyof BudgetLimits)[]).flatMap((resource) => {
+    const value = block.integer(RESOURCES[resource].key, LEAST[resource], Number.MAX_SAFE_INTEGER);
+    return value === undefined ? [] : [[resource, value] as const];
+  });
   block.finish();
-  return limits;
+  return Object.fromEntries(given);
 }

@@ -304,9 +304,9 @@ describe("configurations of Vault and OpenBao", () => {
 });
 
 describe("limits", () => {
-  it("replaces only the defaults that it names", () => {
-    const { limits } = parseServerConfig(`${MINIMAL}limits { streams = 500 }`);
-    expect(limits).toEqual({ ...parseServerConfig(MINIMAL).limits, streams: 500 });
+  it("has the limits that it names", () => {
+    const { limits } = parseServerConfig(`${MINIMAL}limits {\n streams = 500\n audit_rate = 2000000\n }`);
+    expect(limits).toEqual({ streams: 500, audit: 2_000_000 });
   });
 
   it.each([

@@ -76,7 +76,7 @@ export interface ServerConfig {
   readonly joinFile: string | undefined;
   /** Number of request workers (default: the number of cores). */
   readonly workers: number | undefined;
-  readonly limits: BudgetLimits;
+  readonly limits: Partial<BudgetLimits>;
   readonly logLevel: LogLevel;
   readonly logFormat: "standard" | "json";
   readonly pidFile: string | undefined;

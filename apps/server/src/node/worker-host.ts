@@ -14,7 +14,7 @@ import {
   WorkerStore,
 } from "@strongroom/cluster";
 import type { CoreDependencies } from "@strongroom/core";
-import { Budgets, Core, type JsonMembers } from "@strongroom/core";
+import { Budgets, Core, defaultBudgetLimits, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
 import { ENDPOINTS } from "@strongroom/system";
@@ -102,7 +102,7 @@ export class WorkerHost {
     const audit = openAudit({ ...parts, barrier, store });
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
     const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
-    const budgets = new Budgets(parts, settings.limits);
+    const budgets = new Budgets(parts, { ...defaultBudgetLimits(settings.workers), ...settings.limits });
     const auditMembers = new NodeAuditMembers({
       ...parts,
       budgets,

@@ -64,7 +64,8 @@ export interface NodeSettings {
   readonly workers: number;
   /** Limit for the bodies of all unfinished requests together. */
   readonly bodyMemoryBytes: number;
-  readonly limits: BudgetLimits;
+  /** The limits that differ from the defaults. */
+  readonly limits: Partial<BudgetLimits>;
   /** True if several threads can listen on one port (SO_REUSEPORT). */
   readonly sharesPorts: boolean;
   readonly logLevel: LogLevel;

@@ -6,7 +6,7 @@ import type { Pacer } from "@strongroom/logical";
 import { type Clock, type Metrics, Slots, type Timers } from "@strongroom/runtime";
 import { type Namespace, outermost, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { deadlinePassed } from "./budget-error.ts";
-import { type BudgetLimits, DEFAULT_BUDGET_LIMITS } from "./limits.ts";
+import { type BudgetLimits, defaultBudgetLimits } from "./limits.ts";
 import { type Account, Pool, RatePool } from "./pool.ts";
 import { SLICE_MS, Turns } from "./turns.ts";
 
@@ -47,7 +47,7 @@ export class Budgets {
   readonly clock: Clock;
 
   constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}) {
-    const limits = { ...DEFAULT_BUDGET_LIMITS, ...given };
+    const limits = { ...defaultBudgetLimits(1), ...given };
     this.responses = new Pool("responses", limits.responses, metrics);
     this.streams = new Pool("streams", limits.streams, metrics);
     this.jobs = new Pool("jobs", limits.jobs, metrics);

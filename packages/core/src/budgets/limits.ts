@@ -20,7 +20,7 @@ export interface BudgetLimits {
 
 export type Resource = keyof BudgetLimits;
 
-export const DEFAULT_BUDGET_LIMITS: BudgetLimits = {
+const ONE_WORKER: BudgetLimits = {
   responses: 128 * MIB,
   streams: 24_000,
   jobs: 256 * MIB,
@@ -28,6 +28,11 @@ export const DEFAULT_BUDGET_LIMITS: BudgetLimits = {
   passwords: 128,
   searches: 32,
 };
+
+/** An open stream takes about 25 KiB, so several workers would together exceed the memory of a small node. */
+export function defaultBudgetLimits(workers: number): BudgetLimits {
+  return workers === 1 ? ONE_WORKER : { ...ONE_WORKER, streams: ONE_WORKER.streams / 2 };
+}
 
 /** The words for each resource in errors, and its key in the block `limits` of the server's configuration. */
 export const RESOURCES: Readonly<Record<Resource, { readonly noun: string; readonly key: string }>> = {

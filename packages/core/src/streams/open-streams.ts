@@ -30,6 +30,8 @@ export type WithAccess = <T>(decide: (acl: CompiledAcl, tx: Transaction, bearer:
 export interface StreamBudget extends JobMemory {
   /** Resolves at the client's next turn on the CPU. */
   pause(): Promise<void>;
+  /** Charges work of about this time. Returns a promise if it must wait for a later turn. */
+  take(ms: number): Promise<void> | undefined;
 }
 
 interface StreamOptions {
@@ -58,6 +60,9 @@ interface OpenStreamsParts {
 /** The limit of streams bounds the memory of such messages. */
 const SMALL_MESSAGE_BYTES = 4096;
 const CHECK_MS = 1_000;
+/** The checks take turns like a tenant. On the account of a busy one, they would delay the end of every other stream. */
+const CHECKS: Account = { tenant: "checks of streams", client: "" };
+const STREAM_CHECK_MS = 0.015;
 /** Longer than an election, so that a failover ends no stream on the surviving nodes. */
 const UNCONFIRMED_MS = 4_000;
 
@@ -67,6 +72,7 @@ export class OpenStreams {
   readonly #open = new Map<LiveStream, StreamOptions>();
   #stopChecking: Cancel | undefined;
   #confirmedMs = 0;
+  #isChecking = false;
   #closed = false;
 
   constructor(parts: OpenStreamsParts) {
@@ -128,6 +134,7 @@ export class OpenStreams {
     const budget: StreamBudget = {
       draw: (bytes) => buffers.draw(bytes),
       give: (bytes) => buffers.give(bytes),
+      take: (ms) => turns.take(account, ms),
       pause: () => turns.wait(account, () => turns.spend(account, SLICE_MS)),
     };
     slot.draw(weight);
@@ -157,7 +164,7 @@ export class OpenStreams {
     // The request itself had a read index.
     this.#confirmedMs = clock.monotonicMs();
     this.#stopChecking ??= timers.every(CHECK_MS, () => {
-      this.#authorizeAll();
+      if (!this.#isChecking) void this.#authorizeAll();
       void this.#confirmLeader();
     });
   }
@@ -170,14 +177,18 @@ export class OpenStreams {
     this.#stopChecking = undefined;
   }
 
-  #authorizeAll(): void {
-    for (const [stream, { authorize }] of this.#open) {
+  async #authorizeAll(): Promise<void> {
+    this.#isChecking = true;
+    for (const [stream, { authorize }] of [...this.#open]) {
+      const turn = this.#parts.budgets.turns.take(CHECKS, STREAM_CHECK_MS);
+      if (turn !== undefined) await turn;
       try {
         authorize();
       } catch (error) {
         stream.end(error);
       }
     }
+    this.#isChecking = false;
   }
 
   /** A node without a leader learns neither of changes nor of revoked tokens. */

@@ -11,6 +11,7 @@ import { isTokenKey, tokenRange } from "../lease/lease-keys.ts";
 import { leaseIdOf, leaseOwner } from "../lease/lease-paths.ts";
 import type { LeaseRows } from "../lease/lease-rows.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { StreamBudget } from "./open-streams.ts";
 
 export type LeaseNotice =
   | { readonly type: "live" | "ended"; readonly lease_id: string }
@@ -31,11 +32,17 @@ interface Follower {
   /** The log index of the last change. */
   index: number;
   wake: () => void;
+  readonly budget: StreamBudget;
+  /** The number of leases for which it has drawn memory. */
+  drawn: number;
 }
 
 /** Bounds the memory of a stream. */
 const LEASES_MAX = 10_000;
 const LEASES_PER_TURN = 256;
+/** The memory for a known lease, and the time to read one. */
+const LEASE_BYTES = 512;
+const LEASE_MS = 0.02;
 const BOOKMARK_MS = 5_000;
 /** A snapshot shows a change slightly later than its invalidation arrives. */
 const SNAPSHOT_WAIT_MS = 1;
@@ -54,9 +61,9 @@ export class TokenLeases {
   }
 
   /** Yields the live leases, a bookmark, and then each change, with a bookmark every few seconds. Throws `LogicalError`. */
-  async *follow(tokenHash: Uint8Array, signal: AbortSignal): AsyncGenerator<LeaseNotice, void> {
+  async *follow(tokenHash: Uint8Array, signal: AbortSignal, budget: StreamBudget): AsyncGenerator<LeaseNotice, void> {
     const { store } = this.#parts;
-    const follower: Follower = { known: new Map(), changed: new Set(), mustScan: true, index: 0, wake: () => {} };
+    const follower: Follower = { known: new Map(), changed: new Set(), mustScan: true, index: 0, wake: () => {}, budget, drawn: 0 };
     const leave = this.#join(toHex(tokenRange(tokenHash).gte), follower);
     signal.addEventListener("abort", () => follower.wake());
     let bookmarkMs = Number.NEGATIVE_INFINITY;
@@ -67,8 +74,9 @@ export class TokenLeases {
         } else if (follower.mustScan) {
           await this.#scan(follower, tokenHash);
         } else if (follower.changed.size > 0) {
-          yield* readLocally(store, (tx) => this.#readChanged(tx, follower));
-          if (follower.changed.size > 0) await sleep(store.timers, 0);
+          await budget.take(Math.min(follower.changed.size, LEASES_PER_TURN) * LEASE_MS);
+          // The changes during the wait may not be visible yet.
+          yield* readLocally(store, (tx) => (tx.appliedIndex < follower.index ? [] : this.#readChanged(tx, follower)));
         } else if (store.clock.monotonicMs() >= bookmarkMs) {
           bookmarkMs = store.clock.monotonicMs() + BOOKMARK_MS;
           yield { type: "bookmark" };
@@ -116,7 +124,7 @@ export class TokenLeases {
       for (const follower of this.#byToken.get(key.slice(0, this.#prefixLength)) ?? []) {
         follower.changed.add(key);
         // A client that does not read must not make the node queue without bound.
-        if (follower.changed.size > LEASES_MAX) follower.changed.clear();
+        if (follower.changed.size > 2 * follower.drawn + LEASES_PER_TURN) follower.changed.clear();
         follower.mustScan ||= follower.changed.size === 0;
         touch(follower);
       }
@@ -132,7 +140,7 @@ export class TokenLeases {
       let count = 0;
       for (let some = await rows.next(LEASES_PER_TURN); some.length > 0; some = await rows.next(LEASES_PER_TURN)) {
         count += some.length;
-        if (count > LEASES_MAX) throw tooMany();
+        makeRoom(follower, count);
         for (const { key } of some) follower.changed.add(toHex(key));
       }
     } finally {
@@ -158,7 +166,7 @@ export class TokenLeases {
       if (now?.isLive && !before?.isLive) notices.push({ type: "live", lease_id: now.leaseId });
       if (before?.isLive && !now?.isLive) notices.push({ type: "ended", lease_id: before.leaseId });
     }
-    if (follower.known.size > LEASES_MAX) throw tooMany();
+    makeRoom(follower, follower.known.size);
     return notices;
   }
 
@@ -177,11 +185,17 @@ export class TokenLeases {
   #forget(follower: Follower, key: string): void {
     const lease = follower.known.get(key);
     follower.known.delete(key);
-    const others = this.#byToken.get(key.slice(0, this.#prefixLength)) ?? [];
-    if (lease !== undefined && ![...others].some(({ known }) => known.has(key))) this.#byRow.delete(lease.rowKey);
+    const others = this.#byToken.get(key.slice(0, this.#prefixLength)) ?? new Set();
+    if (lease !== undefined && !others.values().some(({ known }) => known.has(key))) this.#byRow.delete(lease.rowKey);
   }
 }
 
-function tooMany(): LogicalError {
-  return new LogicalError("invalid_request", `a token with more than ${LEASES_MAX} leases cannot watch them`);
+/** Throws `LogicalError` if the follower cannot keep this number of leases. */
+function makeRoom(follower: Follower, leases: number): void {
+  if (leases > LEASES_MAX) {
+    throw new LogicalError("invalid_request", `a token with more than ${LEASES_MAX} leases cannot watch them`);
+  }
+  if (leases <= follower.drawn) return;
+  follower.budget.draw((leases - follower.drawn) * LEASE_BYTES);
+  follower.drawn = leases;
 }

@@ -22,7 +22,7 @@ export function leasesWatchPath({ streams, leases, mounts, dependencies }: CoreS
           return streams.respond({
             account,
             authorize: () => withAccess(() => undefined),
-            source: (signal) => tokenLeases.follow(bearer.hash, signal),
+            source: (signal, budget) => tokenLeases.follow(bearer.hash, signal, budget),
           });
         },
       },
