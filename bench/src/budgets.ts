@@ -10,6 +10,8 @@ import { cpus, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
+import type { LoadOrder } from "./budgets/load-process.ts";
+import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./budgets/loads.ts";
 import { HttpsPool } from "./https-pool.ts";
 import { nodeMetric } from "./node-metric.ts";
 import { openLoop } from "./open-loop.ts";
@@ -18,8 +20,6 @@ import { processMemory } from "./process-memory.ts";
 import { quantile } from "./quantile.ts";
 import { callOf } from "./strongroom.ts";
 import { startTable } from "./table.ts";
-import type { LoadOrder } from "./budgets/load-process.ts";
-import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./budgets/loads.ts";
 
 const MIB = 1024 * 1024;
 /** The chart's limit, and the number of workers that a node then starts. */

@@ -18,13 +18,7 @@ import {
   type StoredServerCertificates,
   type WorkerToReplica,
 } from "@strongroom/cluster";
-import {
-  type Core,
-  type CoreRequest,
- 
-  randomUuid,
-  SYSTEM_LEASE_TTL_SECONDS,
-} from "@strongroom/core";
+import { type Core, type CoreRequest, randomUuid, SYSTEM_LEASE_TTL_SECONDS } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS, encodeJson } from "@strongroom/logical";
 import { asError, fromUtf8, type LogLevel, MetricsRegistry, present, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";

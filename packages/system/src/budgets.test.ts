@@ -64,7 +64,10 @@ describe("streams", () => {
   it("count the leases that they watch", async () => {
     const { world, a, budgets } = await tenants();
     for (let index = 0; index < 20; index++) await world.lease("a/", a);
-    const watches = [await open(world, "a/sys/leases/watch", a.token), await open(world, "a/sys/leases/watch", a.token)];
+    const watches = [
+      await open(world, "a/sys/leases/watch", a.token),
+      await open(world, "a/sys/leases/watch", a.token),
+    ];
     expect(budgets.responses.used).toBe(2 * 20 * 512);
     for (const { close } of watches) await close();
     expect(budgets.responses.used).toBe(0);

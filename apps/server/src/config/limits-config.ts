@@ -4,7 +4,14 @@ import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 const MIB = 1024 * 1024;
 /** With less, a lone client could not read a whole batch, or follow the audit records. */
-const LEAST: BudgetLimits = { responses: 16 * MIB, streams: 200, jobs: 16 * MIB, audit: MIB, passwords: 4, searches: 4 };
+const LEAST: BudgetLimits = {
+  responses: 16 * MIB,
+  streams: 200,
+  jobs: 16 * MIB,
+  audit: MIB,
+  passwords: 4,
+  searches: 4,
+};
 
 /** Returns only the limits that the configuration sets. */
 export function readLimits(reader: ObjectReader, warnings: string[]): Partial<BudgetLimits> {

@@ -4,7 +4,7 @@ import type { Cancel } from "@strongroom/runtime";
 import { deadlinePassed } from "./budget-error.ts";
 import type { Budgets } from "./budgets.ts";
 import type { Account } from "./pool.ts";
-import { SLICE_MS } from "./turns.ts";
+import { type Progress, SLICE_MS } from "./turns.ts";
 
 /** Memory that stays on a client's account until the listener has sent the response, or the client has gone. */
 export interface ResponseHold {
@@ -67,18 +67,15 @@ export class Meter implements ResponseHold {
     });
   }
 
-  /**
-   * Begins to time a stage, which must follow without another `await`. Returns a promise if the request must wait first. It
-   * then goes before the client's requests that have not begun, so that few results exist at a time.
-   */
-  startStage(): Promise<void> | undefined {
+  /** Begins to time a stage, which must follow without another `await`. Returns a promise if the request must wait first. */
+  startStage(stage: Progress): Promise<void> | undefined {
     const { turns, clock } = this.#budgets;
     this.#startMs = clock.monotonicMs();
     if (!turns.isBusy(this.#account)) return undefined;
     const resume = (): void => {
       this.#startMs = clock.monotonicMs();
     };
-    return turns.wait(this.#account, resume, "first");
+    return turns.wait(this.#account, resume, stage);
   }
 
   /** Charges the time since `startStage`. */

@@ -13,7 +13,11 @@ export const SLICE_MS = 1;
 /** The charge for resuming work, which bounds how much is resumed in one turn. */
 const RESUME_MS = 0.02;
 
-type Queues = Map<string, (() => void)[]>;
+/** How far the work has come. A client's work that is further goes first, so that few of its results exist at a time. */
+export type Progress = "new" | "handler" | "response";
+
+/** The work of each client, in order of arrival. */
+type Queues = Map<string, Record<Progress, (() => void)[]>>;
 
 export class Turns {
   readonly #clock: Clock;
@@ -41,14 +45,14 @@ export class Turns {
    * Resolves when the account may work. `onResume` runs just before, and the promise rejects with what it throws. Await
    * the promise directly, so that the work is charged before more is resumed.
    */
-  wait({ tenant, client }: Account, onResume: () => void, place: "first" | "last" = "last"): Promise<void> {
+  wait({ tenant, client }: Account, onResume: () => void, progress: Progress = "new"): Promise<void> {
     const clients: Queues = this.#waiting.get(tenant) ?? new Map();
-    const queue = clients.get(client) ?? [];
+    const queue = clients.get(client) ?? { new: [], handler: [], response: [] };
     this.#waiting.set(tenant, clients.set(client, queue));
     this.#waits.add();
     this.#schedule();
     return new Promise((resolve, reject) => {
-      queue[place === "first" ? "unshift" : "push"](() => {
+      queue[progress].push(() => {
         try {
           resolve(onResume());
         } catch (error) {
@@ -98,15 +102,16 @@ export class Turns {
     const untilMs = this.#totalMs + SLICE_MS;
     for (const [client, queue] of clients) {
       if (this.#totalMs >= untilMs) return;
-      while (queue.length > 0 && this.#totalMs < untilMs) {
+      const isWaiting = (): boolean => queue.response.length + queue.handler.length + queue.new.length > 0;
+      while (isWaiting() && this.#totalMs < untilMs) {
         const [beforeMs, startMs] = [this.#totalMs, this.#clock.monotonicMs()];
-        queue.shift()?.();
+        (queue.response.shift() ?? queue.handler.shift() ?? queue.new.shift())?.();
         // The resumed work runs before this continues.
         await Promise.resolve();
         this.#totalMs = Math.max(this.#totalMs, beforeMs + this.#clock.monotonicMs() - startMs) + RESUME_MS;
       }
       clients.delete(client);
-      if (queue.length > 0) clients.set(client, queue);
+      if (isWaiting()) clients.set(client, queue);
     }
   }
 }

@@ -82,7 +82,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
   await NEXT_STAGE;
-  const turn = meter.startStage();
+  const turn = meter.startStage("handler");
   if (turn !== undefined) await turn;
   let response: ReturnType<typeof callHandler>;
   try {

@@ -60,7 +60,7 @@ export class Pipeline {
     try {
       checkRate(this.#services, state);
       result = await this.#serve(state);
-      const turn = state.meter?.startStage();
+      const turn = state.meter?.startStage("response");
       if (turn !== undefined) await turn;
       state.request.batch?.accept(result);
     } catch (error) {

@@ -63,7 +63,15 @@ export class TokenLeases {
   /** Yields the live leases, a bookmark, and then each change, with a bookmark every few seconds. Throws `LogicalError`. */
   async *follow(tokenHash: Uint8Array, signal: AbortSignal, budget: StreamBudget): AsyncGenerator<LeaseNotice, void> {
     const { store } = this.#parts;
-    const follower: Follower = { known: new Map(), changed: new Set(), mustScan: true, index: 0, wake: () => {}, budget, drawn: 0 };
+    const follower: Follower = {
+      known: new Map(),
+      changed: new Set(),
+      mustScan: true,
+      index: 0,
+      wake: () => {},
+      budget,
+      drawn: 0,
+    };
     const leave = this.#join(toHex(tokenRange(tokenHash).gte), follower);
     signal.addEventListener("abort", () => follower.wake());
     let bookmarkMs = Number.NEGATIVE_INFINITY;
@@ -185,8 +193,9 @@ export class TokenLeases {
   #forget(follower: Follower, key: string): void {
     const lease = follower.known.get(key);
     follower.known.delete(key);
-    const others = this.#byToken.get(key.slice(0, this.#prefixLength)) ?? new Set();
-    if (lease !== undefined && !others.values().some(({ known }) => known.has(key))) this.#byRow.delete(lease.rowKey);
+    if (lease === undefined) return;
+    for (const { known } of this.#byToken.get(key.slice(0, this.#prefixLength)) ?? []) if (known.has(key)) return;
+    this.#byRow.delete(lease.rowKey);
   }
 }
 
