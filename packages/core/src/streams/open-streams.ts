@@ -179,7 +179,7 @@ export class OpenStreams {
 
   async #authorizeAll(): Promise<void> {
     this.#isChecking = true;
-    for (const [stream, { authorize }] of [...this.#open]) {
+    for (const [stream, { authorize }] of this.#open) {
       const turn = this.#parts.budgets.turns.take(CHECKS, STREAM_CHECK_MS);
       if (turn !== undefined) await turn;
       try {
