@@ -294,6 +294,17 @@ describe("the layers", () => {
     expect(broken.map(({ file }) => file)).toEqual([]);
   });
 
+  it("in cloud, only the folder for engines imports logical", () => {
+    const broken = all.filter(
+      ({ owner, file, specifier }) =>
+        owner === "cloud" &&
+        specifier.startsWith("@strongroom/logical") &&
+        !file.includes("/engines/") &&
+        !isTest(file),
+    );
+    expect(broken.map(({ file }) => file)).toEqual([]);
+  });
+
   it("every import is declared in the package's own package.json", () => {
     const broken = all
       .filter(({ file, specifier }) => !specifier.startsWith(".") && !specifier.startsWith("node:") && !isTest(file))

@@ -1,5 +1,5 @@
 /** Addresses of servers in an operator's configuration. */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/runtime";
 
 /** An address without a scheme uses HTTPS. Throws `LogicalError`, which names the field and not its value. */
 export function serverUrl(address: string, { field }: { readonly field: string }): URL {

@@ -1,13 +1,9 @@
 /** Converts client input to the value of a declared field. Strict: input that is not clearly of the type is refused. */
 
-import { concatBytes, utf8 } from "@strongroom/runtime";
-import { parseDuration } from "./duration.ts";
-import { LogicalError } from "./errors.ts";
+import { concatBytes, LogicalError, parseDuration, parseInteger, utf8 } from "@strongroom/runtime";
+import { DEFAULT_JSON_LIMITS, type JsonMember, JsonNode, parseJson } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldType, FieldTypes } from "./field.ts";
 import { checkTexts, checkTotal } from "./field-size.ts";
-import { type JsonMember, JsonNode, parseInteger } from "./json/document.ts";
-import { DEFAULT_JSON_LIMITS } from "./json/limits.ts";
-import { parseJson } from "./json/scanner.ts";
 import { readPemField } from "./pem-field.ts";
 
 /** A path's capture, a query parameter's values or a member of the body. */

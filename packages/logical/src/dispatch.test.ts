@@ -1,11 +1,9 @@
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8, LogicalError } from "@strongroom/runtime";
+import { JsonNode, RawJson } from "@strongroom/runtime/json";
 import { describe, expect, it } from "vitest";
 import { type Backend, defineBackend, definePath } from "./backend.ts";
 import { dispatch, resolveOperation } from "./dispatch.ts";
-import { LogicalError } from "./errors.ts";
 import type { FieldSchemas, FieldType } from "./field.ts";
-import { JsonNode } from "./json/document.ts";
-import { RawJson } from "./json/value.ts";
 import { type TestRequest, testContext, testRequest } from "./testing/requests.ts";
 
 /** One path that returns its field, whatever the type. */

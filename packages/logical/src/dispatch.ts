@@ -3,13 +3,13 @@
  * adds warnings about ignored parameters. The core calls the two halves with its policy check in between.
  */
 
+import { LogicalError } from "@strongroom/runtime";
+import { JsonNode } from "@strongroom/runtime/json";
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
 import { type FieldInput, fieldValue, valueOfNull } from "./coerce.ts";
-import { LogicalError } from "./errors.ts";
 import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
-import { JsonNode } from "./json/document.ts";
 import { type Normalizer, normalizerOf } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { impossiblePolicyNames } from "./policy-name.ts";

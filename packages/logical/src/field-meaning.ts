@@ -3,15 +3,11 @@
  * `"1"` is `true`, `"60m"` is `"1h"`, and `"a, Admin"` contains `admin`.
  */
 import { isIP, SocketAddress } from "node:net";
-import { canonicalJson, fromUtf8, trimAround, utf8 } from "@strongroom/runtime";
+import { canonicalJson, fromUtf8, LogicalError, parseDuration, trimAround, utf8 } from "@strongroom/runtime";
+import { DEFAULT_JSON_LIMITS, JsonNode, parseJson } from "@strongroom/runtime/json";
 import { coerceField, type FieldInput, valueOfNull } from "./coerce.ts";
-import { parseDuration } from "./duration.ts";
-import { LogicalError } from "./errors.ts";
 import type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, Meaning } from "./field.ts";
 import { checkTexts, checkTotal } from "./field-size.ts";
-import { JsonNode } from "./json/document.ts";
-import { DEFAULT_JSON_LIMITS } from "./json/limits.ts";
-import { parseJson } from "./json/scanner.ts";
 import { withoutIgnored } from "./names.ts";
 import { canonicalPolicyName } from "./policy-name.ts";
 

@@ -1,9 +1,8 @@
 /** Settings that are stored and shown under the names of their fields, so that the declaration is their only list. */
-import { fromUtf8 } from "@strongroom/runtime";
-import { LogicalError } from "./errors.ts";
+import { fromUtf8, LogicalError } from "@strongroom/runtime";
+import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldSchemas, FieldTypes } from "./field.ts";
 import type { Internal, InternalValue } from "./grant.ts";
-import { JsonNode } from "./json/document.ts";
 
 /** The values of fields as plain JSON. */
 interface SettingTypes extends Omit<FieldTypes, "kv-pairs" | "object" | "json"> {

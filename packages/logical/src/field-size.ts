@@ -1,7 +1,7 @@
 /** Bounds the input of a field, so that no handler meets more text than the field's purpose needs. */
-import { LogicalError } from "./errors.ts";
+import { LogicalError } from "@strongroom/runtime";
+import { JsonNode } from "@strongroom/runtime/json";
 import type { FieldSchema, FieldSize } from "./field.ts";
-import { JsonNode } from "./json/document.ts";
 
 const KIB = 1024;
 const MAX_TEXT_LENGTH: Readonly<Record<FieldSize, number>> = {

@@ -3,8 +3,9 @@
  * these declarations. Fields are converted once and strictly: Vault's types, but "" never becomes 0 and 0x10 is
  * refused.
  */
+
+import type { JsonNode } from "@strongroom/runtime/json";
 import type { PemKind } from "@strongroom/x509/pem";
-import type { JsonNode } from "./json/document.ts";
 
 /** The field types and their values in a handler. */
 export interface FieldTypes {

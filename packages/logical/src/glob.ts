@@ -1,5 +1,4 @@
-import { Budget } from "@strongroom/runtime";
-import { LogicalError } from "./errors.ts";
+import { Budget, LogicalError } from "@strongroom/runtime";
 
 const MATCH_LIMITS = { steps: 1_000_000, bytes: 64 * 1024 * 1024 };
 

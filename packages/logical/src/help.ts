@@ -1,7 +1,8 @@
 /** The content of `?help=1` and OpenAPI for a backend, generated from the declarations of its paths. */
+
+import type { JsonValue } from "@strongroom/runtime/json";
 import type { Backend, PathDefinition } from "./backend.ts";
 import type { FieldSchema, FieldType } from "./field.ts";
-import type { JsonValue } from "./json/value.ts";
 import { OPERATIONS, type Operation } from "./operation.ts";
 import type { MountInfo } from "./request.ts";
 import { captureNames } from "./router.ts";

@@ -4,7 +4,7 @@
  */
 import type { NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpRequest, type HttpResponse, parseHttpUrl } from "@strongroom/network/http";
-import { LogicalError } from "./errors.ts";
+import { LogicalError } from "@strongroom/runtime";
 
 export { type HttpRequest, type HttpResponse, parseHttpUrl } from "@strongroom/network/http";
 export type { ClientTls as HttpClientTls } from "@strongroom/network/tls";

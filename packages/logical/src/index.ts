@@ -1,10 +1,26 @@
 /**
  * The contract of a secrets engine or auth method, with helpers for both sides: engines declare paths with `definePath`
- * and `defineBackend`; the core resolves and dispatches. `json/` reads a client's JSON as slices of its own bytes.
+ * and `defineBackend`; the core resolves and dispatches. It passes on the errors, JSON and durations of `runtime`.
  */
 
 export type { Wait } from "@strongroom/network";
 export { boundedWait, describeNetworkFailure, networkFailureOf, WAIT_LIMIT_MS } from "@strongroom/network";
+export type { LogicalErrorCode, LogicalErrorOptions } from "@strongroom/runtime";
+export { formatDuration, LOGICAL_ERROR_STATUS, LogicalError, parseDuration, parseInteger } from "@strongroom/runtime";
+export type { JsonKind, JsonLimits, JsonMember, JsonValue } from "@strongroom/runtime/json";
+export {
+  DEFAULT_JSON_LIMITS,
+  encodeJson,
+  JsonDocument,
+  JsonError,
+  JsonNode,
+  JsonScanner,
+  mergePatch,
+  parseJson,
+  RawJson,
+  scanJson,
+  UNAUTHENTICATED_JSON_LIMITS,
+} from "@strongroom/runtime/json";
 export type {
   AliasCase,
   Backend,
@@ -31,11 +47,9 @@ export type {
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
 export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./dispatch.ts";
-export { formatDuration, parseDuration } from "./duration.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
-export type { LogicalErrorCode, LogicalErrorOptions } from "./errors.ts";
-export { invalid, invalidField, LOGICAL_ERROR_STATUS, LogicalError, refused, refusedField } from "./errors.ts";
+export { invalid, invalidField, refused, refusedField } from "./errors.ts";
 export type { Authority } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";
@@ -55,16 +69,6 @@ export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
-export type { JsonKind, JsonMember } from "./json/document.ts";
-export { JsonDocument, JsonNode, parseInteger } from "./json/document.ts";
-export { encodeJson } from "./json/encode.ts";
-export { JsonError } from "./json/errors.ts";
-export type { JsonLimits } from "./json/limits.ts";
-export { DEFAULT_JSON_LIMITS, STORED_JSON_LIMITS, UNAUTHENTICATED_JSON_LIMITS } from "./json/limits.ts";
-export { mergePatch } from "./json/merge-patch.ts";
-export { JsonScanner, parseJson, scanJson } from "./json/scanner.ts";
-export type { JsonValue } from "./json/value.ts";
-export { RawJson } from "./json/value.ts";
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
 export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
 export { nextTurn } from "./next-turn.ts";
@@ -116,6 +120,7 @@ export type {
   StandingHooks,
 } from "./standing.ts";
 export type { ListOptions, LogicalStorage } from "./storage.ts";
+export { STORED_JSON_LIMITS } from "./stored-json.ts";
 export { formatTimestamp } from "./timestamp.ts";
 export { fromBase32, toBase32 } from "./totp/base32.ts";
 export type { OneTimeCodeAlgorithm, OneTimeCodeSettings } from "./totp/one-time-code.ts";

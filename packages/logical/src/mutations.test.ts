@@ -1,11 +1,8 @@
-import { utf8 } from "@strongroom/runtime";
+import { LogicalError, parseDuration, utf8 } from "@strongroom/runtime";
+import { JsonError, parseJson } from "@strongroom/runtime/json";
 import { parseMutations, parseTextMutations } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { parseDuration } from "./duration.ts";
-import { LogicalError } from "./errors.ts";
 import { checkMatchCost } from "./glob.ts";
-import { JsonError } from "./json/errors.ts";
-import { parseJson } from "./json/scanner.ts";
 import { fromBase32 } from "./totp/base32.ts";
 import { readOtpauthUrl } from "./totp/otpauth-url.ts";
 

@@ -2,7 +2,7 @@
  * Names that have several spellings, such as `Ada` and `ada`. A path declares a normalizer for each such capture. Routing
  * applies it once, and policies, quotas, leases and the handler all use the result.
  */
-import { LogicalError } from "./errors.ts";
+import { LogicalError } from "@strongroom/runtime";
 import { captureNames, type RouteMatch, Router } from "./router.ts";
 
 /** Returns the canonical spelling of a name. It accepts any text, and keeps the wildcards `+` and `*` of a rule. */

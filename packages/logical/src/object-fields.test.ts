@@ -1,6 +1,6 @@
 import { utf8 } from "@strongroom/runtime";
+import { parseJson } from "@strongroom/runtime/json";
 import { describe, expect, it } from "vitest";
-import { parseJson } from "./json/scanner.ts";
 import { objectFields } from "./object-fields.ts";
 
 const SCHEMAS = {

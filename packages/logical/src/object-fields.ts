@@ -1,9 +1,9 @@
 /** Converts the declared fields of an object inside a body, such as the `config` of a mount. */
 
+import type { JsonNode } from "@strongroom/runtime/json";
 import { fieldValue, valueOfNull } from "./coerce.ts";
 import { type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { schemaOf } from "./field-meaning.ts";
-import type { JsonNode } from "./json/document.ts";
 
 /** `unknown` lists the names of undeclared members. Throws `LogicalError` invalid_field. */
 export function objectFields<const S extends FieldSchemas>(

@@ -1,6 +1,7 @@
 /** Reads the PEM in a request's fields, and turns the errors of the X.509 package into refusals. */
+
+import { LogicalError } from "@strongroom/runtime";
 import { type PemKind, type ReadBlock, readPem, X509Error } from "@strongroom/x509/pem";
-import { LogicalError } from "./errors.ts";
 
 /** As `readPem`, but throws `LogicalError`, which names the field. */
 export function readPemField(

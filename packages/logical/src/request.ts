@@ -1,9 +1,9 @@
 /** The input of a handler: the request, and what it may access. */
 import type { Entropy, Timers } from "@strongroom/runtime";
+import type { JsonNode } from "@strongroom/runtime/json";
 import type { ClientCertificates } from "./client-certificates.ts";
 import type { Delegation, Mandate, Permission } from "./delegation.ts";
 import type { TokenType } from "./grant.ts";
-import type { JsonNode } from "./json/document.ts";
 import type { Operation } from "./operation.ts";
 import type { LogicalStorage } from "./storage.ts";
 

@@ -1,8 +1,9 @@
 /** The response of a handler. The listeners wrap it in Vault's envelope. */
+
+import type { LogicalError } from "@strongroom/runtime";
+import type { JsonValue, RawJson } from "@strongroom/runtime/json";
 import type { EffectContext } from "./effect.ts";
-import type { LogicalError } from "./errors.ts";
 import type { LeaseGrant, TokenGrant } from "./grant.ts";
-import type { JsonValue, RawJson } from "./json/value.ts";
 
 export type LogicalResponse =
   | AuthResponse

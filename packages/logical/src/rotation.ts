@@ -5,8 +5,8 @@
  */
 
 import { boundedWait, WAIT_LIMIT_MS, type Wait } from "@strongroom/network";
+import { LogicalError } from "@strongroom/runtime";
 import type { EngineTransactions } from "./effect.ts";
-import { LogicalError } from "./errors.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 export interface RotationState {

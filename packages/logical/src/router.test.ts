@@ -1,6 +1,5 @@
-import { AssertionError } from "@strongroom/runtime";
+import { AssertionError, LogicalError } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
-import { LogicalError } from "./errors.ts";
 import { Router } from "./router.ts";
 
 function router(...patterns: readonly string[]): Router<{ readonly pattern: string }> {

@@ -3,8 +3,7 @@
  * rest (`*name`), whatever the order of declaration, so `keys/config` and `keys/:name` can coexist. A rest may end in a
  * literal (`*name/tune`), which wins over the rest alone. Matching visits each node of the pattern tree at most once.
  */
-import { assert } from "@strongroom/runtime";
-import { LogicalError } from "./errors.ts";
+import { assert, LogicalError } from "@strongroom/runtime";
 
 export interface RouteMatch<T> {
   readonly route: T;

@@ -1,5 +1,5 @@
 /** OpenBao's SCAN: a list that includes all descendants. It needs the capability `scan` instead of `list`. */
-import { LogicalError } from "./errors.ts";
+import { LogicalError } from "@strongroom/runtime";
 import type { LogicalRequest } from "./request.ts";
 
 /** The same as for a list. */

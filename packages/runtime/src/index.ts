@@ -24,15 +24,22 @@ export {
 } from "./bytes.ts";
 export type { Clock } from "./clock.ts";
 export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
-export { parseDurationMs, parseNanoseconds } from "./duration.ts";
+export { formatDuration, parseDuration, parseDurationMs, parseNanoseconds } from "./duration.ts";
 export { type Entropy, randomUuid } from "./entropy.ts";
 export { asError, StrongroomError } from "./errors.ts";
 export { canonicalJson, exactSource, parseExactly } from "./exact-json.ts";
+export { parseInteger } from "./integer.ts";
 export type { LogLevel } from "./log-level.ts";
 export { LOG_LEVEL_NAMES, LOG_LEVELS, logLevelOf } from "./log-level.ts";
 export { jsonLogLine, type LogSink, lineLogger, plainLogLine, SinkLogger } from "./log-line.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export { silentLogger } from "./logger.ts";
+export {
+  LOGICAL_ERROR_STATUS,
+  LogicalError,
+  type LogicalErrorCode,
+  type LogicalErrorOptions,
+} from "./logical-error.ts";
 export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from "./metrics.ts";
 export { MetricsRegistry, mergeSnapshots, metricsText } from "./metrics.ts";
 export type { MetricsSummary } from "./metrics-summary.ts";

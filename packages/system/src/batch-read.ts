@@ -1,7 +1,6 @@
 /** `sys/batch-read`: reads many KV secrets on one state. Each read is a request of its own, with the caller's token. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Batch, CoreRequest, CoreResult } from "@strongroom/core/request";
 import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";

@@ -1,7 +1,6 @@
 /** `sys/expiring`: the secrets, rotations, certificates and tokens that need attention, as far as the token may see them. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import type { Entry, Viewer } from "@strongroom/core/expiring";
 import { formatTimestamp, withWarnings } from "@strongroom/logical";
 import { policyCheckOf } from "./policies/policy-body.ts";

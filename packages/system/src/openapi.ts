@@ -4,8 +4,14 @@
  */
 
 import { namespaceOf, ROOT_NAMESPACE } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { accessOf, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  accessOf,
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import { AUTH_PREFIX, isAuthMount, type MountEntry } from "@strongroom/core/mounts";
 import {
   type FieldSchemas,

@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "@strongroom/api/testing";
 import { CONFIG_FIELDS, Provider } from "@strongroom/auth/testing";
-import { callApi } from "@strongroom/cloud/kubernetes";
+import { callApi } from "@strongroom/cloud/engines";
 import { defaultSettings } from "@strongroom/logical";
 import { freePort, issue, SERVICE_PASSWORD, Service, serve, temporaryDirectory } from "@strongroom/network/testing";
 import { kubernetesFactory } from "@strongroom/secrets";

@@ -5,8 +5,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { parseDuration } from "@strongroom/logical/duration";
-import { asError } from "@strongroom/runtime";
+import { asError, parseDuration } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { findVariable, fromEnvironment, type Variable } from "../input/environment.ts";

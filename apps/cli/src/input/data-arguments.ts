@@ -100,8 +100,7 @@ async function readObject(context: Context, argument: string): Promise<string> {
   }
   if (text.trim() === "") throw new LocalError(`There is no data in ${source}.`);
   const bytes = utf8(text);
-  // That package loads the storage engine, which would slow the start of every command.
-  const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/logical");
+  const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/runtime/json");
   try {
     scanJson(bytes, DEFAULT_JSON_LIMITS);
   } catch (cause) {

@@ -1,5 +1,4 @@
-import { formatDuration } from "@strongroom/logical/duration";
-import { parseDurationMs } from "@strongroom/runtime";
+import { formatDuration, parseDurationMs } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 
 /** Reads the value of a flag, such as `90s`, in milliseconds. Throws `LocalError` if it is malformed or out of range. */

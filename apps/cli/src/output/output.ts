@@ -1,7 +1,6 @@
 /** Prints results as Vault's two-column tables, as JSON, as YAML, or as a single raw field. */
 
-import { formatDuration } from "@strongroom/logical/duration";
-import { exactSource } from "@strongroom/runtime";
+import { exactSource, formatDuration } from "@strongroom/runtime";
 import { EXIT, LocalError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";

@@ -1,7 +1,6 @@
 /** The flags of `run`. The functions throw `LocalError` for invalid values. */
 import { readFileSync } from "node:fs";
-import { parseDuration } from "@strongroom/logical/duration";
-import { asError } from "@strongroom/runtime";
+import { asError, parseDuration } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";

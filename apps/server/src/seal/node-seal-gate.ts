@@ -19,8 +19,17 @@ import {
   type SealStatus,
   type StaticKeyStatus,
 } from "@strongroom/core";
-import type { Clock, Entropy, Logger, SecretBytes, Timers } from "@strongroom/runtime";
-import { fromUtf8, silentLogger, toUuid, utf8 } from "@strongroom/runtime";
+import {
+  type Clock,
+  type Entropy,
+  fromUtf8,
+  type Logger,
+  type SecretBytes,
+  silentLogger,
+  type Timers,
+  toUuid,
+  utf8,
+} from "@strongroom/runtime";
 import {
   createEphemeralKey,
   createSeal,

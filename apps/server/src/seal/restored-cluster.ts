@@ -12,8 +12,7 @@ import {
   nodeKey,
   type WorkerStore,
 } from "@strongroom/cluster";
-import type { Clock, Entropy } from "@strongroom/runtime";
-import { present, toUuid } from "@strongroom/runtime";
+import { type Clock, type Entropy, present, toUuid } from "@strongroom/runtime";
 import { EPOCH_KEY, KEYRING_KEY, runTransaction } from "@strongroom/storage";
 
 export interface RestoredClusterParts {

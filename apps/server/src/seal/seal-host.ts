@@ -11,15 +11,16 @@ import {
   SharedCommandAuthenticator,
   SharedKeys,
 } from "@strongroom/barrier";
-import type {
-  ClusterClient,
-  NodeIdentity,
-  ProvenState,
-  ServedCaller,
-  StateProver,
-  WorkerStore,
+import {
+  type ClusterClient,
+  caFingerprint,
+  type NodeIdentity,
+  type ProvenState,
+  type ServedCaller,
+  type StateProver,
+  signNodeCertificate,
+  type WorkerStore,
 } from "@strongroom/cluster";
-import { caFingerprint, signNodeCertificate } from "@strongroom/cluster";
 import { generateRootToken } from "@strongroom/core";
 import {
   asError,

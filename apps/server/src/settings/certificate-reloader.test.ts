@@ -1,5 +1,4 @@
-import type { LogFields } from "@strongroom/runtime";
-import { silentLogger } from "@strongroom/runtime";
+import { type LogFields, silentLogger } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type ListenerConfig, parseServerConfigs } from "../config/index.ts";

@@ -3,8 +3,7 @@
  * needs the members in the middle of a step. There are few nodes, and invalidations announce changes of their rows.
  */
 import { decodeNodeRecord, type NodeRecord } from "@strongroom/cluster";
-import type { Logger } from "@strongroom/runtime";
-import { asError, ByteReader } from "@strongroom/runtime";
+import { asError, ByteReader, type Logger } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange, type ReplicatedStore } from "@strongroom/storage";
 
 export interface KnownNode extends NodeRecord {

@@ -1,5 +1,5 @@
 /** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
-import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/aws";
+import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/engines";
 import {
   type Backend,
   type BackendFactory,

@@ -1,5 +1,6 @@
 /** The stored connection to AWS, the rules for signed requests, and the roles that give access to other accounts. */
-import { type AwsConnection, type ConnectionRows, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
+import { type AwsConnection, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
+import type { ConnectionRows } from "@strongroom/cloud/engines";
 import { NamedRows, SingleRow } from "@strongroom/logical";
 
 /** `config/client`. */

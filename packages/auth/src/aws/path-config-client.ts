@@ -1,5 +1,5 @@
 /** `config/client`: the addresses of AWS, the credentials for look-ups in IAM, and the rules for signed requests. */
-import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/aws";
+import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
 import { definePath, type FieldSchemas, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
 import { CLIENT, DEFAULT_CLIENT } from "./client-row.ts";
 

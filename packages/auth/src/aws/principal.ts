@@ -1,5 +1,6 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
-import { type AwsConnection, connectionFor, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
+import { type AwsConnection, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
+import { connectionFor } from "@strongroom/cloud/engines";
 import { LogicalError, type PrepareContext } from "@strongroom/logical";
 import { ACCOUNTS, type AccountRow, CONNECTION_ROWS } from "./client-row.ts";
 

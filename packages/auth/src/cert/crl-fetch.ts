@@ -2,8 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { boundedWait, type EngineTransactions, type JobKind, type PrepareContext, refused } from "@strongroom/logical";
 import { sendHttp } from "@strongroom/logical/http";
-import type { PeerCertificate } from "@strongroom/x509";
-import { isSignedBy } from "@strongroom/x509";
+import { isSignedBy, type PeerCertificate } from "@strongroom/x509";
 import { CRLS, type CrlRow } from "./crl-row.ts";
 import { MAX_CRL_BYTES, parseCrl } from "./crl-text.ts";
 import { certificatesOf, ROLES } from "./role-row.ts";

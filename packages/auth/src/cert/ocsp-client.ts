@@ -2,8 +2,7 @@
 import { LogicalError, type PrepareContext, refused } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
 import { toHex } from "@strongroom/runtime";
-import type { Chain } from "@strongroom/x509";
-import { type OcspAnswer, type OcspQuestion, ocspRequest, readOcspResponse } from "@strongroom/x509";
+import { type Chain, type OcspAnswer, type OcspQuestion, ocspRequest, readOcspResponse } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
 import { readConfig } from "./path-config.ts";
 import { type CertRole, certificatesOf, storedCertificates } from "./role-row.ts";

@@ -1,6 +1,6 @@
 /** The provider `kubernetes`: the cluster that this node runs in, whose API server refuses strangers. */
 import { isIPv6 } from "node:net";
-import { apiServerOf } from "@strongroom/cloud/kubernetes";
+import { apiServerOf } from "@strongroom/cloud/engines";
 import { type MountInfo, type RequestContext, refused } from "@strongroom/logical";
 import type { Claims } from "../common/signed-jwt.ts";
 import type { JwtConfig } from "./config-row.ts";

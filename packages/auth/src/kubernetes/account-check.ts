@@ -1,5 +1,7 @@
 /** Asks the API server whether a service account still exists, for a renewal that has no token of the account to review. */
-import { type ApiServer, callApi, KubernetesError } from "@strongroom/cloud/kubernetes";
+
+import { callApi } from "@strongroom/cloud/engines";
+import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import { denied, type ServiceAccount } from "./account-token.ts";
 
 const UNCHECKED = "the service account cannot be checked";

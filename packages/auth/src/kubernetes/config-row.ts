@@ -1,5 +1,5 @@
 /** The stored configuration: the API server that reviews tokens, and the checks before the review. */
-import type { KubernetesConnection } from "@strongroom/cloud/kubernetes";
+import type { KubernetesConnection } from "@strongroom/cloud/engines";
 import { SingleRow } from "@strongroom/logical";
 
 export interface ConfigRow {

@@ -1,6 +1,7 @@
 /** `config`: the API server that reviews tokens. */
 
-import { checkCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
+import { checkCaCert } from "@strongroom/cloud/engines";
+import { hostUrl } from "@strongroom/cloud/kubernetes";
 import {
   definePath,
   type FieldSchemas,

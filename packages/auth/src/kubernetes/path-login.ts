@@ -1,7 +1,8 @@
 /** `login`: exchanges the token of a service account for a token of the cluster. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type ApiServer, apiServerOf, selectsNamespace } from "@strongroom/cloud/kubernetes";
+import { apiServerOf, selectsNamespace } from "@strongroom/cloud/engines";
+import type { ApiServer } from "@strongroom/cloud/kubernetes";
 import {
   boundedWait,
   definePath,

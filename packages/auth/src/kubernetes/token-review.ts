@@ -1,5 +1,7 @@
 /** Asks the API server whether a token is valid. The answer is not cached: a deleted pod or account must not log in. */
-import { type ApiServer, callApi, KubernetesError } from "@strongroom/cloud/kubernetes";
+
+import { callApi } from "@strongroom/cloud/engines";
+import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import { type AccountToken, denied } from "./account-token.ts";
 
 /** Resolves if the token is that of the account in its claims, for one of its audiences. Throws `LogicalError`. */

@@ -1,10 +1,9 @@
 /** Calls to IAM and STS. The SDK finds credentials, signs and parses; `HttpClient` bounds each answer in time and size. */
 
 import { addAbortListener } from "node:events";
-import { LogicalError } from "@strongroom/logical";
 import { awsRequestHandler, NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpRequest } from "@strongroom/network/http";
-import { asError } from "@strongroom/runtime";
+import { asError, LogicalError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl } from "./connection.ts";
 import type { IAM, SignatureV4, STS } from "./sdk.ts";

@@ -1,18 +1,7 @@
 /** IAM, STS and S3 of AWS. */
 export type { Iam, Sts } from "./clients.ts";
 export { AwsError, ignoreMissing, keysOf, signerFor, withIam, withSts } from "./clients.ts";
-export type { AwsConnection, ConnectionRows } from "./connection.ts";
-export {
-  CONNECTION_FIELDS,
-  changedConnection,
-  connectionBody,
-  connectionFor,
-  DEFAULT_CONNECTION,
-  endpointUrl,
-  isRegion,
-  serviceUrl,
-  stsUrl,
-} from "./connection.ts";
+export type { AwsConnection } from "./connection.ts";
+export { DEFAULT_CONNECTION, endpointUrl, isRegion, serviceUrl, stsUrl } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
-export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";
 export { bucketUrl, type S3Bucket, type S3Call, S3Client, S3Error, xmlList, xmlText } from "./s3-client.ts";

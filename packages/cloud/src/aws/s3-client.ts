@@ -5,10 +5,9 @@
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import { LogicalError } from "@strongroom/logical";
 import { describeNetworkFailure, isLinkLocal, NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
-import { asError, sleep } from "@strongroom/runtime";
+import { asError, LogicalError, sleep } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { AwsError, signerFor } from "./clients.ts";
 import { endpointUrl, isRegion, serviceUrl } from "./connection.ts";

@@ -1,10 +1,13 @@
 /** Requests to the API server of Kubernetes. */
 
-import { X509Certificate } from "node:crypto";
-import { type JsonNode, LogicalError, parseJson, readPemField } from "@strongroom/logical";
-import { type HttpClientTls, type HttpRequest, sendHttp } from "@strongroom/logical/http";
-import { plainPem, usablePem } from "@strongroom/x509/pem";
+import type { HttpRequest } from "@strongroom/network/http";
+import type { ClientTls } from "@strongroom/network/tls";
+import { LogicalError } from "@strongroom/runtime";
+import { type JsonNode, parseJson } from "@strongroom/runtime/json";
 import { serverUrl } from "../server-url.ts";
+
+/** The kubelet puts `token` and `ca.crt` here. */
+export const POD_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 export interface ApiServer {
   readonly host: string;
@@ -13,7 +16,7 @@ export interface ApiServer {
   /** The bearer token; "" for none. */
   readonly token: string;
   /** A client certificate, and other settings of TLS besides the authority. */
-  readonly tls?: HttpClientTls;
+  readonly tls?: ClientTls;
 }
 
 export interface ApiCall {
@@ -49,37 +52,6 @@ export function hostUrl(host: string): URL {
   return serverUrl(host, { field: "kubernetes_host" });
 }
 
-/** The frame of a certificate around too little to be the remains of one, such as dots. */
-const PLACEHOLDER = /^\s*-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----\s*$/;
-
-/**
- * Accepts an empty text, certificates, or a placeholder, and returns the warnings. A placeholder still replaces the system's
- * authorities, so no server is trusted. Throws `LogicalError`.
- */
-export function checkCaCert(pem: string): readonly string[] {
-  if (PLACEHOLDER.test(pem)) {
-    return ["kubernetes_ca_cert holds no certificate: connections over HTTPS fail until it is replaced"];
-  }
-  readPemField("kubernetes_ca_cert", pem, ["certificate"]);
-  try {
-    if (pem !== "") void new X509Certificate(plainPem(usablePem(pem, ["certificate"])));
-    return [];
-  } catch {
-    throw new LogicalError(
-      "invalid_field",
-      "kubernetes_ca_cert must be a certificate in PEM, not base64 or the name of a file: give a file as @ca.crt",
-    );
-  }
-}
-
-/** Returns the object of a successful answer. Throws `KubernetesError`, and the errors of `sendHttp`. */
-export async function callApi(server: ApiServer, call: ApiCall, signal: AbortSignal): Promise<JsonNode> {
-  const { status, body } = await sendHttp(apiRequest(server, call, signal));
-  const answer = status >= 200 && status < 300 ? objectOf(body) : undefined;
-  if (answer === undefined) throw apiFailure(server, status, body);
-  return answer;
-}
-
 /** Returns the HTTP request of a call, for a caller that reads the response itself. */
 export function apiRequest({ host, caCert, token, tls }: ApiServer, call: ApiCall, signal: AbortSignal): HttpRequest {
   const { method, path, query, body, accept = "application/json", isRepeatable } = call;
@@ -110,7 +82,7 @@ export function apiFailure({ token }: ApiServer, status: number, body: Uint8Arra
   return new KubernetesError(status, reason.slice(0, MAX_REASON_LENGTH), fields);
 }
 
-function objectOf(body: Uint8Array): JsonNode | undefined {
+export function objectOf(body: Uint8Array): JsonNode | undefined {
   try {
     return parseJson(body).object();
   } catch {

@@ -1,6 +1,5 @@
 /** Label selectors, with which roles choose namespaces. */
-import { LogicalError } from "@strongroom/logical";
-import { type ApiServer, callApi } from "./api-server.ts";
+import { LogicalError } from "@strongroom/runtime";
 import { isRecord, isTextList, parseManifest } from "./manifest.ts";
 
 export interface LabelSelector {
@@ -32,18 +31,6 @@ export async function parseSelector(text: string, { field }: { readonly field: s
   );
 }
 
-/** Reads the labels of the namespace. Throws as `callApi`. */
-export async function selectsNamespace(
-  server: ApiServer,
-  { selector, namespace }: { readonly selector: LabelSelector; readonly namespace: string },
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (selector.requirements.length === 0) return false;
-  const found = await callApi(server, { method: "GET", path: ["api", "v1", "namespaces", namespace] }, signal);
-  const labels = found.at("metadata", "labels");
-  return selector.requirements.every((requirement) => holds(requirement, labels?.at(requirement.key)?.asString()));
-}
-
 /** Applies the selector of a Kubernetes object. There an empty selector matches everything. An invalid one never matches. */
 export function matchesLabels(selector: object, labels: Readonly<Record<string, string>>): boolean {
   const byKey = new Map(Object.entries(labels));
@@ -65,7 +52,7 @@ function requirementOf(given: unknown): Requirement | undefined {
   return operator === "Exists" || operator === "DoesNotExist" ? { key, operator, values } : undefined;
 }
 
-function holds({ operator, values }: Requirement, label: string | undefined): boolean {
+export function holds({ operator, values }: Requirement, label: string | undefined): boolean {
   switch (operator) {
     case "In":
       return label !== undefined && values.includes(label);

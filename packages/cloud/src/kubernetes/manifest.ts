@@ -1,5 +1,5 @@
 /** Parts of Kubernetes objects that operators write into fields, in YAML or JSON. */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/runtime";
 
 const MAX_LENGTH = 64 * 1024;
 

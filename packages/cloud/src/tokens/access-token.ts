@@ -1,8 +1,7 @@
 /** A bearer token of a cloud, kept until shortly before it expires. */
 import type { Clock } from "@strongroom/runtime";
 import { KeyServiceError } from "./errors.ts";
-import type { JsonResponse } from "./json-client.ts";
-import { problemOf } from "./json-client.ts";
+import { type JsonResponse, problemOf } from "./json-client.ts";
 
 export interface AccessToken {
   readonly token: string;

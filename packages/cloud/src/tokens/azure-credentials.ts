@@ -3,8 +3,7 @@
  * identity), or a managed identity.
  */
 
-import type { Clock } from "@strongroom/runtime";
-import { trimEnd } from "@strongroom/runtime";
+import { type Clock, trimEnd } from "@strongroom/runtime";
 import { type AccessToken, readTokenResponse } from "./access-token.ts";
 import { certificateAssertion } from "./certificate-assertion.ts";
 import { KeyServiceError } from "./errors.ts";

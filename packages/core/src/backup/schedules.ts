@@ -1,8 +1,7 @@
 /** The schedules of backups, each with the outcome of its runs (docs/formats/backups.md). */
 import { type BackupStore, type BucketLocation, BucketStore, FolderStore } from "@strongroom/backup";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
-import type { JobRule } from "@strongroom/logical";
-import { JsonRow, NamedRows, refused } from "@strongroom/logical";
+import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";

@@ -1,7 +1,6 @@
 import { metricsText } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, runTransaction, type Transaction } from "@strongroom/storage";
-import type { TestNode } from "@strongroom/system/testing";
-import { SealWorld } from "@strongroom/system/testing";
+import { SealWorld, type TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { SWITCH_KEY } from "./job-keys.ts";
 

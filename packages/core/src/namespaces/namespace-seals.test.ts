@@ -1,8 +1,7 @@
 import { IntegrityError } from "@strongroom/barrier";
 import { present } from "@strongroom/runtime";
 import { KEY_KIND, runTransaction, type Transaction } from "@strongroom/storage";
-import type { TenantWorld } from "@strongroom/system/testing";
-import { SealWorld, type TestNode, wrapOf } from "@strongroom/system/testing";
+import { SealWorld, type TenantWorld, type TestNode, wrapOf } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { readLocally } from "../common/read-locally.ts";

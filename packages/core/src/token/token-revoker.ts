@@ -5,8 +5,7 @@
  * not show. The node with the request marks the whole tree; if it dies meanwhile, the sweep marks the rest before it
  * deletes.
  */
-import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
-import { keyAfter } from "@strongroom/storage";
+import { type KeyedRow, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
 import type { TokenEntry } from "./token-entry.ts";
 import { childHashOf, childKey, childrenRange, closingKey } from "./token-keys.ts";
 import type { TokenStore } from "./token-store.ts";

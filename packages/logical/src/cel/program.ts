@@ -12,8 +12,7 @@ import {
   timestampFromMs,
   ValueSchema,
 } from "@bufbuild/protobuf/wkt";
-import { asError } from "@strongroom/runtime";
-import { LogicalError } from "../errors.ts";
+import { asError, LogicalError } from "@strongroom/runtime";
 import type { Internal } from "../grant.ts";
 import { FUNCTIONS } from "./functions.ts";
 import { instrument, Meter } from "./meter.ts";

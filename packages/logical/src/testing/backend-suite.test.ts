@@ -1,7 +1,6 @@
-import { utf8 } from "@strongroom/runtime";
+import { LogicalError, utf8 } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { defineBackend, definePath, type OperationDefinition } from "../backend.ts";
-import { LogicalError } from "../errors.ts";
 import type { FieldSchemas, Fields } from "../field.ts";
 import type { LogicalRequest, RequestContext } from "../request.ts";
 import type { LogicalResponse } from "../response.ts";

@@ -4,13 +4,11 @@
  * each of them.
  */
 import assert from "node:assert/strict";
-import { fromUtf8, type StrongroomError, utf8 } from "@strongroom/runtime";
+import { fromUtf8, LogicalError, type LogicalErrorCode, type StrongroomError, utf8 } from "@strongroom/runtime";
+import { encodeJson, parseJson } from "@strongroom/runtime/json";
 import type { Backend, PathDefinition } from "../backend.ts";
 import { dispatch } from "../dispatch.ts";
-import { LogicalError, type LogicalErrorCode } from "../errors.ts";
 import { helpFor, openApiPaths } from "../help.ts";
-import { encodeJson } from "../json/encode.ts";
-import { parseJson } from "../json/scanner.ts";
 import { OPERATIONS, type Operation } from "../operation.ts";
 import type { RequestContext } from "../request.ts";
 import type { LogicalResponse } from "../response.ts";

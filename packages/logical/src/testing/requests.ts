@@ -1,8 +1,8 @@
 /** Requests and contexts for tests, as the core would make them. */
 
 import { utf8 } from "@strongroom/runtime";
+import { parseJson } from "@strongroom/runtime/json";
 import { SeededRandom } from "@strongroom/runtime/testing";
-import { parseJson } from "../json/scanner.ts";
 import type { Operation } from "../operation.ts";
 import type { Caller, LogicalRequest, RequestContext } from "../request.ts";
 import { MemoryLogicalStorage } from "./memory-logical-storage.ts";

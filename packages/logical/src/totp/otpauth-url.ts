@@ -1,5 +1,5 @@
 /** The URLs that authenticator apps read from QR codes: `otpauth://totp/ISSUER:ACCOUNT?secret=…`. */
-import { LogicalError } from "../errors.ts";
+import { LogicalError } from "@strongroom/runtime";
 import { toBase32 } from "./base32.ts";
 import type { OneTimeCodeSettings } from "./one-time-code.ts";
 

@@ -1,7 +1,6 @@
 /** QR codes as PNG images (ISO/IEC 15948) with one bit a pixel. */
 import { crc32, deflateSync } from "node:zlib";
-import { concatBytes, latin1 } from "@strongroom/runtime";
-import { LogicalError } from "../errors.ts";
+import { concatBytes, LogicalError, latin1 } from "@strongroom/runtime";
 
 /** Modules that stay white around a code, so that readers find it. */
 const MARGIN = 4;

@@ -1,5 +1,5 @@
 /** Credentials of AWS on demand: IAM users that end with their leases, and temporary keys of STS. The API is Vault's. */
-import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/aws";
+import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/engines";
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { CONNECTION_ROWS, RETIRED } from "./config-rows.ts";
 import { renewUser, revokeUser } from "./iam-user.ts";

@@ -1,5 +1,6 @@
 /** The stored connection to AWS, and the lifetimes of IAM users. */
-import { type AwsConnection, type ConnectionRows, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
+import { type AwsConnection, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
+import type { ConnectionRows } from "@strongroom/cloud/engines";
 import { SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 

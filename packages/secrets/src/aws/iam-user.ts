@@ -1,13 +1,6 @@
 /** IAM users with one access key, which live as long as their leases. */
-import {
-  type AwsConnection,
-  AwsError,
-  connectionFor,
-  type Iam,
-  ignoreMissing,
-  keysOf,
-  withIam,
-} from "@strongroom/cloud/aws";
+import { type AwsConnection, AwsError, type Iam, ignoreMissing, keysOf, withIam } from "@strongroom/cloud/aws";
+import { connectionFor } from "@strongroom/cloud/engines";
 import {
   boundedWait,
   type EffectResponse,

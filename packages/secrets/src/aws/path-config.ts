@@ -1,5 +1,5 @@
 /** `config/root` and `config/lease`. */
-import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/aws";
+import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
 import { definePath, formatDuration, LogicalError, type PathDefinition } from "@strongroom/logical";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
 import { DEFAULT_TEMPLATE, makeName } from "./names.ts";

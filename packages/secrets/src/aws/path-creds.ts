@@ -1,5 +1,5 @@
 /** `creds/:name` and `sts/:name`: credentials for a role. The two paths do the same, as in Vault. */
-import { connectionFor } from "@strongroom/cloud/aws";
+import { connectionFor } from "@strongroom/cloud/engines";
 import {
   definePath,
   type FieldSchemas,

@@ -1,5 +1,5 @@
 /** The stored connection to the API server: `config`. An empty host stands for the cluster that the node runs in. */
-import type { KubernetesConnection } from "@strongroom/cloud/kubernetes";
+import type { KubernetesConnection } from "@strongroom/cloud/engines";
 import { type MountInfo, refused, SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 

@@ -1,5 +1,7 @@
 /** The service account, role and binding that exist in Kubernetes for one lease. */
-import { type ApiServer, apiServerOf, callApi, KubernetesError } from "@strongroom/cloud/kubernetes";
+
+import { apiServerOf, callApi } from "@strongroom/cloud/engines";
+import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import { boundedWait, type HeldLease, JsonRow, type LogicalStorage, type RevokeContext } from "@strongroom/logical";
 import { RETIRED, requireConnection } from "./config-row.ts";
 import type { RoleRow } from "./role-row.ts";

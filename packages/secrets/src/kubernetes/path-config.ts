@@ -1,5 +1,6 @@
 /** `config` and `check`. */
-import { checkCaCert, hostUrl } from "@strongroom/cloud/kubernetes";
+import { checkCaCert } from "@strongroom/cloud/engines";
+import { hostUrl } from "@strongroom/cloud/kubernetes";
 import { definePath, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 

@@ -1,5 +1,7 @@
 /** `creds/:name`: creates a token for the role, and the objects that it needs. */
-import { type ApiServer, apiServerOf, callApi, KubernetesError, selectsNamespace } from "@strongroom/cloud/kubernetes";
+
+import { apiServerOf, callApi, selectsNamespace } from "@strongroom/cloud/engines";
+import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
 import {
   boundedWait,
   definePath,

@@ -1,7 +1,6 @@
 /** `sys/audit-hash/:path`: the hash of a value as it appears in the audit records. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import { LogicalError, refused } from "@strongroom/logical";
 import { devicePath } from "./audit.ts";
 

@@ -1,7 +1,6 @@
 /** `sys/config/auditing/request-headers`: the request headers that are audited. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError, refused } from "@strongroom/logical";
 import { canonicalHeaderName } from "../config/header-name.ts";
 

@@ -1,8 +1,7 @@
 /** `sys/audit-heads`: the public keys and the latest heads, with which audit files are verified. */
 import { auditPublicKey } from "@strongroom/audit";
 import { readAuditHeads } from "@strongroom/core/audit";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { RawJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 

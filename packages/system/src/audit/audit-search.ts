@@ -7,8 +7,7 @@ import {
   positionOf,
   type SearchQuery,
 } from "@strongroom/audit";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";

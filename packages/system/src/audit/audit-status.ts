@@ -1,6 +1,5 @@
 /** `sys/audit-status`: the state of this node's audit devices. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function auditStatusPath({ dependencies }: CoreServices): SystemPath {
   return defineSystemPath({

@@ -2,8 +2,7 @@
 
 import { type DeviceConfig, DeviceOptionError, parseDevice } from "@strongroom/audit";
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import { type JsonMember, type JsonNode, type JsonValue, LogicalError, refused } from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
 

@@ -1,8 +1,7 @@
 /** `sys/storage/raft/snapshot-auto`: the schedules of backups, and the outcome of their runs. */
 import { join } from "node:path";
 import { ageSeconds, type Destination, type Schedule, storeAt } from "@strongroom/core/backup";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { BackupHost } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, listResponse } from "@strongroom/logical";

@@ -1,9 +1,7 @@
 /** `sys/storage/raft/snapshot-load`: makes a backup available for reads and recoveries, without restoring it. */
 import { parseBackupName } from "@strongroom/backup";
-import type { LoadedSnapshot } from "@strongroom/core/backup";
-import { storeAt } from "@strongroom/core/backup";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type LoadedSnapshot, storeAt } from "@strongroom/core/backup";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
 import { runTransaction } from "@strongroom/storage";
 

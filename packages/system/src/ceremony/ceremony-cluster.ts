@@ -1,7 +1,6 @@
 /** `sys/ceremony/cluster` and `sys/ceremony/:id/members`: the cluster that a custodian gives a share to. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName, memberProgress } from "@strongroom/core/node";
 
 export function ceremonyClusterPath({ dependencies: { seal, process: node } }: CoreServices): SystemPath {

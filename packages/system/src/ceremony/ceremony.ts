@@ -1,7 +1,6 @@
 /** `sys/ceremony` and `sys/ceremony/:id`: the ceremonies in which custodians give their shares, to watch them. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { LogicalError } from "@strongroom/logical";

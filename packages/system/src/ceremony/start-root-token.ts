@@ -1,7 +1,6 @@
 /** `sys/ceremony/generate-root`: starts the generation of a root token with a key share in place of a token. */
 import { SealedError } from "@strongroom/barrier";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { present } from "@strongroom/runtime";
 import { decodeSealRecord, findCommitment, WrongShareError } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";

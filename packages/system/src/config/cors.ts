@@ -1,7 +1,6 @@
 /** `sys/config/cors`: the origins whose scripts may call the API from a browser. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { invalidField } from "@strongroom/logical";
 import { canonicalHeaderName } from "./header-name.ts";

@@ -1,7 +1,6 @@
 /** `sys/config/reload/:subsystem`: one part of SIGHUP's work, for operators who cannot signal the process. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { SUBSYSTEMS } from "@strongroom/core/node";
 import { LogicalError } from "@strongroom/logical";
 

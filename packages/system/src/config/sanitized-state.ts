@@ -1,6 +1,5 @@
 /** `sys/config/state/sanitized`: this node's configuration without its secrets. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function sanitizedStatePath({ dependencies }: CoreServices): SystemPath {
   return defineSystemPath({

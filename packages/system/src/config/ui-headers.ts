@@ -1,7 +1,6 @@
 /** `sys/config/ui/headers`: response headers that the server adds to its web pages. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
 import { LogicalError, listResponse, refused } from "@strongroom/logical";
 import { canonicalHeaderName } from "./header-name.ts";

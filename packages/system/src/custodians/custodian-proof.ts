@@ -1,7 +1,6 @@
 /** `sys/custodians/proof`: a custodian proves that a share still exists. The share stays where it is. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 import { equalBytes, fromHex, toHex } from "@strongroom/runtime";
 import { isShareProof, WrongShareError } from "@strongroom/seal";

@@ -1,12 +1,17 @@
 /** `sys/custodians`: the holders of the key shares, and when each last proved that a share exists. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import type { SealRecord } from "@strongroom/seal";
-import { type Custodian, checkLabels, decodeCustodians, decodeSealRecord, encodeCustodians } from "@strongroom/seal";
+import {
+  type Custodian,
+  checkLabels,
+  decodeCustodians,
+  decodeSealRecord,
+  encodeCustodians,
+  type SealRecord,
+} from "@strongroom/seal";
 import { CUSTODIANS_KEY, SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
 
 export interface Custody {

@@ -1,8 +1,7 @@
 /** `sys/decode-token`: combines an encoded root token with its one-time password. */
 
 import { textJson } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 

@@ -1,6 +1,5 @@
 /** `sys/generate-root/attempt`, and OpenBao's name for it: starts, shows and cancels the generation of a root token. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { GENERATE_ROOT_FAMILIES, generateRootBody } from "./generate-root-body.ts";
 import { TOKEN_ENCODING_FIELDS, tokenEncodingOf } from "./token-encoding.ts";
 

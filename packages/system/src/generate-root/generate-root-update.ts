@@ -1,7 +1,6 @@
 /** `sys/generate-root/update`, and OpenBao's name for it: accepts a share that approves a root token. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { nonceOf } from "../seal/nonce.ts";
 import { shareOf } from "../seal/share-field.ts";
 import { GENERATE_ROOT_FAMILIES, generateRootBody } from "./generate-root-body.ts";

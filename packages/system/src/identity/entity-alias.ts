@@ -1,9 +1,7 @@
 /** `identity/entity-alias`: the names of entities in auth methods. `alias` and `persona` are older names of the path. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Alias, Entity } from "@strongroom/core/identity";
-import { aliasInUse, newEntity } from "@strongroom/core/identity";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type Alias, aliasInUse, type Entity, newEntity } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { bindingCheck } from "./binding-check.ts";

@@ -1,7 +1,6 @@
 /** `identity/entity/merge`: merges entities. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type Merge, mergeEntities } from "@strongroom/core/identity";
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";

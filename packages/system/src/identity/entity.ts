@@ -1,10 +1,8 @@
 /** `identity/entity`: entities by id and by name. */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Entity } from "@strongroom/core/identity";
-import { freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";

@@ -1,8 +1,7 @@
 /** `identity/group-alias`: the names of external groups in auth methods. */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Group, GroupAlias } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, type LogicalResponse, refused } from "@strongroom/logical";
 import { bindingCheck } from "./binding-check.ts";

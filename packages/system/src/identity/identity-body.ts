@@ -1,8 +1,7 @@
 /** Entities, groups and aliases in responses, in Vault's order of keys. */
 
 import type { Alias, Entity, Group, GroupAlias } from "@strongroom/core/identity";
-import type { MountTable } from "@strongroom/core/mounts";
-import { isAuthMount, type MountEntry } from "@strongroom/core/mounts";
+import { isAuthMount, type MountEntry, type MountTable } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 

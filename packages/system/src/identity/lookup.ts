@@ -1,7 +1,6 @@
 /** `identity/lookup`: finds an entity or a group by its name, id or alias. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { entityBody, groupBody } from "./identity-body.ts";
 import { aliasNameAt } from "./mount-alias.ts";

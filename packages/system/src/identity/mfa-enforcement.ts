@@ -1,8 +1,7 @@
 /** `identity/mfa/login-enforcement`: which logins need a second factor. */
 
 import { inNamespace, namespaceOf, randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Enforcement } from "@strongroom/core/identity";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { INHERITED_MFA } from "@strongroom/core/node";

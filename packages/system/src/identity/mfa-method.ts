@@ -1,10 +1,8 @@
 /** `identity/mfa/method`: the endpoints that all types of second factors have. */
 
 import { namespaceOf, randomUuid } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { MfaMethod } from "@strongroom/core/identity";
-import { MFA_PROVIDERS } from "@strongroom/core/identity";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { MFA_PROVIDERS, type MfaMethod } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { requireIdentityVersion } from "./identity-fields.ts";

@@ -1,7 +1,6 @@
 /** `identity/mfa/method/totp`: the codes of authenticator apps as a second factor, and the secrets of entities. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { TotpMethod } from "@strongroom/core/identity";
 import {
   type FieldSchemas,

@@ -1,7 +1,6 @@
 /** `sys/mfa/validate`: completes a login that needs a second factor. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Passcodes } from "@strongroom/core/identity";
 import { completeLogin } from "@strongroom/core/token";
 import { type JsonNode, LogicalError } from "@strongroom/logical";

@@ -1,8 +1,7 @@
 /** `sys/leases` and `sys/leases/count`: leases that could not be revoked. `sys/leases/tidy`: a check of all leases. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { addLeaseTask, DUE_LEASES, irrevocableRange, mountUuidOf } from "@strongroom/core/lease";
 import type { MountEntry } from "@strongroom/core/mounts";
 import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";

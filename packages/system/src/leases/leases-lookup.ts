@@ -1,7 +1,6 @@
 /** `sys/leases/lookup`: one lease by id; with a prefix, the ids that begin with it. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { spellingsOf, unknownLease } from "@strongroom/core/lease";
 import { deniedByPolicy } from "@strongroom/core/request";
 import { type FieldSchemas, type LogicalError, listResponse, refused } from "@strongroom/logical";

@@ -1,11 +1,9 @@
 /** `sys/leases/renew` and Vault's older `sys/renew`: extends a lease within the limits of its engine and mount. */
 
 import { calculateTtl } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { FoundLease } from "@strongroom/core/lease";
-import type { Mount } from "@strongroom/core/mounts";
-import { EngineWork, withDeadline } from "@strongroom/core/mounts";
+import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
 import { type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";

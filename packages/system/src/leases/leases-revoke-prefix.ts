@@ -5,8 +5,7 @@
  * lets a mount close that only waits for such leases. Under `auth/`, the same command ends the batch tokens.
  */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { awaitRevocation, type LeasePrefix, prefixesOf, type Spellings, spellingsOf } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";

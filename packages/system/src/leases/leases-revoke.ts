@@ -3,8 +3,7 @@
  * the leader undoes its effect, and with `sync` the response waits for that.
  */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { awaitRevocation } from "@strongroom/core/lease";
 import type { FieldSchemas } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";

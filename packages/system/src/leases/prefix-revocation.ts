@@ -1,8 +1,7 @@
 /** Requests the revocation of all leases under prefixes, and follows its progress in the leases' rows. */
 import type { WalkedRow } from "@strongroom/barrier";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import type { LeasePrefix, Leases, Revocation } from "@strongroom/core/lease";
-import { addLeaseTask } from "@strongroom/core/lease";
+import { addLeaseTask, type LeasePrefix, type Leases, type Revocation } from "@strongroom/core/lease";
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { revocationState } from "./lease-body.ts";

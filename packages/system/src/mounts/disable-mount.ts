@@ -4,10 +4,8 @@
  */
 
 import { enterNamespace } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { withoutTrailingSlash } from "@strongroom/core/endpoint";
-import type { LeasePrefix } from "@strongroom/core/lease";
-import { awaitRevocation } from "@strongroom/core/lease";
+import { type CoreServices, type SystemContext, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { awaitRevocation, type LeasePrefix } from "@strongroom/core/lease";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { revokePrefixes } from "../leases/prefix-revocation.ts";

@@ -1,10 +1,8 @@
 /** `sys/internal/ui/mounts`: the CLI reads it before each `kv` command to find the mount and its version. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX, findMount, type MountEntry } from "@strongroom/core/mounts";
-import type { JsonMembers } from "@strongroom/core/request";
-import { PermissionDeniedError } from "@strongroom/core/request";
+import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { mountEntries } from "./mount.ts";
 import { mountBodies, mountBody } from "./mount-body.ts";
 import type { MountCategory } from "./mount-change.ts";

@@ -1,7 +1,6 @@
 /** The format of mounts in responses, in Vault's order of keys. */
 
-import type { MountView } from "@strongroom/core/mounts";
-import { type AUTH_PREFIX, isAuthMount, type MountEntry } from "@strongroom/core/mounts";
+import { type AUTH_PREFIX, isAuthMount, type MountEntry, type MountView } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { JsonValue, UserLockout } from "@strongroom/logical";
 

@@ -1,11 +1,11 @@
 /** The settings of a mount for creating and for tuning it, and how they are parsed. */
 
 import { isAuthMount, type MountEntry, TOKEN_MOUNT } from "@strongroom/core/mounts";
-import type { JsonNode } from "@strongroom/logical";
 import {
   type FieldElement,
   type FieldSchemas,
   type Fields,
+  type JsonNode,
   LogicalError,
   type Meaning,
   objectFields,

@@ -1,7 +1,6 @@
 /** `sys/mounts/:path/tune` and `sys/auth/:path/tune`: reads and changes a mount's settings. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { MountEntry, Mounts, MountTable, MountView } from "@strongroom/core/mounts";
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";

@@ -3,15 +3,14 @@
  */
 
 import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
-import type { Mounts } from "@strongroom/core/mounts";
+import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import {
   AUTH_PREFIX,
   CUBBYHOLE_MOUNT,
   IDENTITY_MOUNT,
   isAuthMount,
   type MountEntry,
+  type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
 import { type FieldSchemas, LogicalError, refused } from "@strongroom/logical";

@@ -1,7 +1,6 @@
 /** `sys/mounts` and `sys/auth`: lists of all mounts. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { mountEntries } from "./mount.ts";
 import { mountBodies } from "./mount-body.ts";

@@ -1,8 +1,7 @@
 /** `sys/plugins/reload/backend`: Vault's clients call it after changing a setting that Vault reads only at a start. */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, refused } from "@strongroom/logical";
 import { mountEntries } from "./mount.ts";
 import { mountPathOf } from "./mount-change.ts";

@@ -4,8 +4,7 @@
  */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { LogicalError } from "@strongroom/logical";
 import {

@@ -9,8 +9,7 @@ import {
   randomBase62,
   textJson,
 } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
 import { type FieldSchemas, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";

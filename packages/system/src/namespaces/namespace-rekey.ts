@@ -1,12 +1,9 @@
 /** `sys/rotate/root/…` and `sys/rekey/…` inside a namespace with a seal of its own: replace its key shares. */
 
 import { isSealable, ownedBy, type SealableNamespace } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Hold, RekeyShare } from "@strongroom/core/namespaces";
-import { NamespaceNotFoundError } from "@strongroom/core/namespaces";
-import type { JsonMembers } from "@strongroom/core/request";
-import { PermissionDeniedError } from "@strongroom/core/request";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type Hold, NamespaceNotFoundError, type RekeyShare } from "@strongroom/core/namespaces";
+import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { type DataResponse, type Fields, LogicalError } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { checkSealConfig } from "@strongroom/seal";

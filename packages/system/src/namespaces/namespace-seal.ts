@@ -1,8 +1,7 @@
 /** `sys/namespaces/:name/seal`, `unseal`, `seal-status` and `delete-sealed`: the seal of a child namespace. */
 
 import { enterNamespace, isSealable, type SealableNamespace } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { NamespaceSealStatus } from "@strongroom/core/namespaces";
 import { type DataResponse, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";

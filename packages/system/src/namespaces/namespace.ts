@@ -1,8 +1,7 @@
 /** `sys/namespaces/:name`: create, read, change and delete a child of the request's namespace. */
 
 import { hexJson, type Namespace, namespaceOf, randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import type { NamespaceDetails } from "@strongroom/core/namespaces";
 import { NAMESPACES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";

@@ -1,8 +1,7 @@
 /** `sys/namespaces` and `sys/internal/ui/namespaces`: lists of the namespaces below the request's. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { isScan } from "@strongroom/logical";
 import { namespaceBody } from "./namespace-body.ts";
 

@@ -1,7 +1,6 @@
 /** `sys/internal/counters`: the numbers of tokens and entities in a namespace. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { liveAccessors } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";

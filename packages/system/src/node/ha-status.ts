@@ -1,7 +1,6 @@
 /** `sys/ha-status`: the nodes, the leader, and its last contact with the others. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type ClusterMember, memberName, memberProgress } from "@strongroom/core/node";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 

@@ -4,8 +4,7 @@
  * `standbycode` and `haunhealthycode` override them.
  */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { ClusterSummary, SealStatus } from "@strongroom/core/node";
 import { coerceField, LogicalError } from "@strongroom/logical";
 import { API_VERSION } from "../api-version.ts";

@@ -1,7 +1,6 @@
 /** `sys/host-info`: the machine that this node runs on. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp } from "@strongroom/logical";
 
 export function hostInfoPath({ dependencies }: CoreServices): SystemPath {

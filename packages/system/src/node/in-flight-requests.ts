@@ -1,7 +1,6 @@
 /** `sys/in-flight-req`: the requests that this node is serving. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers, RunningRequest } from "@strongroom/core/request";
 import { formatTimestamp } from "@strongroom/logical";
 

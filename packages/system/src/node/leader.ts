@@ -1,6 +1,5 @@
 /** `sys/leader`: the leader, as this node sees it. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function leaderPath({ dependencies }: CoreServices): SystemPath {
   return defineSystemPath({

@@ -1,8 +1,7 @@
 /** `sys/locked-users`: lists users that are locked after too many failed logins, and unlocks them. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
 import { type JsonValue, lowerCase, type RequestContext, refused } from "@strongroom/logical";
 

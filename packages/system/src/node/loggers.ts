@@ -1,7 +1,6 @@
 /** `sys/loggers` and `sys/loggers/:name`: the log levels of this node. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { type LogLevel, logLevelOf } from "@strongroom/runtime";
 

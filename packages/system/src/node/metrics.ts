@@ -1,7 +1,6 @@
 /** `sys/metrics`: the metrics of all threads of this node, as JSON or in the Prometheus text format. */
 
-import type { CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreDependencies, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreRequest } from "@strongroom/core/request";
 import { type DataResponse, LogicalError } from "@strongroom/logical";
 import { metricsSummary, metricsText } from "@strongroom/runtime";

@@ -1,7 +1,6 @@
 /** `sys/overview`: all members with their roles, versions, disks and counts of requests, once or as a stream. */
 
-import type { CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreDependencies, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type ClusterMember, memberName, memberProgress, vitalsOf } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest } from "@strongroom/core/streams";

@@ -1,6 +1,5 @@
 /** `sys/step-down`: transfers leadership to another voter. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function stepDownPath({ dependencies }: CoreServices): SystemPath {
   return defineSystemPath({

@@ -1,7 +1,6 @@
 /** `sys/version-history`: the versions that have led the cluster. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { readVersionHistory } from "@strongroom/core/node";
 import { formatTimestamp, type LogicalResponse } from "@strongroom/logical";
 

@@ -1,7 +1,12 @@
 /** `sys/capabilities`, `sys/capabilities-self` and `sys/capabilities-accessor`: a token's capabilities on paths. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import type { TokenEntry } from "@strongroom/core/token";
 import type { DataResponse } from "@strongroom/logical";
 import { withOpenOperations } from "./open-paths.ts";

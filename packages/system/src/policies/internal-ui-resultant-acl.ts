@@ -1,7 +1,6 @@
 /** `sys/internal/ui/resultant-acl`: the token's combined policies, for web consoles. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonValue } from "@strongroom/logical";
 import {
   type CompiledAcl,

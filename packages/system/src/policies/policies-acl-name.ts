@@ -1,7 +1,12 @@
 /** `sys/policies/acl/:name`, and `sys/policy/:name` for older clients, which call a policy's text `rules`. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import { type FieldSchemas, type LogicalResponse, listResponse, refused, withWarnings } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
 import { policiesBelow } from "./policies-acl.ts";

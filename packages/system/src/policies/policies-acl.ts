@@ -1,7 +1,6 @@
 /** `sys/policies/acl`, and `sys/policy` for older clients: the names of all policies. */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
 

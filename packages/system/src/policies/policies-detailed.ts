@@ -1,6 +1,5 @@
 /** `sys/policies/detailed/acl`: the policies with their texts, all or those below a name. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { policiesBelow } from "./policies-acl.ts";
 
 export function policiesDetailedPaths(services: CoreServices): readonly SystemPath[] {

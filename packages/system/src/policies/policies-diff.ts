@@ -1,8 +1,13 @@
 /** `sys/policies/diff`: shows which holders would gain and lose access if a policy had another text. */
 
 import { isBehindSeal } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
 import { type LogicalResponse, refused } from "@strongroom/logical";
 import {

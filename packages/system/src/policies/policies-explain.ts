@@ -1,8 +1,13 @@
 /** `sys/policies/explain`: explains why a request would be allowed or denied, without executing it. */
 
 import { inNamespace } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemBackend, type SystemPath, takesPolicy } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemPath,
+  takesPolicy,
+} from "@strongroom/core/endpoint";
 import { type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";

@@ -1,7 +1,6 @@
 /** `sys/policies/password/:name/generate`: generates a password with a policy. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { encodeJson, RawJson } from "@strongroom/logical";
 import { generatePassword, parsePasswordPolicy, requirePlainPolicyName } from "@strongroom/policy";
 

@@ -1,7 +1,6 @@
 /** `sys/policies/password/:name`: one password policy. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requirePlainPolicyName } from "@strongroom/policy";
 import { policyTextOf } from "./policy-body.ts";
 

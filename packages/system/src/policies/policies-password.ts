@@ -1,7 +1,6 @@
 /** `sys/policies/password`: the names of all password policies. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { listResponse } from "@strongroom/logical";
 
 export function policiesPasswordPath({ passwordPolicies }: CoreServices): SystemPath {

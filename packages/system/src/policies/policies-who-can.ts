@@ -1,10 +1,11 @@
 /** `sys/policies/who-can`: lists everything that has an operation on a path, or on any path of a pattern. */
 
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import {
+  type CoreServices,
   defineSystemPath,
   type SystemBackend,
+  type SystemContext,
   type SystemPath,
   type Target,
   takesPolicy,

@@ -1,8 +1,7 @@
 /** Shared by the endpoints about policies: texts, paths, and the token in question. */
 
 import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
-import { aclPathOf, type Target, targetOf } from "@strongroom/core/endpoint";
+import { aclPathOf, type CoreServices, type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
 import type { TokenEntry, TokenServices } from "@strongroom/core/token";
 import { type Fields, LogicalError, type LogicalStorage, refused, spellingBelow } from "@strongroom/logical";

@@ -1,10 +1,8 @@
 /** `sys/quotas/lease-count`: limits for the number of leases, those of tokens included. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { addLeaseTask } from "@strongroom/core/lease";
-import type { QuotaScope } from "@strongroom/core/quotas";
-import { createLeaseCount, deleteLeaseCount, leaseCount } from "@strongroom/core/quotas";
+import { createLeaseCount, deleteLeaseCount, leaseCount, type QuotaScope } from "@strongroom/core/quotas";
 import { listResponse, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";

@@ -1,7 +1,6 @@
 /** `sys/quotas/config` and `sys/quotas/rate-limit`: limits for the requests of each client address. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { RateLimit } from "@strongroom/core/quotas";
 import { type JsonNode, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";

@@ -1,7 +1,6 @@
 /** `sys/storage/raft/autopilot/…`: the health of the members, and the autopilot configuration. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import {
   type AutopilotSettings,
   type ClusterMember,

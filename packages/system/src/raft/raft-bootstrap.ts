@@ -3,8 +3,7 @@
  * without an operator. Vault's paths; the contents are ours, and only our nodes use them.
  */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
 export function raftBootstrapPaths({ dependencies }: CoreServices): readonly SystemPath[] {

@@ -1,7 +1,6 @@
 /** `sys/storage/raft/configuration`: the members of the cluster. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName, memberProgress } from "@strongroom/core/node";
 
 export function raftConfigurationPath({ dependencies }: CoreServices): SystemPath {

@@ -1,6 +1,5 @@
 /** `sys/storage/raft/digest`: a digest of this node's whole state, to compare with other nodes'. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function raftDigestPath({ dependencies }: CoreServices): SystemPath {
   return defineSystemPath({

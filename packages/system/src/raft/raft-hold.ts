@@ -1,8 +1,7 @@
 /** `sys/storage/raft/hold`: shows what a restored cluster holds back, and releases it. */
 
 import { isBehindSeal, ownerId } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { DUE_JOBS, isHeldJob, mountOfJob } from "@strongroom/core/jobs";
 import { DUE_LEASES, leaseIdOf, leaseOwner } from "@strongroom/core/lease";
 import { SYSTEM_MOUNT } from "@strongroom/core/mounts";

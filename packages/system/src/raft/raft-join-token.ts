@@ -1,8 +1,7 @@
 /** `sys/storage/raft/join-token`: creates a token that lets one node join. */
 
 import { textJson } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
 const DEFAULT_TTL_SECONDS = 600;

@@ -1,7 +1,6 @@
 /** `sys/storage/raft/promote`, `demote` and `transfer-leader`: change who votes and who leads. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 
 const FIELDS = {

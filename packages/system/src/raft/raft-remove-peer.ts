@@ -1,7 +1,6 @@
 /** `sys/storage/raft/remove-peer`: removes a node from the cluster permanently. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
 export function raftRemovePeerPath({ dependencies }: CoreServices): SystemPath {

@@ -3,8 +3,7 @@
  * request says so.
  */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError, type OperationDefinition } from "@strongroom/logical";
 
 /** Accepts the file that Vault's clients send here, which may have gigabytes. */

@@ -1,7 +1,6 @@
 /** `sys/rekey/backup` and its other names: the stored shares, encrypted to their custodians' PGP keys. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { deleteKeyBackup, readKeyBackup } from "@strongroom/core/node";
 import { LogicalError } from "@strongroom/logical";
 import { REKEY_FAMILIES } from "./rekey-family.ts";

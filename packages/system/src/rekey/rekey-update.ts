@@ -1,6 +1,5 @@
 /** `sys/rekey/update` and its other names: accepts a current share that approves the rekey. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { approvedBody, giveRekeyShare, newKeys, rekeyStatusBody } from "./rekey-body.ts";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 

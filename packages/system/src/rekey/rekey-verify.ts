@@ -1,7 +1,6 @@
 /** `sys/rekey/verify` and its other names: custodians submit their new shares, which proves that they received them. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import type { RekeyStatus } from "@strongroom/seal";

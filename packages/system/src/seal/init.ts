@@ -1,11 +1,9 @@
 /** `sys/init`: reports whether the cluster is initialised, and initialises it. */
 
 import { base64Json, textJson } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { createMountTable } from "@strongroom/core/mounts";
-import type { SealStatus } from "@strongroom/core/node";
-import { recordVersion } from "@strongroom/core/node";
+import { recordVersion, type SealStatus } from "@strongroom/core/node";
 import { AlreadyInitializedError } from "@strongroom/core/request";
 import { createRootToken } from "@strongroom/core/token";
 import { type JsonObject, type JsonValue, LogicalError, type LogicalRequest } from "@strongroom/logical";

@@ -1,7 +1,6 @@
 /** `sys/member-unseal`: whether unsealed members unseal one that restarts. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type MemberUnsealSettings, readMemberUnsealSettings, writeMemberUnsealSettings } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";

@@ -1,7 +1,6 @@
 /** `sys/rotate`, `sys/rotate/keyring`, their settings and `sys/key-status`: the key that encrypts new rows. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import {
   keyUse,
   MAX_OPERATIONS,

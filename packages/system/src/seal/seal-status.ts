@@ -1,7 +1,6 @@
 /** `sys/seal-status`: the seal's state and the progress of an unseal. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { StaticKeyStatus } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { HOLD_KEY, type ReplicatedStore } from "@strongroom/storage";

@@ -1,6 +1,5 @@
 /** `sys/seal`: seals this node by removing its keys from memory. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
 export function sealPath({ dependencies, keyKeeper }: CoreServices): SystemPath {
   return defineSystemPath({

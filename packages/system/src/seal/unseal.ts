@@ -1,7 +1,6 @@
 /** `sys/unseal`: submits a key share, or resets the ceremony. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { NotInitializedError } from "@strongroom/seal";
 import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 import { shareOf } from "./share-field.ts";

@@ -9,8 +9,7 @@ import {
   parseTailCursor,
   type TailedMember,
 } from "@strongroom/audit";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { LogicalError, RawJson } from "@strongroom/logical";

@@ -1,10 +1,8 @@
 /** `sys/events/subscribe/<type>`: the changes of all mounts in the form of Vault's events. */
 
 import { inNamespace, isBehindSeal, isWithin, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { FeedChange, FeedEvent } from "@strongroom/core/feed";
-import { ALL_MOUNTS } from "@strongroom/core/feed";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { ALL_MOUNTS, type FeedChange, type FeedEvent } from "@strongroom/core/feed";
 import { type JsonMembers, namespacePrefix } from "@strongroom/core/request";
 import {
   cloudEvent,
@@ -15,8 +13,7 @@ import {
   requireRequest,
   type VaultEvent,
 } from "@strongroom/core/streams";
-import type { Bearer } from "@strongroom/core/token";
-import { matcher } from "@strongroom/core/token";
+import { type Bearer, matcher } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 

@@ -1,7 +1,6 @@
 /** `sys/leases/watch`: the leases of the client's own token, and their ends. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { TokenLeases } from "@strongroom/core/streams";
 import { refused } from "@strongroom/logical";
 

@@ -1,7 +1,6 @@
 /** `sys/monitor`: the log of this node, as it is written. */
 
-import type { CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreDependencies, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requireRequest } from "@strongroom/core/streams";
 import { formatTimestamp, LogicalError } from "@strongroom/logical";
 import { type LogLevel, logLevelOf } from "@strongroom/runtime";

@@ -1,11 +1,9 @@
 /** `sys/watch/<mount>/<path>`: the changes of the secrets that the token may read. */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { FeedChange, FeedEvent } from "@strongroom/core/feed";
-import type { CoreRequest, JsonMembers } from "@strongroom/core/request";
-import { PermissionDeniedError } from "@strongroom/core/request";
+import { type CoreRequest, type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { WatchedPath } from "@strongroom/core/streams";
 import { formatTimestamp, type JsonValue, LogicalError } from "@strongroom/logical";
 

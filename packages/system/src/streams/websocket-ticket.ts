@@ -1,7 +1,6 @@
 /** `sys/websocket-ticket`: a ticket with which a browser opens one stream. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { namespacePrefix } from "@strongroom/core/request";
 import { TICKET_TTL_SECONDS } from "@strongroom/core/streams";
 import { LogicalError } from "@strongroom/logical";

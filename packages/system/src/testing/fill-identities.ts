@@ -1,8 +1,7 @@
 /** Creates thousands of entities and groups, many per command, for benchmarks that depend on them. */
 import type { Barrier } from "@strongroom/barrier";
 import { randomUuid } from "@strongroom/core/common";
-import type { Group } from "@strongroom/core/identity";
-import { Identities, IdentityRows, newEntity } from "@strongroom/core/identity";
+import { type Group, Identities, IdentityRows, newEntity } from "@strongroom/core/identity";
 import type { Entropy } from "@strongroom/runtime";
 import { type ReplicatedStore, runTransaction, type Transaction } from "@strongroom/storage";
 

@@ -4,8 +4,7 @@
  */
 import { tokenRowKey } from "@strongroom/barrier";
 import { BackgroundWork } from "@strongroom/core/background";
-import type { NewLease, TokenExpiry } from "@strongroom/core/lease";
-import { createLeases, type Leases } from "@strongroom/core/lease";
+import { createLeases, type Leases, type NewLease, type TokenExpiry } from "@strongroom/core/lease";
 import { type MountEntry, Mounts, PLAIN_MOUNT } from "@strongroom/core/mounts";
 import { NamespaceKeys, NamespaceStore, VolatileSecrets } from "@strongroom/core/namespaces";
 import { LeaseQuotas } from "@strongroom/core/quotas";

@@ -4,8 +4,7 @@
  */
 import { Barrier, createKeyWrap, decodeClusterRecord, SharedKeys } from "@strongroom/barrier";
 import { NARROW_EPOCHS } from "@strongroom/core/common";
-import type { InitializeOptions, SealGate, SealStatus } from "@strongroom/core/node";
-import { replaceSeal } from "@strongroom/core/node";
+import { type InitializeOptions, replaceSeal, type SealGate, type SealStatus } from "@strongroom/core/node";
 import { AlreadyInitializedError } from "@strongroom/core/request";
 import { generateRootToken } from "@strongroom/core/token";
 import {

@@ -4,8 +4,7 @@
  */
 
 import { ListTooLargeError } from "@strongroom/barrier";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { liveAccessors } from "@strongroom/core/token";
 import { listResponse } from "@strongroom/logical";
 

@@ -1,12 +1,9 @@
 /** `auth/token/create`, `create-orphan` and `create/:role_name`: create a token. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Entity } from "@strongroom/core/identity";
-import { entityOfLogin, withIdentity } from "@strongroom/core/identity";
-import type { TokenRole } from "@strongroom/core/token";
-import { decideToken, matcher, type TokenWish } from "@strongroom/core/token";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
+import { decideToken, matcher, type TokenRole, type TokenWish } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { durationField } from "./duration-field.ts";

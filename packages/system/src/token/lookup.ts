@@ -4,8 +4,7 @@
  */
 
 import { inNamespace, ROOT_NAMESPACE, textJson } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
 import { type DataResponse, encodeJson, formatTimestamp, type JsonValue, RawJson, refused } from "@strongroom/logical";

@@ -1,13 +1,17 @@
 /** `auth/token/renew`, `renew-self` and `renew-accessor`: renew a token. */
 
 import { enterNamespace, namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemOperation, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemOperation,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import { EMPTY_IDENTITY, syncGroups, withIdentity } from "@strongroom/core/identity";
 import { findMount } from "@strongroom/core/mounts";
 import { requireAvailable } from "@strongroom/core/namespaces";
-import type { TokenEntry, TokenRole } from "@strongroom/core/token";
-import { isBatchId, renewToken } from "@strongroom/core/token";
+import { isBatchId, renewToken, type TokenEntry, type TokenRole } from "@strongroom/core/token";
 import {
   type Backend,
   type FieldSchemas,

@@ -4,10 +4,8 @@
  * the background.
  */
 
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Closing } from "@strongroom/core/token";
-import { isBatchId } from "@strongroom/core/token";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { type Closing, isBatchId } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";

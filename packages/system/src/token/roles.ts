@@ -1,7 +1,6 @@
 /** `auth/token/roles`: roles, which determine the properties of tokens created with them. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, type JsonValue, LogicalError, listResponse } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";

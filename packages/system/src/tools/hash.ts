@@ -1,7 +1,6 @@
 /** `sys/tools/hash`: hashes the client's input. */
 import { createHash } from "node:crypto";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 
 const ALGORITHMS: ReadonlyMap<string, string> = new Map([

@@ -5,8 +5,7 @@
  */
 import type { BarrierView } from "@strongroom/barrier";
 import { namespaceOf, scopesOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { IMPORT_RECORD } from "@strongroom/core/node";
 import { JsonRow, LogicalError, refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";

@@ -1,8 +1,7 @@
 /** `sys/tools/random`: random bytes from the server. */
 
 import { base64Json, hexJson } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, type Fields, LogicalError, type RawJson } from "@strongroom/logical";
 
 const DEFAULT_BYTES = 32;

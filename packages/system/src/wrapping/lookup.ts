@@ -1,8 +1,7 @@
 /** `sys/wrapping/lookup`: the origin of a wrapped response, without unwrapping it. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type DataResponse, formatTimestamp } from "@strongroom/logical";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 

@@ -1,6 +1,5 @@
 /** `sys/wrapping/rewrap`: replaces a wrapping token with a new one for the same content. */
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 
 export function rewrapPath({ wrapper }: CoreServices): SystemPath {

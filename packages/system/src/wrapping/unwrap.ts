@@ -1,7 +1,6 @@
 /** `sys/wrapping/unwrap`: returns the wrapped response, once. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { RawJson } from "@strongroom/logical";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 

@@ -1,7 +1,6 @@
 /** `sys/wrapping/wrap`: wraps the client's data. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError, RawJson } from "@strongroom/logical";
 import { copyBytes } from "@strongroom/runtime";
 

@@ -1,4 +1,4 @@
-import { parseDuration } from "@strongroom/logical/duration";
+import { parseDuration } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";

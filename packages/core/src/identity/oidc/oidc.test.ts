@@ -1,6 +1,5 @@
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from "node:crypto";
-import type { TestNode } from "@strongroom/system/testing";
-import { IdentityWorld } from "@strongroom/system/testing";
+import { IdentityWorld, type TestNode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 
 type Members = Readonly<Record<string, unknown>>;

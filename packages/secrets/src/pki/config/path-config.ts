@@ -1,6 +1,5 @@
 /** `config/urls`, `config/cluster` and `config/crl`. Each affects the contents of CRLs, so a change publishes new ones. */
-import type { PathDefinition } from "@strongroom/logical";
-import { invalid } from "@strongroom/logical";
+import { invalid, type PathDefinition } from "@strongroom/logical";
 import { allAuthorities } from "../issuers/issuer-row.ts";
 import { logEnd } from "../revocation/crl-log.ts";
 import { publish } from "../revocation/crl-state.ts";

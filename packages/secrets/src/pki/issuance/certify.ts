@@ -1,7 +1,6 @@
 /** The last step of all issuance: an issuer signs a template, and the certificate is stored. */
 import type { RequestContext } from "@strongroom/logical";
-import type { SignatureOptions } from "@strongroom/x509";
-import { type CertificateTemplate, newSerial, writeCertificate } from "@strongroom/x509";
+import { type CertificateTemplate, newSerial, type SignatureOptions, writeCertificate } from "@strongroom/x509";
 import { type StoredCertificate, storeCertificate } from "../certificates/certificate-row.ts";
 import { urlExtensions } from "../config/urls.ts";
 import { chainOf, type Issuer, signerOf } from "../issuers/issuer-row.ts";

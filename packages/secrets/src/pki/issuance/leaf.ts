@@ -1,15 +1,17 @@
 /** Certificates under a role. They are built from checked values only: nothing of a CSR is copied but its key. */
 
 import { refused } from "@strongroom/logical";
-import type { KeySpec, KeyType, ParsedCsr } from "@strongroom/x509";
 import {
   altNames,
   type ExtensionList,
   encodeSubject,
   extendedKeyUsage,
   KEY_USAGE,
+  type KeySpec,
+  type KeyType,
   keyUsage,
   leafConstraints,
+  type ParsedCsr,
   purposesOf,
   usageMask,
 } from "@strongroom/x509";

@@ -1,6 +1,5 @@
 /** Certificates, CSRs and private keys in the format that a client chose. */
-import type { DataResponse, Fields, JsonValue, RequestContext } from "@strongroom/logical";
-import { invalid } from "@strongroom/logical";
+import { type DataResponse, type Fields, invalid, type JsonValue, type RequestContext } from "@strongroom/logical";
 import { type KeyPair, pkcs8Of, privateKeyOf, withColons } from "@strongroom/x509";
 import { type PemBlock, toPem } from "@strongroom/x509/pem";
 import { type Issuer, isRoot } from "../issuers/issuer-row.ts";

@@ -1,6 +1,5 @@
 /** The key of a new CA: generated and stored, or one that the mount has. */
-import type { Fields, RequestContext } from "@strongroom/logical";
-import { invalid } from "@strongroom/logical";
+import { type Fields, invalid, type RequestContext } from "@strongroom/logical";
 import { type KeyPair, keySpecOf, privateKeyOf } from "@strongroom/x509";
 import { newKey, prepareKey } from "../issuance/new-key.ts";
 import { KEYS } from "./directory.ts";

@@ -1,10 +1,16 @@
 /** Adds keys and issuers to a mount and links them, in whatever order they arrive. */
 import { createHash, type KeyObject } from "node:crypto";
-import type { RequestContext } from "@strongroom/logical";
-import { invalid } from "@strongroom/logical";
+import { invalid, type RequestContext } from "@strongroom/logical";
 import { equalBytes, toHex, toUuid } from "@strongroom/runtime";
-import type { ParsedCertificate } from "@strongroom/x509";
-import { checkStrength, isIssuedBy, isPrivateKeyOf, KEY_USAGE, partsOf, publicKeyOf } from "@strongroom/x509";
+import {
+  checkStrength,
+  isIssuedBy,
+  isPrivateKeyOf,
+  KEY_USAGE,
+  type ParsedCertificate,
+  partsOf,
+  publicKeyOf,
+} from "@strongroom/x509";
 import { republish } from "../revocation/crl-state.ts";
 import { recordRevocation, revocationOf } from "../revocation/revocation-row.ts";
 import { ISSUERS, KEYS } from "./directory.ts";

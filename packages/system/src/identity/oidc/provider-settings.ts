@@ -1,9 +1,14 @@
 /** `identity/oidc/assignment`, `scope`, `client` and `provider`: who may log in to which application, and with which claims. */
 
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Assignment, OidcClient, Provider } from "@strongroom/core/identity";
-import { allows, checkedTemplate, EMPTY_IDENTITY } from "@strongroom/core/identity";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type Assignment,
+  allows,
+  checkedTemplate,
+  EMPTY_IDENTITY,
+  type OidcClient,
+  type Provider,
+} from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type LogicalResponse, listResponse, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";

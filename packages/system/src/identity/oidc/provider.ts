@@ -4,9 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { Identity, OidcClient, Provider } from "@strongroom/core/identity";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import {
   ALGORITHMS,
   type Algorithm,
@@ -14,7 +12,10 @@ import {
   claimsOf,
   digestName,
   ExpiringRows,
+  type Identity,
+  type OidcClient,
   openAccessToken,
+  type Provider,
   type PublicKey,
   publicKeys,
   sealAccessToken,

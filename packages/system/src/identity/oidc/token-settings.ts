@@ -1,8 +1,7 @@
 /** `identity/oidc/config`, `key` and `role`: the settings of signed identity tokens. */
 
 import { randomUuid } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import {
   ALGORITHMS,
   type Algorithm,

@@ -1,8 +1,7 @@
 /** `identity/oidc/token`, `introspect` and `.well-known`: signed tokens about the identity of a client. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { ALGORITHMS, claimsOf, type PublicKey, publicKeys, signToken, verifiedClaims } from "@strongroom/core/identity";
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { apiServerOf } from "./connection.ts";
+import { apiServerOf } from "./kubernetes-connection.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "strongroom-pod-"));
 writeFileSync(join(folder, "ca.crt"), "own authority\n");

@@ -1,4 +1,4 @@
-import { LogicalError, type LogicalErrorCode } from "../errors.ts";
+import { LogicalError, type LogicalErrorCode } from "../logical-error.ts";
 
 /**
  * The body is not JSON, or exceeds a limit. The message gives the place, never the text there, which may be a secret.

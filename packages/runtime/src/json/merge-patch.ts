@@ -2,7 +2,7 @@
  * JSON Merge Patch (RFC 7396) on bytes. A member that the patch does not name keeps its exact bytes (digits, escapes,
  * blanks) and its place; new members follow in the patch's order. Uses a stack of frames where the RFC recurses.
  */
-import { concatBytes, copyBytes, utf8 } from "@strongroom/runtime";
+import { concatBytes, copyBytes, utf8 } from "../bytes.ts";
 import type { JsonMember, JsonNode } from "./document.ts";
 
 const OPEN: Uint8Array = utf8("{");

@@ -2,7 +2,8 @@
  * A parsed document as slices of the received bytes: nothing is copied or converted until it is read, so a number keeps
  * its digits, an object its order, and `__proto__` is an ordinary key. Reading never recurses.
  */
-import { assert } from "@strongroom/runtime";
+import { assert } from "../assert.ts";
+import { parseInteger } from "../integer.ts";
 import { decodeString } from "./string.ts";
 import {
   KIND_ARRAY,
@@ -146,11 +147,4 @@ export class JsonDocument {
   object(): (JsonNode & { readonly kind: "object" }) | undefined {
     return this.root.isObject() ? this.root : undefined;
   }
-}
-
-/** `text` as a safe integer in plain decimal, without plus sign, leading zeros or blanks; otherwise `undefined`. */
-export function parseInteger(text: string | undefined): number | undefined {
-  if (text === undefined || text.length > 17 || !/^(?:0|-?[1-9][0-9]*)$/.test(text)) return undefined;
-  const value = Number(text);
-  return Number.isSafeInteger(value) ? value : undefined;
 }

@@ -1,6 +1,7 @@
-import { AssertionError, fromUtf8, utf8 } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { AssertionError } from "../assert.ts";
+import { fromUtf8, utf8 } from "../bytes.ts";
 import { encodeJson } from "./encode.ts";
 import { type JsonValue, RawJson } from "./value.ts";
 

@@ -2,10 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { MountInfo } from "@strongroom/logical";
-import { type ApiServer, hostUrl } from "./api-server.ts";
-
-/** The kubelet puts `token` and `ca.crt` here. */
-export const POD_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
+import { type ApiServer, hostUrl, POD_FOLDER } from "../kubernetes/api-server.ts";
 
 export interface KubernetesConnection extends ApiServer {
   /** An empty `caCert` or `token` is not replaced by the pod's. */

@@ -3,7 +3,7 @@
  * duplicate keys (RFC 7493 §2.3) and the limits, each before the limited resource is allocated. A JSON bomb is refused
  * after its first bytes. The state is in fields and not on the stack, so depth costs nothing.
  */
-import { assert, present } from "@strongroom/runtime";
+import { assert, present } from "../assert.ts";
 import { JsonDocument } from "./document.ts";
 import { JsonError } from "./errors.ts";
 import { DEFAULT_JSON_LIMITS, type JsonLimits } from "./limits.ts";

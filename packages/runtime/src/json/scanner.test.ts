@@ -1,6 +1,6 @@
-import { fromUtf8, utf8 } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../bytes.ts";
 import { JsonError } from "./errors.ts";
 import { DEFAULT_JSON_LIMITS, type JsonLimits } from "./limits.ts";
 import { JsonScanner, parseJson, scanJson } from "./scanner.ts";

@@ -1,7 +1,8 @@
-import { fromUtf8, utf8 } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type JsonNode, parseInteger } from "./document.ts";
+import { fromUtf8, utf8 } from "../bytes.ts";
+import { parseInteger } from "../integer.ts";
+import type { JsonNode } from "./document.ts";
 import { parseJson } from "./scanner.ts";
 
 function root(text: string): JsonNode {

@@ -1,7 +1,6 @@
-import { parseDurationMs } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatDuration, parseDuration } from "./duration.ts";
+import { formatDuration, parseDuration, parseDurationMs } from "./duration.ts";
 
 describe("parseDuration", () => {
   it.each([

@@ -1,5 +1,5 @@
 /** Decodes a JSON string that the scanner has accepted, quotes included. */
-import { fromUtf8 } from "@strongroom/runtime";
+import { fromUtf8 } from "../bytes.ts";
 
 /** For longer strings the decoder's fixed cost pays off. */
 const SHORT = 32;

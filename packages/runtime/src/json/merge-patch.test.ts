@@ -1,6 +1,6 @@
-import { fromUtf8, utf8 } from "@strongroom/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { fromUtf8, utf8 } from "../bytes.ts";
 import { mergePatch } from "./merge-patch.ts";
 import { parseJson } from "./scanner.ts";
 

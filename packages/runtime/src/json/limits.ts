@@ -1,5 +1,3 @@
-import { LIMITS } from "@strongroom/storage";
-
 /** Limits for the JSON of a body. The scanner checks each one before it allocates anything of that size. */
 export interface JsonLimits {
   readonly maxBytes: number;
@@ -25,16 +23,3 @@ export const DEFAULT_JSON_LIMITS: JsonLimits = {
 
 /** The limits for endpoints without authentication. */
 export const UNAUTHENTICATED_JSON_LIMITS: JsonLimits = { ...DEFAULT_JSON_LIMITS, maxBytes: 64 * 1024, maxDepth: 8 };
-
-/**
- * The limits for documents that were checked before they were stored, and may have grown by patches since. A row's size
- * bounds them.
- */
-export const STORED_JSON_LIMITS: JsonLimits = {
-  maxBytes: LIMITS.rowBytes,
-  maxDepth: 64,
-  maxObjectEntries: Number.MAX_SAFE_INTEGER,
-  maxArrayElements: Number.MAX_SAFE_INTEGER,
-  maxStrings: Number.MAX_SAFE_INTEGER,
-  maxValues: Number.MAX_SAFE_INTEGER,
-};

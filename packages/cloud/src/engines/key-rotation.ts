@@ -14,8 +14,9 @@ import {
   refused,
   WAIT_LIMIT_MS,
 } from "@strongroom/logical";
-import { AwsError, ignoreMissing, keysOf, withIam } from "./clients.ts";
-import type { AwsConnection, ConnectionRows, KeyRotation } from "./connection.ts";
+import { AwsError, ignoreMissing, keysOf, withIam } from "../aws/clients.ts";
+import type { AwsConnection, KeyRotation } from "../aws/connection.ts";
+import type { ConnectionRows } from "./aws-settings.ts";
 
 const CLAIM_MS = 2 * WAIT_LIMIT_MS;
 /** A key that was created later after the start is an operator's. Allows for a difference between the clocks. */

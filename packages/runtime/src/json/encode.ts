@@ -1,5 +1,5 @@
 /** Encodes a reply: our own values as JSON, with stored JSON inserted unchanged. */
-import { assert } from "@strongroom/runtime";
+import { assert } from "../assert.ts";
 import { type JsonValue, RawJson } from "./value.ts";
 
 /** Deeper than any reply: a client's nested JSON arrives as `RawJson`, never as a tree. */

@@ -1,0 +1,50 @@
+/** The calls that a mount makes to an API server, through the HTTP client of engines. */
+import { X509Certificate } from "node:crypto";
+import { type JsonNode, LogicalError, readPemField } from "@strongroom/logical";
+import { sendHttp } from "@strongroom/logical/http";
+import { plainPem, usablePem } from "@strongroom/x509/pem";
+import { type ApiCall, type ApiServer, apiFailure, apiRequest, objectOf } from "../kubernetes/api-server.ts";
+import { holds, type LabelSelector } from "../kubernetes/label-selector.ts";
+
+/** The frame of a certificate around too little to be the remains of one, such as dots. */
+const PLACEHOLDER = /^\s*-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----\s*$/;
+
+/**
+ * Accepts an empty text, certificates, or a placeholder, and returns the warnings. A placeholder still replaces the system's
+ * authorities, so no server is trusted. Throws `LogicalError`.
+ */
+export function checkCaCert(pem: string): readonly string[] {
+  if (PLACEHOLDER.test(pem)) {
+    return ["kubernetes_ca_cert holds no certificate: connections over HTTPS fail until it is replaced"];
+  }
+  readPemField("kubernetes_ca_cert", pem, ["certificate"]);
+  try {
+    if (pem !== "") void new X509Certificate(plainPem(usablePem(pem, ["certificate"])));
+    return [];
+  } catch {
+    throw new LogicalError(
+      "invalid_field",
+      "kubernetes_ca_cert must be a certificate in PEM, not base64 or the name of a file: give a file as @ca.crt",
+    );
+  }
+}
+
+/** Returns the object of a successful answer. Throws `KubernetesError`, and the errors of `sendHttp`. */
+export async function callApi(server: ApiServer, call: ApiCall, signal: AbortSignal): Promise<JsonNode> {
+  const { status, body } = await sendHttp(apiRequest(server, call, signal));
+  const answer = status >= 200 && status < 300 ? objectOf(body) : undefined;
+  if (answer === undefined) throw apiFailure(server, status, body);
+  return answer;
+}
+
+/** Reads the labels of the namespace. Throws as `callApi`. */
+export async function selectsNamespace(
+  server: ApiServer,
+  { selector, namespace }: { readonly selector: LabelSelector; readonly namespace: string },
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (selector.requirements.length === 0) return false;
+  const found = await callApi(server, { method: "GET", path: ["api", "v1", "namespaces", namespace] }, signal);
+  const labels = found.at("metadata", "labels");
+  return selector.requirements.every((requirement) => holds(requirement, labels?.at(requirement.key)?.asString()));
+}

@@ -1,0 +1,79 @@
+/**
+ * The refusal of a request or of a setting, with their HTTP status. `fromState` marks a refusal that depends on stored
+ * state, such as a check-and-set mismatch: it may be returned only from a snapshot that is proven fresh. One that
+ * follows from the request alone needs no proof.
+ */
+import { StrongroomError } from "./errors.ts";
+
+/** Codes are stable. `@strongroom/api` maps them to HTTP and gRPC. */
+export type LogicalErrorCode =
+  | "invalid_request"
+  | "invalid_path"
+  | "invalid_field"
+  | "malformed_json"
+  | "duplicate_json_key"
+  | "json_too_complex"
+  | "check_and_set_mismatch"
+  | "check_and_set_required"
+  | "unsupported_backend"
+  | "unsupported_path"
+  | "unsupported_operation"
+  | "body_too_large"
+  | "value_too_large"
+  | "unsupported_media_type"
+  /** The client must send a valid Kerberos ticket by HTTP Negotiate. */
+  | "negotiation_required"
+  | "permission_denied"
+  | "overloaded"
+  /** An invalid request for which Vault's clients expect the status 500. */
+  | "legacy_refusal"
+  /** A system that the engine depends on, such as a database, refused or did not answer. */
+  | "external_error";
+
+export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = {
+  invalid_request: 400,
+  invalid_path: 400,
+  invalid_field: 400,
+  malformed_json: 400,
+  duplicate_json_key: 400,
+  json_too_complex: 400,
+  check_and_set_mismatch: 400,
+  check_and_set_required: 400,
+  unsupported_backend: 400,
+  unsupported_path: 404,
+  unsupported_operation: 405,
+  body_too_large: 413,
+  value_too_large: 413,
+  unsupported_media_type: 415,
+  negotiation_required: 401,
+  permission_denied: 403,
+  overloaded: 429,
+  legacy_refusal: 500,
+  external_error: 500,
+};
+
+export interface LogicalErrorOptions {
+  readonly fromState?: boolean;
+  readonly cause?: unknown;
+  /** A text that Vault's clients compare exactly. Over HTTP it is an element of `errors`, before the message. */
+  readonly exactText?: string;
+  /** Tells this error from others with its code, for a client that reacts to it. */
+  readonly subcode?: string;
+}
+
+export class LogicalError extends StrongroomError {
+  readonly code: LogicalErrorCode;
+  readonly status: number;
+  readonly fromState: boolean;
+  declare readonly exactText?: string;
+  declare readonly subcode?: string;
+
+  constructor(code: LogicalErrorCode, message: string, options: LogicalErrorOptions = {}) {
+    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.code = code;
+    this.status = LOGICAL_ERROR_STATUS[code];
+    this.fromState = options.fromState ?? false;
+    if (options.exactText !== undefined) this.exactText = options.exactText;
+    if (options.subcode !== undefined) this.subcode = options.subcode;
+  }
+}
