@@ -5,6 +5,7 @@ import { RouteTable } from "./route-table.ts";
 describe("a phrase that a client matches", () => {
   it.each([
     ["did not match the current version", "hvac's tests"],
+    ["check-and-set parameter did not match the current version", "the Java library valitydev/vault-client"],
     ["check-and-set parameter did not match", "programs on Vault's Go client, which has no type for this error"],
     ["did not match", "the console of release 0.3.0"],
   ])("%j is in the refusal of an outdated write, for %s", async (phrase) => {

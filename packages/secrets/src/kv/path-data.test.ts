@@ -24,11 +24,7 @@ describe("writing data", () => {
     ["POST data/foo", { data: {}, options: { cas: null } }, "error parsing check-and-set parameter"],
     ["POST data/foo", { data: {}, options: { cas: 1.5 } }, "error parsing check-and-set parameter"],
     ["POST data/foo", { data: {}, options: { cas: "" } }, "error parsing check-and-set parameter"],
-    [
-      "POST data/foo",
-      { data: {}, options: { cas: 1 } },
-      "check-and-set parameter did not match: the given version did not match the current version",
-    ],
+    ["POST data/foo", { data: {}, options: { cas: 1 } }, "check-and-set parameter did not match the current version"],
   ])("%s %j is a 400", async (request, body, error) => {
     const mount = new KvMount();
     expect(await mount.ask(request, body)).toEqual({ status: 400, text: "", warnings: [], error });

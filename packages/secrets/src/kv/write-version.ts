@@ -29,13 +29,10 @@ export function checkAndSet(options: JsonNode | undefined, config: KvConfig, met
   const cas = given.asInteger() ?? parseInteger(given.asString());
   if (cas === undefined) throw new LogicalError("invalid_request", "error parsing check-and-set parameter");
   if (cas === (metadata?.currentVersion ?? 0)) return;
-  throw new LogicalError(
-    "check_and_set_mismatch",
-    "check-and-set parameter did not match: the given version did not match the current version",
-    {
-      fromState: true,
-    },
-  );
+  // Clients look for this whole sentence before they retry.
+  throw new LogicalError("check_and_set_mismatch", "check-and-set parameter did not match the current version", {
+    fromState: true,
+  });
 }
 
 export interface NewVersion {
