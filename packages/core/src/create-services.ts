@@ -108,13 +108,21 @@ export function createServices(
       if (mountSweeper.waitsFor(mountUuid)) void background.run(mountSweeper.name);
     },
   });
-  const tokens = tokenServices({ barrier, mounts, identities, namespaces, leases: leases.manager, entropy });
+  const clusterVersion = new CachedClusterVersion();
+  const tokens = tokenServices({
+    clusterVersion,
+    barrier,
+    mounts,
+    identities,
+    namespaces,
+    leases: leases.manager,
+    entropy,
+  });
   const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
   const tokenSweeper = new TokenSweeper(tokens);
   const loadedSnapshots = new LoadedSnapshots(dependencies);
   const { configuredAuditDevices = [] } = dependencies;
   const roles = new TokenRoles(keys);
-  const clusterVersion = new CachedClusterVersion();
   const scheduled = {
     dependencies,
     budgets,

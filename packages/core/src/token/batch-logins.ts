@@ -36,7 +36,7 @@ interface BatchLoginsParts {
   readonly barrier: Barrier;
 }
 
-/** As a background task, it notes the time from which on an upgraded cluster keeps records. */
+/** As a background task, it notes the time from which on an upgraded cluster keeps records. A late note only warns longer. */
 export class BatchLogins implements BackgroundTask {
   readonly name = "batch-logins";
   readonly everyMs = 600_000;

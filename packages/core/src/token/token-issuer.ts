@@ -4,7 +4,8 @@
  */
 import { type Internal, LogicalError } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
+import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import { TOKEN_LINEAGE } from "../node/cluster-view.ts";
@@ -45,6 +46,7 @@ export interface TokenIssuerParts {
   readonly batchLogins: BatchLogins;
   readonly leases: LeaseStore;
   readonly entropy: Entropy;
+  readonly clusterVersion: CachedClusterVersion;
 }
 
 export class TokenIssuer {
@@ -65,7 +67,7 @@ export class TokenIssuer {
     const entry: TokenEntry = {
       ...token,
       ...ownedBy(namespaceOf(tx)),
-      ...(lineage !== undefined && clusterVersionOf(tx) >= TOKEN_LINEAGE && { lineage }),
+      ...(lineage !== undefined && this.#parts.clusterVersion.of(tx) >= TOKEN_LINEAGE && { lineage }),
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,

@@ -1,6 +1,7 @@
 /** The services for creating, finding and revoking tokens; one of each per core. */
 import type { Barrier } from "@strongroom/barrier";
 import type { Entropy } from "@strongroom/runtime";
+import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import type { Mounts } from "../mounts/mounts.ts";
@@ -31,8 +32,9 @@ export function tokenServices(parts: {
   readonly namespaces: NamespaceStore;
   readonly leases: LeaseStore;
   readonly entropy: Entropy;
+  readonly clusterVersion: CachedClusterVersion;
 }): TokenServices {
-  const { barrier, mounts, identities, leases, entropy } = parts;
+  const { barrier, mounts, identities, leases, entropy, clusterVersion } = parts;
   const store = new TokenStore(barrier);
   const batch = new BatchTokens(barrier);
   const { rows } = identities;
@@ -45,7 +47,7 @@ export function tokenServices(parts: {
     batchLogins,
     cutoffs,
     authenticator,
-    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, entropy }),
+    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, entropy, clusterVersion }),
     revoker: new TokenRevoker(store),
     leases,
   };
