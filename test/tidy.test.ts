@@ -305,6 +305,12 @@ describe("the layers", () => {
     expect(broken.map(({ file }) => file)).toEqual([]);
   });
 
+  it("an endpoint names the services that it uses", () => {
+    const endpoints = sources.filter((file) => file.startsWith("packages/system/") && !isTest(file));
+    const takingAll = endpoints.filter((file) => /: CoreServices(?!\[)/.test(text(file)));
+    expect(takingAll).toEqual(["packages/system/src/system-backend.ts"]);
+  });
+
   it("every import is declared in the package's own package.json", () => {
     const broken = all
       .filter(({ file, specifier }) => !specifier.startsWith(".") && !specifier.startsWith("node:") && !isTest(file))

@@ -6,6 +6,8 @@ import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/l
 import { StrongroomError } from "@strongroom/runtime";
 import type { SnapshotReader } from "@strongroom/storage";
 
+type Services = Pick<CoreServices, "budgets" | "handle">;
+
 const MAX_READS = 1000;
 const MAX_DATA_MIB = 8;
 /** A record has an HMAC for each value, so it can be several times as large as its secret. */
@@ -37,7 +39,7 @@ interface Read {
   readonly version: number;
 }
 
-export function batchReadPath(services: CoreServices): SystemPath {
+export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependencies" | "handle">): SystemPath {
   return defineSystemPath({
     pattern: "batch-read",
     access: "authenticated",
@@ -94,12 +96,12 @@ function readsOf(paths: readonly string[], versions: readonly number[] | undefin
 class BatchRead implements Batch {
   readonly snapshot: SnapshotReader;
   readonly path: string;
-  readonly #services: CoreServices;
+  readonly #services: Services;
   readonly #request: CoreRequest;
   #freeBytes = MAX_DATA_MIB * 1024 * 1024;
   #freeAuditBytes = MAX_AUDIT_MIB * 1024 * 1024;
 
-  constructor(services: CoreServices, request: CoreRequest, snapshot: SnapshotReader) {
+  constructor(services: Services, request: CoreRequest, snapshot: SnapshotReader) {
     const { body: _, answerHeaders: __, idempotencyKey: ___, ...shared } = request;
     this.#services = services;
     this.#request = { ...shared, operation: "read", query: NO_QUERY, batch: this };

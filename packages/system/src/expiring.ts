@@ -8,7 +8,10 @@ import { policyCheckOf } from "./policies/policy-body.ts";
 const DEFAULT_WITHIN_S = 720 * 3600;
 const MOST_ITEMS = 10_000;
 
-export function expiringPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function expiringPath(
+  services: Pick<CoreServices, "expiring" | "mounts" | "namespaces" | "policies">,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   return defineSystemPath({
     pattern: "expiring",
     access: "authenticated",

@@ -31,7 +31,10 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function openApiPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function openApiPath(
+  services: Pick<CoreServices, "dependencies" | "mounts" | "policies" | "tokens">,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   const { version } = services.dependencies;
   const handler = (context: SystemContext, generic: boolean): LogicalResponse => {
     const paths = describedPaths(services, context, { generic, systems: systems() });
@@ -60,7 +63,7 @@ export function openApiPath(services: CoreServices, systems: () => readonly Syst
 }
 
 function describedPaths(
-  services: CoreServices,
+  services: Pick<CoreServices, "mounts" | "policies" | "tokens">,
   context: SystemContext,
   { generic, systems }: { readonly generic: boolean; readonly systems: readonly SystemBackend[] },
 ): ReadonlyMap<string, JsonValue> {

@@ -309,7 +309,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
     systemBackend(
       "auth/token/",
       TOKEN_MOUNT,
-      [...TOKEN_PATHS.map((make) => make(services)).map(namespaced), tokenTidyPath(services)],
+      [...TOKEN_PATHS.map((make) => make(services)).map(namespaced), tokenTidyPath()],
       "Tokens.",
     ),
     systemBackend(

@@ -13,8 +13,7 @@ import {
   WorkerPort,
   WorkerStore,
 } from "@strongroom/cluster";
-import type { CoreDependencies } from "@strongroom/core";
-import { Budgets, Core, defaultBudgetLimits, type JsonMembers } from "@strongroom/core";
+import { Budgets, Core, type CoreDependencies, defaultBudgetLimits, type JsonMembers } from "@strongroom/core";
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
 import { ENDPOINTS } from "@strongroom/system";

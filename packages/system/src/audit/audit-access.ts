@@ -6,7 +6,7 @@ import type { FieldSchemas } from "@strongroom/logical";
 
 /** Throws unless the request's token may search the audit trail. Returns a function that checks this again. */
 export function requireAuditAccess(
-  { streams }: CoreServices,
+  { streams }: Pick<CoreServices, "streams">,
   context: Omit<SystemContext, "transaction">,
   fields: FieldSchemas,
 ): () => void {

@@ -4,7 +4,10 @@ import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSl
 import { LogicalError, refused } from "@strongroom/logical";
 import { devicePath } from "./audit.ts";
 
-export function auditHashPath({ auditTable, dependencies }: CoreServices): SystemPath {
+export function auditHashPath({
+  auditTable,
+  dependencies,
+}: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit-hash/*path",
     names: { path: withoutTrailingSlash },

@@ -14,7 +14,7 @@ const CREDENTIALS: ReadonlySet<string> = new Set([
   "x-vault-accessor",
 ]);
 
-export function auditHeadersPath({ auditTable }: CoreServices): SystemPath {
+export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "config/auditing/request-headers",
     access: "sudo",
@@ -38,7 +38,7 @@ export function auditHeadersPath({ auditTable }: CoreServices): SystemPath {
   });
 }
 
-export function auditHeaderPath({ auditTable }: CoreServices): SystemPath {
+export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "config/auditing/request-headers/:header",
     caseless: true,

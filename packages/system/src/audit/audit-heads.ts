@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { RawJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 
-export function auditHeadsPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function auditHeadsPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit-heads",
     access: "policy",

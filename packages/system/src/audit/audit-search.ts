@@ -16,13 +16,44 @@ import { requireAuditAccess } from "./audit-access.ts";
 import { withPeople } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
+type Services = Pick<
+  CoreServices,
+  | "budgets"
+  | "dependencies"
+  | "identities"
+  | "leases"
+  | "mounts"
+  | "namespaceKeys"
+  | "namespaces"
+  | "policies"
+  | "roles"
+  | "standing"
+  | "tokens"
+>;
+
 type Context = Omit<SystemContext, "transaction">;
 
 const LIMIT_MAX = 10_000;
 const NAMING_MS = 10_000;
 const TIME = "a duration before now such as 24h, a date, or a time in RFC 3339";
 
-export function auditSearchPath(services: CoreServices): SystemPath {
+export function auditSearchPath(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "streams"
+    | "tokens"
+  >,
+): SystemPath {
   return defineSystemPath({
     pattern: "audit-search",
     access: "authenticated",
@@ -79,7 +110,7 @@ export function auditSearchPath(services: CoreServices): SystemPath {
   });
 }
 
-async function search(services: CoreServices, context: Context, given: SearchQuery): Promise<LogicalResponse> {
+async function search(services: Services, context: Context, given: SearchQuery): Promise<LogicalResponse> {
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const asked = parseSearchQuery(given, nowMs);
@@ -109,13 +140,16 @@ async function search(services: CoreServices, context: Context, given: SearchQue
 }
 
 /** True if any record has the client's name, whatever the other conditions of the query. */
-async function isRecorded(services: CoreServices, { client, names, tenant }: SearchQuery): Promise<boolean> {
+async function isRecorded(
+  services: Pick<CoreServices, "dependencies">,
+  { client, names, tenant }: SearchQuery,
+): Promise<boolean> {
   const pages = await searchMembers(services, { ...EVERY_REQUEST, client, names, tenant });
   return pages.some(({ requests }) => requests.length > 0);
 }
 
 /** Holds a state only while `read` runs. The search before it may have used up the request's time, so it gets its own. */
-async function reviewed<T>(services: CoreServices, context: Context, read: (review: Review) => Promise<T>): Promise<T> {
+async function reviewed<T>(services: Services, context: Context, read: (review: Review) => Promise<T>): Promise<T> {
   const { store, clock } = services.dependencies;
   const { namespace, token, nowMs } = context;
   const request = {

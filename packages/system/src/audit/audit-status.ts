@@ -1,7 +1,7 @@
 /** `sys/audit-status`: the state of this node's audit devices. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function auditStatusPath({ dependencies }: CoreServices): SystemPath {
+export function auditStatusPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit-status",
     access: "policy",

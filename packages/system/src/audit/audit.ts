@@ -11,7 +11,7 @@ const MAX_PATH_LENGTH = 256;
 const MAX_DEVICES = 64;
 const MAX_DESCRIPTION_LENGTH = 1024;
 
-export function auditPath({ auditTable }: CoreServices): SystemPath {
+export function auditPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "audit",
     access: "sudo",
@@ -33,7 +33,10 @@ export function auditPath({ auditTable }: CoreServices): SystemPath {
   });
 }
 
-export function auditDevicePath({ auditTable, dependencies }: CoreServices): SystemPath {
+export function auditDevicePath({
+  auditTable,
+  dependencies,
+}: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit/*path",
     names: { path: withoutTrailingSlash },

@@ -10,13 +10,19 @@ const UNNAMED = { token: "", parent: "", role: "", created: "" };
 const UNTRACED_MAX = 1000;
 const GENERATIONS_MAX = 4;
 
-export function tenantOf({ namespaces }: CoreServices, namespace: Namespace): SearchQuery["tenant"] {
+export function tenantOf(
+  { namespaces }: Pick<CoreServices, "namespaces">,
+  namespace: Namespace,
+): SearchQuery["tenant"] {
   const ids = visibleNamespaces(namespaces, namespace)();
   return ids && { path: namespace.path, ids, outermostId: outermost(namespace).id };
 }
 
 /** Returns a page of each member. */
-export async function searchMembers({ dependencies }: CoreServices, query: SearchQuery): Promise<SearchPage[]> {
+export async function searchMembers(
+  { dependencies }: Pick<CoreServices, "dependencies">,
+  query: SearchQuery,
+): Promise<SearchPage[]> {
   const members = await dependencies.auditMembers();
   return await Promise.all(
     members.map(async (member) => {
@@ -40,7 +46,7 @@ export async function searchMembers({ dependencies }: CoreServices, query: Searc
  * creation in the query's period, and adds it to the client's names. `tracedBatch` is true if one is a batch token.
  */
 export async function forClient(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies">,
   asked: SearchQuery,
   client: Client,
 ): Promise<{ readonly query: SearchQuery; readonly gaps: readonly SearchGap[]; readonly tracedBatch: boolean }> {

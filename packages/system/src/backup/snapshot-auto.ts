@@ -8,13 +8,15 @@ import { formatTimestamp, invalid, listResponse } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { changedSettings, SCHEDULE_FIELDS, settingsBody } from "./schedule-fields.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "schedules">;
+
 const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
 
-export function snapshotAutoPaths(services: CoreServices): readonly SystemPath[] {
+export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services)];
 }
 
-function schedulesPath({ schedules }: CoreServices): SystemPath {
+function schedulesPath({ schedules }: Pick<CoreServices, "schedules">): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config",
@@ -30,7 +32,7 @@ function schedulesPath({ schedules }: CoreServices): SystemPath {
   });
 }
 
-function schedulePath({ schedules, dependencies: { backups } }: CoreServices): SystemPath {
+function schedulePath({ schedules, dependencies: { backups } }: Services): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config/:name",
@@ -78,7 +80,7 @@ function schedulePath({ schedules, dependencies: { backups } }: CoreServices): S
   });
 }
 
-function statusPath({ schedules }: CoreServices): SystemPath {
+function statusPath({ schedules }: Pick<CoreServices, "schedules">): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/status/:name",

@@ -5,13 +5,18 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { formatTimestamp, invalid, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
 import { runTransaction } from "@strongroom/storage";
 
+type Services = Pick<CoreServices, "dependencies" | "loadedSnapshots" | "schedules">;
+
 const DOWNLOAD_LIMIT_MS = 12 * 3_600_000;
 
-export function snapshotLoadPaths(services: CoreServices): readonly SystemPath[] {
+export function snapshotLoadPaths(services: Services): readonly SystemPath[] {
   return [uploadPath(services), loadedPath(services), loadFromStorePath(services)];
 }
 
-function uploadPath({ loadedSnapshots, dependencies: { store } }: CoreServices): SystemPath {
+function uploadPath({
+  loadedSnapshots,
+  dependencies: { store },
+}: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load",
     access: "policy",
@@ -42,7 +47,10 @@ function uploadPath({ loadedSnapshots, dependencies: { store } }: CoreServices):
   });
 }
 
-function loadedPath({ loadedSnapshots, dependencies: { backups } }: CoreServices): SystemPath {
+function loadedPath({
+  loadedSnapshots,
+  dependencies: { backups },
+}: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load/:snapshot_id",
     access: "policy",
@@ -77,7 +85,7 @@ function loadedPath({ loadedSnapshots, dependencies: { backups } }: CoreServices
   });
 }
 
-function loadFromStorePath({ loadedSnapshots, schedules, dependencies: { store, backups } }: CoreServices): SystemPath {
+function loadFromStorePath({ loadedSnapshots, schedules, dependencies: { store, backups } }: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/snapshot-load/:name",
     access: "sudo",

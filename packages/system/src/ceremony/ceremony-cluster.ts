@@ -3,7 +3,9 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName, memberProgress } from "@strongroom/core/node";
 
-export function ceremonyClusterPath({ dependencies: { seal, process: node } }: CoreServices): SystemPath {
+export function ceremonyClusterPath({
+  dependencies: { seal, process: node },
+}: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "ceremony/cluster",
     access: "open",
@@ -26,7 +28,9 @@ export function ceremonyClusterPath({ dependencies: { seal, process: node } }: C
   });
 }
 
-export function ceremonyMembersPath({ dependencies: { seal, cluster } }: CoreServices): SystemPath {
+export function ceremonyMembersPath({
+  dependencies: { seal, cluster },
+}: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "ceremony/:id/members",
     access: "open",

@@ -10,7 +10,7 @@ import { ceremonyBody } from "./ceremony-body.ts";
 
 const WAIT_SECONDS_MAX = 60;
 
-export function ceremoniesPath({ dependencies }: CoreServices): SystemPath {
+export function ceremoniesPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { operations } = dependencies.seal;
   return defineSystemPath({
     pattern: "ceremony",
@@ -32,7 +32,7 @@ export function ceremoniesPath({ dependencies }: CoreServices): SystemPath {
   });
 }
 
-export function ceremonyPath({ dependencies }: CoreServices): SystemPath {
+export function ceremonyPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, clock } = dependencies;
   return defineSystemPath({
     pattern: "ceremony/:id",
@@ -79,7 +79,7 @@ export function ceremonyPath({ dependencies }: CoreServices): SystemPath {
   });
 }
 
-export function ceremonyWatchPath(_services: CoreServices): SystemPath {
+export function ceremonyWatchPath(): SystemPath {
   return defineSystemPath({
     pattern: "ceremony/:id/watch",
     access: "open",

@@ -9,7 +9,7 @@ import { TOKEN_ENCODING_FIELDS, tokenEncodingOf } from "../generate-root/token-e
 import { nonceOf } from "../seal/nonce.ts";
 import { shareOf } from "../seal/share-field.ts";
 
-export function startRootTokenPath({ dependencies }: CoreServices): SystemPath {
+export function startRootTokenPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, store, barrier, entropy } = dependencies;
   const { operations } = seal;
 

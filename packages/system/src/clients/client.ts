@@ -22,12 +22,12 @@ export type Client = {
 );
 
 /** Returns the name of a token in the audit trail. */
-export function auditIdOf({ dependencies }: CoreServices, accessor: string): string {
+export function auditIdOf({ dependencies }: Pick<CoreServices, "dependencies">, accessor: string): string {
   return tokenIdOf(dependencies.audit.hash(accessor)) ?? "";
 }
 
 /** True for the client's own tokens, and for all that these have created. */
-export function isTokenOf(services: CoreServices, client: Client, entry: TokenEntry): boolean {
+export function isTokenOf(services: Pick<CoreServices, "dependencies">, client: Client, entry: TokenEntry): boolean {
   const { lineage, displayName } = entry;
   if (
     client.kind === "role" &&

@@ -24,7 +24,7 @@ const VAULT_HEADERS = [
 /** The headers that are always allowed. A stored list begins with them, and continues with those that were written. */
 const API_HEADERS = [...VAULT_HEADERS, "X-Vault-Namespace", "X-Vault-Request", "Idempotency-Key"];
 
-export function corsPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/cors",
     access: "sudo",

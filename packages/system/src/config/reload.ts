@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { SUBSYSTEMS } from "@strongroom/core/node";
 import { LogicalError } from "@strongroom/logical";
 
-export function reloadPath({ dependencies }: CoreServices): SystemPath {
+export function reloadPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const names = SUBSYSTEMS.join(", ");
   return defineSystemPath({
     pattern: "config/reload/:subsystem",

@@ -1,7 +1,7 @@
 /** `sys/config/state/sanitized`: this node's configuration without its secrets. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function sanitizedStatePath({ dependencies }: CoreServices): SystemPath {
+export function sanitizedStatePath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/state/sanitized",
     access: "policy",

@@ -11,7 +11,7 @@ const VALUE = /^[\x20-\x7e]{1,4096}$/;
 const RESERVED =
   /^(?:X-Vault-.*|Content-(?:Length|Type|Encoding)|Transfer-Encoding|Connection|Keep-Alive|Trailer|Upgrade)$/;
 
-export function uiHeadersPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function uiHeadersPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/ui/headers",
     access: "sudo",
@@ -32,7 +32,7 @@ export function uiHeadersPath({ dependencies: { barrier } }: CoreServices): Syst
   });
 }
 
-export function uiHeaderPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/ui/headers/:header",
     caseless: true,

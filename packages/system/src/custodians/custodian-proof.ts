@@ -1,6 +1,6 @@
 /** `sys/custodians/proof`: a custodian proves that a share still exists. The share stays where it is. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 import { equalBytes, fromHex, toHex } from "@strongroom/runtime";
 import { isShareProof, WrongShareError } from "@strongroom/seal";
@@ -9,7 +9,7 @@ import { custodiansBody, readCustody, writeCustodians } from "./custodians.ts";
 /** How long a custodian may take to answer a challenge. */
 const PROOF_TTL_MS = 10 * 60 * 1000;
 
-export function custodianProofPath(_services: CoreServices): SystemPath {
+export function custodianProofPath(): SystemPath {
   return defineSystemPath({
     pattern: "custodians/proof",
     access: "login",

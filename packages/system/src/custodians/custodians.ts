@@ -1,6 +1,6 @@
 /** `sys/custodians`: the holders of the key shares, and when each last proved that a share exists. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
@@ -40,7 +40,7 @@ export function custodiansBody({ record, custodians }: Custody): JsonMembers {
   };
 }
 
-export function custodiansPath(_services: CoreServices): SystemPath {
+export function custodiansPath(): SystemPath {
   return defineSystemPath({
     pattern: "custodians",
     access: "policy",

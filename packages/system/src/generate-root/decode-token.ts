@@ -1,11 +1,11 @@
 /** `sys/decode-token`: combines an encoded root token with its one-time password. */
 
 import { textJson } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 
-export function decodeTokenPath(_services: CoreServices): SystemPath {
+export function decodeTokenPath(): SystemPath {
   return defineSystemPath({
     pattern: "decode-token",
     access: "open",

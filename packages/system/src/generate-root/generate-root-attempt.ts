@@ -3,7 +3,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { GENERATE_ROOT_FAMILIES, generateRootBody } from "./generate-root-body.ts";
 import { TOKEN_ENCODING_FIELDS, tokenEncodingOf } from "./token-encoding.ts";
 
-export function generateRootAttemptPaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function generateRootAttemptPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal, entropy } = dependencies;
   const { operations } = seal;
   return GENERATE_ROOT_FAMILIES.map(({ prefix, reply }) =>

@@ -5,7 +5,7 @@ import { nonceOf } from "../seal/nonce.ts";
 import { shareOf } from "../seal/share-field.ts";
 import { GENERATE_ROOT_FAMILIES, generateRootBody } from "./generate-root-body.ts";
 
-export function generateRootUpdatePaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function generateRootUpdatePaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { operations } = dependencies.seal;
   return GENERATE_ROOT_FAMILIES.map(({ prefix, reply }) =>
     defineSystemPath({

@@ -9,6 +9,8 @@ import { aliasBody, recordBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
+
 const SETTINGS = {
   name: {
     type: "string",
@@ -25,11 +27,11 @@ const SETTINGS = {
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function entityAliasPaths(services: CoreServices): readonly SystemPath[] {
+export function entityAliasPaths(services: Services): readonly SystemPath[] {
   return ["entity-alias", "alias", "persona"].flatMap((pattern) => pathsAt(services, pattern));
 }
 
-function pathsAt(services: CoreServices, pattern: string): readonly SystemPath[] {
+function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
   const { entities } = services.identities;
   return [
     defineSystemPath({
@@ -124,7 +126,7 @@ function pathsAt(services: CoreServices, pattern: string): readonly SystemPath[]
 }
 
 async function write(
-  services: CoreServices,
+  services: Services,
   context: SystemContext,
   id: string,
   settings: Settings,
@@ -170,7 +172,7 @@ const LOOKALIKE = "Another alias of this auth method differs only in case. Each 
 
 /** Changes an alias, and moves it if the request names another entity. */
 function change(
-  services: CoreServices,
+  services: Pick<CoreServices, "identities" | "mounts" | "policies">,
   context: SystemContext,
   wish: {
     readonly owner: Entity;

@@ -7,7 +7,7 @@ import type { Transaction } from "@strongroom/storage";
 import { bindingCheck } from "./binding-check.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
-export function entityMergePath(services: CoreServices): SystemPath {
+export function entityMergePath(services: Pick<CoreServices, "dependencies" | "identities" | "policies">): SystemPath {
   const { identities } = services;
   const { entities } = identities;
   return defineSystemPath({
@@ -60,7 +60,7 @@ export function entityMergePath(services: CoreServices): SystemPath {
 
 /** The policies of the merged entities end. Throws `LogicalError` if a deny would end with them. */
 function requireDeniesKept(
-  { identities, policies }: CoreServices,
+  { identities, policies }: Pick<CoreServices, "identities" | "policies">,
   tx: Transaction,
   { to, from }: Pick<Merge, "to" | "from">,
 ): void {

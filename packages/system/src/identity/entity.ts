@@ -18,7 +18,9 @@ const ID = { type: "string", description: "The entity's id." } as const;
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function entityPaths(services: CoreServices): readonly SystemPath[] {
+export function entityPaths(
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
+): readonly SystemPath[] {
   const { identities } = services;
   const { entities } = identities;
   return [
@@ -165,14 +167,18 @@ export function entityPaths(services: CoreServices): readonly SystemPath[] {
 }
 
 /** Throws `LogicalError`. */
-function requireEntity({ identities }: CoreServices, { transaction }: SystemContext, id: string): Entity {
+function requireEntity(
+  { identities }: Pick<CoreServices, "identities">,
+  { transaction }: SystemContext,
+  id: string,
+): Entity {
   const entity = identities.entities.get(transaction, id);
   if (entity === undefined) throw refused("entity not found from id");
   return entity;
 }
 
 function read(
-  { identities, mounts }: CoreServices,
+  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
   { transaction }: SystemContext,
   entity: Entity | undefined,
 ): LogicalResponse {
@@ -182,7 +188,7 @@ function read(
 }
 
 async function write(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies" | "identities">,
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Entity | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {
@@ -211,7 +217,11 @@ async function write(
   return { kind: "data", data: { aliases: null, id: entity.id, name: entity.name } };
 }
 
-function remove({ identities }: CoreServices, { transaction }: SystemContext, ids: readonly string[]): LogicalResponse {
+function remove(
+  { identities }: Pick<CoreServices, "identities">,
+  { transaction }: SystemContext,
+  ids: readonly string[],
+): LogicalResponse {
   const { entities, groups } = identities;
   for (const id of new Set(ids)) {
     const entity = entities.get(transaction, id);

@@ -10,6 +10,8 @@ import { briefAlias, groupAliasBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
+
 const SETTINGS = {
   name: {
     type: "string",
@@ -22,7 +24,7 @@ const SETTINGS = {
   canonical_id: { type: "string", description: "The external group (default: a new one).", default: "" },
 } as const satisfies FieldSchemas;
 
-export function groupAliasPaths(services: CoreServices): readonly SystemPath[] {
+export function groupAliasPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
     defineSystemPath({
@@ -100,7 +102,7 @@ export function groupAliasPaths(services: CoreServices): readonly SystemPath[] {
 }
 
 async function write(
-  services: CoreServices,
+  services: Services,
   context: SystemContext,
   id: string,
   settings: Fields<typeof SETTINGS>,

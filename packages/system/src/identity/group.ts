@@ -25,7 +25,9 @@ const NAME = { type: "string", meaning: "lower-case", description: "The group's 
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function groupPaths(services: CoreServices): readonly SystemPath[] {
+export function groupPaths(
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
+): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
     defineSystemPath({
@@ -161,7 +163,7 @@ function requireGroup(groups: GroupStore, tx: Transaction, id: string): Group {
 }
 
 async function read(
-  { identities, mounts }: CoreServices,
+  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
   { transaction }: SystemContext,
   group: Group | undefined,
 ): Promise<LogicalResponse> {
@@ -171,7 +173,7 @@ async function read(
 }
 
 async function write(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies" | "identities">,
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Group | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {

@@ -15,7 +15,9 @@ import { providerSettingsPaths } from "./oidc/provider-settings.ts";
 import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 
-export function identityPaths(services: CoreServices): readonly SystemPath[] {
+export function identityPaths(
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">,
+): readonly SystemPath[] {
   const makers = [
     entityPaths,
     entityMergePath,

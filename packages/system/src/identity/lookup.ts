@@ -26,7 +26,9 @@ interface Query {
   readonly accessor: string;
 }
 
-export function lookupPaths(services: CoreServices): readonly SystemPath[] {
+export function lookupPaths(
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
+): readonly SystemPath[] {
   const { identities, mounts } = services;
   const { entities, groups } = identities;
   return [

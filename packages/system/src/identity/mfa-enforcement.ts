@@ -11,7 +11,9 @@ import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { authMountOf } from "./identity-body.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
-export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath[] {
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces">;
+
+export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
   const { mfa } = services.identities;
   return [
     defineSystemPath({
@@ -127,7 +129,7 @@ export function mfaEnforcementPaths(services: CoreServices): readonly SystemPath
 }
 
 /** Throws `LogicalError` unless all that the enforcement names exists in a namespace that it covers. */
-function checkSubjects(services: CoreServices, tx: Transaction, enforcement: Enforcement): void {
+function checkSubjects(services: Services, tx: Transaction, enforcement: Enforcement): void {
   const { mounts, namespaces, namespaceKeys, identities, dependencies } = services;
   const { entities, groups } = identities;
   const { mountAccessors, mountTypes, groupIds, entityIds, inheritable } = enforcement;

@@ -22,7 +22,7 @@ const METHOD_NAME = { type: "string", description: "A name that clients can use 
 const ACCESS = { access: "policy", run: "transaction", reply: "envelope" } as const;
 
 /** The list and the reads that span all types. */
-export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
+export function mfaMethodPaths(services: Pick<CoreServices, "identities">): readonly SystemPath[] {
   return [
     defineSystemPath({
       ...ACCESS,
@@ -52,7 +52,7 @@ export function mfaMethodPaths(services: CoreServices): readonly SystemPath[] {
 
 /** The endpoints of one type. They do not reach the methods of another type, which policies may protect differently. */
 export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies" | "identities">,
   kind: MethodType<S, M>,
 ): readonly SystemPath[] {
   const { type, title } = kind;
@@ -113,7 +113,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
 
 /** Throws `LogicalError` unless a method of `type` has this id. */
 function requireMethod<M extends MfaMethod>(
-  services: CoreServices,
+  services: Pick<CoreServices, "identities">,
   context: SystemContext,
   type: M["type"],
   id: string,
@@ -128,7 +128,7 @@ export function unknownMethod(id: string): LogicalError {
 }
 
 function methodsOf(
-  { identities }: CoreServices,
+  { identities }: Pick<CoreServices, "identities">,
   { transaction }: SystemContext,
   type?: MfaMethod["type"],
 ): readonly MfaMethod[] {
@@ -137,7 +137,11 @@ function methodsOf(
   );
 }
 
-function save({ identities: { mfa } }: CoreServices, { transaction }: SystemContext, method: MfaMethod): void {
+function save(
+  { identities: { mfa } }: Pick<CoreServices, "identities">,
+  { transaction }: SystemContext,
+  method: MfaMethod,
+): void {
   const { methods, enforcements } = mfa.settings(transaction);
   if (method.name !== "" && Object.values(methods).some(({ id, name }) => id !== method.id && name === method.name)) {
     throw refused("another method has this method_name");
@@ -146,7 +150,7 @@ function save({ identities: { mfa } }: CoreServices, { transaction }: SystemCont
 }
 
 function remove(
-  { identities: { mfa } }: CoreServices,
+  { identities: { mfa } }: Pick<CoreServices, "identities">,
   { transaction }: SystemContext,
   type: MfaMethod["type"],
   id: string,

@@ -12,7 +12,7 @@ const FIELDS = {
   },
 } as const;
 
-export function mfaProviderPaths(services: CoreServices): readonly SystemPath[] {
+export function mfaProviderPaths(services: Pick<CoreServices, "dependencies" | "identities">): readonly SystemPath[] {
   return (Object.keys(MFA_PROVIDERS) as ProviderType[]).flatMap((type) => {
     const provider = MFA_PROVIDERS[type];
     return methodTypePaths<typeof FIELDS, ProviderMethod>(services, {

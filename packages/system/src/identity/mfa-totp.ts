@@ -14,6 +14,8 @@ import {
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities">;
+
 const SETTINGS = {
   issuer: { type: "string", description: "The name that authenticator apps show." },
   period: { type: "duration", description: "Seconds for which a code is valid (default: 30)." },
@@ -43,7 +45,7 @@ const DEFAULTS: Omit<TotpMethod, "id" | "name"> = {
 
 type Settings = Fields<typeof SETTINGS>;
 
-export function mfaTotpPaths(services: CoreServices): readonly SystemPath[] {
+export function mfaTotpPaths(services: Services): readonly SystemPath[] {
   return [
     ...methodTypePaths<typeof SETTINGS, TotpMethod>(services, {
       type: "totp",
@@ -55,7 +57,7 @@ export function mfaTotpPaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function secretPaths(services: CoreServices): readonly SystemPath[] {
+function secretPaths(services: Services): readonly SystemPath[] {
   const { mfa, entities } = services.identities;
   const entityOf = ({ transaction }: SystemContext, id: string): string => {
     if (entities.get(transaction, id) === undefined) throw refused("invalid entity ID");
@@ -123,7 +125,7 @@ function secretPaths(services: CoreServices): readonly SystemPath[] {
 }
 
 async function generate(
-  services: CoreServices,
+  services: Services,
   context: SystemContext,
   { methodId, entityId }: { readonly methodId: string; readonly entityId: string },
 ): Promise<LogicalResponse> {
@@ -142,7 +144,11 @@ async function generate(
 }
 
 /** The method may be that of an ancestor, whose enforcement applies here. Throws `LogicalError` if there is none. */
-function usableMethod({ identities }: CoreServices, { transaction }: SystemContext, id: string): TotpMethod {
+function usableMethod(
+  { identities }: Pick<CoreServices, "identities">,
+  { transaction }: SystemContext,
+  id: string,
+): TotpMethod {
   const method = identities.mfa.usableMethod(transaction, id);
   if (method?.type !== "totp") throw unknownMethod(id);
   return method;

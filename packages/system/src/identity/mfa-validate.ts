@@ -5,7 +5,7 @@ import type { Passcodes } from "@strongroom/core/identity";
 import { completeLogin } from "@strongroom/core/token";
 import { type JsonNode, LogicalError } from "@strongroom/logical";
 
-export function mfaValidatePath(services: CoreServices): SystemPath {
+export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mounts" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "mfa/validate",
     access: "login",

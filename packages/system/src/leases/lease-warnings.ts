@@ -10,7 +10,7 @@ const NAMED_LEASES = 20;
 
 /** Returns the warnings for the revocation of the token with this hash. */
 export async function sealedLeaseWarnings(
-  { namespaces, leases }: CoreServices,
+  { namespaces, leases }: Pick<CoreServices, "leases" | "namespaces">,
   tx: Transaction,
   tokenHash: Uint8Array,
 ): Promise<string[]> {
@@ -27,7 +27,7 @@ export async function sealedLeaseWarnings(
 
 /** Returns the warnings for the deletion of a sealed namespace with its descendants. */
 export async function droppedLeaseWarnings(
-  { namespaces, mounts, leases }: CoreServices,
+  { namespaces, mounts, leases }: Pick<CoreServices, "leases" | "mounts" | "namespaces">,
   tx: Transaction,
   namespace: Namespace,
 ): Promise<string[]> {

@@ -7,6 +7,8 @@ import type { MountEntry } from "@strongroom/core/mounts";
 import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
 import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
 
+type Services = Pick<CoreServices, "mounts" | "namespaces">;
+
 const FIELDS = {
   type: { type: "string", description: 'Only "irrevocable".', default: "irrevocable" },
   include_child_namespaces: { type: "bool", description: "Include the namespaces below this one.", default: false },
@@ -15,7 +17,7 @@ const FIELDS = {
 const ROWS_PER_PAGE = 1000;
 const MAX_LISTED = 10_000;
 
-export function leasesPath(services: CoreServices): SystemPath {
+export function leasesPath(services: Pick<CoreServices, "leases" | "mounts" | "namespaces">): SystemPath {
   const { leases } = services;
   return defineSystemPath({
     pattern: "leases",
@@ -55,7 +57,7 @@ export function leasesPath(services: CoreServices): SystemPath {
   });
 }
 
-export function leasesCountPath(services: CoreServices): SystemPath {
+export function leasesCountPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "leases/count",
     access: "policy",
@@ -87,7 +89,7 @@ export function leasesCountPath(services: CoreServices): SystemPath {
   });
 }
 
-export function leasesTidyPath({ dependencies }: CoreServices): SystemPath {
+export function leasesTidyPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "leases/tidy",
     access: "policy",
@@ -113,7 +115,7 @@ export function leasesTidyPath({ dependencies }: CoreServices): SystemPath {
 
 /** The mounts whose leases the request covers, by UUID. */
 function mountsInView(
-  { mounts, namespaces }: CoreServices,
+  { mounts, namespaces }: Services,
   tx: Transaction,
   withChildren: boolean,
 ): ReadonlyMap<string, MountEntry> {

@@ -8,7 +8,9 @@ import { trimEnd } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { leaseBody, leaseIdOf } from "./lease-body.ts";
 
-export function leasesLookupPath(services: CoreServices): SystemPath {
+type Services = Pick<CoreServices, "leases" | "mounts">;
+
+export function leasesLookupPath(services: Services): SystemPath {
   const { leases } = services;
   return defineSystemPath({
     pattern: "leases/lookup",
@@ -42,7 +44,7 @@ export function leasesLookupPath(services: CoreServices): SystemPath {
   });
 }
 
-export function leasesListPath(services: CoreServices): SystemPath {
+export function leasesListPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "leases/lookup/*prefix",
     access: "sudo",
@@ -67,7 +69,7 @@ export function leasesListPath(services: CoreServices): SystemPath {
 }
 
 /** The next segments of the lease ids that begin with `prefix`, which is "" or ends with a slash. */
-async function children({ leases, mounts }: CoreServices, tx: Transaction, prefix: string): Promise<string[]> {
+async function children({ leases, mounts }: Services, tx: Transaction, prefix: string): Promise<string[]> {
   const table = mounts.table(tx, "read");
   const { state, token } = table;
   const names = new Set<string>();

@@ -8,6 +8,8 @@ import { type FieldSchemas, type HeldLease, type LogicalError, refused } from "@
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "passwordPolicies">;
+
 const FIELDS = {
   url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
   lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The lease, if it is not in the path." },
@@ -18,13 +20,13 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function leaseRenewPaths(services: CoreServices): readonly SystemPath[] {
+export function leaseRenewPaths(services: Services): readonly SystemPath[] {
   return ["leases/renew", "leases/renew/*url_lease_id", "renew", "renew/*url_lease_id"].map((pattern) =>
     pathOf(services, pattern),
   );
 }
 
-function pathOf(services: CoreServices, pattern: string): SystemPath {
+function pathOf(services: Services, pattern: string): SystemPath {
   return defineSystemPath({
     pattern,
     access: "policy",
@@ -51,7 +53,7 @@ function pathOf(services: CoreServices, pattern: string): SystemPath {
 }
 
 async function renew(
-  services: CoreServices,
+  services: Services,
   context: SystemContext,
   { ref, entry, leaseId }: FoundLease,
   incrementSeconds: number,
@@ -89,7 +91,7 @@ async function renew(
 
 /** If the extension fails, so does the request: the client then renews again, which extends it again. */
 function extendAfterCommit(
-  { mounts, passwordPolicies, dependencies }: CoreServices,
+  { mounts, passwordPolicies, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "passwordPolicies">,
   context: SystemContext,
   { backend, info }: Mount,
   lease: HeldLease,

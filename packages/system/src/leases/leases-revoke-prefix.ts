@@ -15,6 +15,8 @@ import { revocationOf } from "./lease-body.ts";
 import { QUEUED } from "./leases-revoke.ts";
 import { type RevocationProgress, revokePrefixes } from "./prefix-revocation.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
+
 const FIELDS = {
   prefix: { type: "string", description: "The beginning of the lease IDs, up to a slash; or one complete ID." },
   sync: { type: "bool", description: "Wait until the revocation is complete.", default: true },
@@ -29,7 +31,7 @@ const BATCH_TOKENS_LIVE_ON =
   "Batch tokens that were issued under this path stay valid until they expire, because a node still runs an earlier " +
   "release. Disable their entity or their auth method, or revoke the path again after the upgrade.";
 
-export function leaseRevokePrefixPaths(services: CoreServices): readonly SystemPath[] {
+export function leaseRevokePrefixPaths(services: Services): readonly SystemPath[] {
   return [
     pathOf(services, "leases/revoke-prefix/*prefix", false),
     pathOf(services, "revoke-prefix/*prefix", false),
@@ -38,7 +40,7 @@ export function leaseRevokePrefixPaths(services: CoreServices): readonly SystemP
   ];
 }
 
-function pathOf(services: CoreServices, pattern: string, force: boolean): SystemPath {
+function pathOf(services: Services, pattern: string, force: boolean): SystemPath {
   return defineSystemPath({
     pattern,
     access: "sudo",
@@ -76,7 +78,7 @@ type FoundSpellings = ReadonlyMap<string, Spellings>;
 
 /** Lists directories of leases, which a transaction that writes may not do. */
 async function findSpellings(
-  { leases, mounts }: CoreServices,
+  { leases, mounts }: Pick<CoreServices, "leases" | "mounts">,
   tx: Transaction,
   prefix: string,
 ): Promise<FoundSpellings> {
@@ -103,7 +105,7 @@ interface Order {
 
 /** Commits the tasks. Throws `LogicalError`. */
 function order(
-  services: CoreServices,
+  services: Services,
   { transaction, prepared, nowMs }: SystemContext,
   { prefix, force }: { readonly prefix: string; readonly force: boolean },
 ): Order {

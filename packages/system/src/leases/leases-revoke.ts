@@ -8,6 +8,8 @@ import { awaitRevocation } from "@strongroom/core/lease";
 import type { FieldSchemas } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "leases">;
+
 const FIELDS = {
   url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
   lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The lease, if it is not in the path." },
@@ -17,13 +19,13 @@ const FIELDS = {
 /** Sent with status 202: the revocation is committed, but not complete. */
 export const QUEUED = "All revocation operations queued successfully.";
 
-export function leaseRevokePaths(services: CoreServices): readonly SystemPath[] {
+export function leaseRevokePaths(services: Services): readonly SystemPath[] {
   return ["leases/revoke", "leases/revoke/*url_lease_id", "revoke", "revoke/*url_lease_id"].map((pattern) =>
     pathOf(services, pattern),
   );
 }
 
-function pathOf({ leases, dependencies }: CoreServices, pattern: string): SystemPath {
+function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath {
   return defineSystemPath({
     pattern,
     access: "policy",

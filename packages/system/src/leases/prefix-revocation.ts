@@ -13,7 +13,7 @@ export type RevocationProgress = (tx: Transaction, askedAtIndex: number) => Prom
 
 /** The revocation begins when `transaction` commits. */
 export function revokePrefixes(
-  { leases, dependencies }: CoreServices,
+  { leases, dependencies }: Pick<CoreServices, "dependencies" | "leases">,
   transaction: Transaction,
   covered: readonly LeasePrefix[],
   force: boolean,

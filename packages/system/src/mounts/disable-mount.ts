@@ -12,7 +12,11 @@ import { revokePrefixes } from "../leases/prefix-revocation.ts";
 import { withoutMount } from "./mount-change.ts";
 
 /** The request fails after its commit while credentials from the path `at` remain, also from a mount that was disabled earlier. */
-export async function disableMount(services: CoreServices, context: SystemContext, at: string): Promise<void> {
+export async function disableMount(
+  services: Pick<CoreServices, "dependencies" | "leases" | "mounts">,
+  context: SystemContext,
+  at: string,
+): Promise<void> {
   const { transaction, namespace, request } = context;
   const { mounts, dependencies } = services;
   const { state } = mounts.table(transaction, "write");
@@ -53,7 +57,11 @@ export async function disableMount(services: CoreServices, context: SystemContex
 const DISABLED = "The mount is disabled";
 
 /** The enabled and disabled mounts at a path that have leases with an effect in another system. */
-async function withCredentials(services: CoreServices, tx: Transaction, at: string): Promise<readonly LeasePrefix[]> {
+async function withCredentials(
+  services: Pick<CoreServices, "leases" | "mounts">,
+  tx: Transaction,
+  at: string,
+): Promise<readonly LeasePrefix[]> {
   const { mounts, closing } = services.mounts.table(tx, "read").state;
   const leased: LeasePrefix[] = [];
   for (const mount of [...mounts, ...closing]) {
@@ -64,7 +72,7 @@ async function withCredentials(services: CoreServices, tx: Transaction, at: stri
   return leased;
 }
 
-function issuesCredentials({ mounts }: CoreServices, tx: Transaction, uuid: string): boolean {
+function issuesCredentials({ mounts }: Pick<CoreServices, "mounts">, tx: Transaction, uuid: string): boolean {
   return mounts.table(tx, "read").byUuid.get(uuid)?.backend.revoke !== undefined;
 }
 

@@ -7,7 +7,9 @@ import { mountEntries } from "./mount.ts";
 import { mountBodies, mountBody } from "./mount-body.ts";
 import type { MountCategory } from "./mount-change.ts";
 
-export function internalUiMountsPath(services: CoreServices): SystemPath {
+type Services = Pick<CoreServices, "mounts" | "policies" | "tokens">;
+
+export function internalUiMountsPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/mounts",
     access: "login",
@@ -43,7 +45,7 @@ export interface VisibleMounts extends Readonly<Record<MountCategory, readonly M
 
 /** Selects the mounts that the client may see. Throws `PermissionDeniedError` for an invalid token. */
 export function visibleMounts(
-  { mounts, policies, tokens: { authenticator } }: CoreServices,
+  { mounts, policies, tokens: { authenticator } }: Services,
   { transaction, request, nowMs }: SystemContext,
 ): VisibleMounts {
   const { token, remoteAddress } = request;
@@ -71,7 +73,7 @@ function briefBodies(entries: readonly MountEntry[], prefix: string): JsonMember
   return Object.fromEntries(sorted.map((entry) => [entry.path.slice(prefix.length), brief(entry)]));
 }
 
-export function internalUiMountPath({ mounts, policies }: CoreServices): SystemPath {
+export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mounts" | "policies">): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/mounts/*path",
     access: "authenticated",

@@ -16,15 +16,15 @@ const FIELDS = {
   ...CONFIG_FIELDS,
 } as const satisfies FieldSchemas;
 
-export function mountTunePath(services: CoreServices): SystemPath {
+export function mountTunePath(services: Pick<CoreServices, "mounts">): SystemPath {
   return pathOf(services, "secret");
 }
 
-export function authMountTunePath(services: CoreServices): SystemPath {
+export function authMountTunePath(services: Pick<CoreServices, "mounts">): SystemPath {
   return pathOf(services, "auth");
 }
 
-function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
+function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   return defineSystemPath({
     pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
     access: category === "auth" ? "sudo" : "policy",

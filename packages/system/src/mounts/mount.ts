@@ -21,6 +21,8 @@ import { mountBody } from "./mount-body.ts";
 import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
 import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces">;
+
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
   type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
@@ -46,15 +48,15 @@ const FIELDS = {
   plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
 } as const satisfies FieldSchemas;
 
-export function mountPath(services: CoreServices): SystemPath {
+export function mountPath(services: Services): SystemPath {
   return pathOf(services, "secret");
 }
 
-export function authMountPath(services: CoreServices): SystemPath {
+export function authMountPath(services: Services): SystemPath {
   return pathOf(services, "auth");
 }
 
-function pathOf(services: CoreServices, category: MountCategory): SystemPath {
+function pathOf(services: Services, category: MountCategory): SystemPath {
   const { mounts, namespaces, dependencies } = services;
   const auth = category === "auth";
   // A rule that denies kv also stops kv-v2, while one that allows kv-v2 does not allow kv.

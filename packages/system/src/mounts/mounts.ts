@@ -6,15 +6,15 @@ import { mountEntries } from "./mount.ts";
 import { mountBodies } from "./mount-body.ts";
 import type { MountCategory } from "./mount-change.ts";
 
-export function mountsPath(services: CoreServices): SystemPath {
+export function mountsPath(services: Pick<CoreServices, "mounts">): SystemPath {
   return pathOf(services, "secret");
 }
 
-export function authMountsPath(services: CoreServices): SystemPath {
+export function authMountsPath(services: Pick<CoreServices, "mounts">): SystemPath {
   return pathOf(services, "auth");
 }
 
-function pathOf({ mounts }: CoreServices, category: MountCategory): SystemPath {
+function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   const auth = category === "auth";
   return defineSystemPath({
     pattern: auth ? "auth" : "mounts",

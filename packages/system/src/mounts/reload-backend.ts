@@ -6,7 +6,7 @@ import { invalid, refused } from "@strongroom/logical";
 import { mountEntries } from "./mount.ts";
 import { mountPathOf } from "./mount-change.ts";
 
-export function reloadBackendPath({ mounts }: CoreServices): SystemPath {
+export function reloadBackendPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "plugins/reload/backend",
     access: "policy",

@@ -17,7 +17,7 @@ import {
 
 const OWN_NAMESPACE = ": a mount moves only within its namespace, by a request to that namespace";
 
-export function remountPath({ mounts, namespaces }: CoreServices): SystemPath {
+export function remountPath({ mounts, namespaces }: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
   return defineSystemPath({
     pattern: "remount",
     access: "sudo",
@@ -66,7 +66,7 @@ export function remountPath({ mounts, namespaces }: CoreServices): SystemPath {
   });
 }
 
-export function remountStatusPath({ mounts }: CoreServices): SystemPath {
+export function remountStatusPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "remount/status/:migration_id",
     access: "policy",

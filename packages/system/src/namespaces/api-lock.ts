@@ -27,11 +27,11 @@ const PATH_FIELD = {
   },
 } as const satisfies FieldSchemas;
 
-export function namespaceLockPaths(services: CoreServices): readonly SystemPath[] {
+export function namespaceLockPaths(services: Pick<CoreServices, "namespaces">): readonly SystemPath[] {
   return ["", "/*path"].flatMap((capture) => [lockPath(services, capture), unlockPath(services, capture)]);
 }
 
-function lockPath({ namespaces }: CoreServices, capture: string): SystemPath {
+function lockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: string): SystemPath {
   return defineSystemPath({
     pattern: `namespaces/api-lock/lock${capture}`,
     access: "policy",
@@ -59,7 +59,7 @@ function lockPath({ namespaces }: CoreServices, capture: string): SystemPath {
   });
 }
 
-function unlockPath({ namespaces }: CoreServices, capture: string): SystemPath {
+function unlockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: string): SystemPath {
   return defineSystemPath({
     pattern: `namespaces/api-lock/unlock${capture}`,
     access: "policy",

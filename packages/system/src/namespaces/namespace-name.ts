@@ -24,7 +24,11 @@ export function nameOf(given: string): string {
 }
 
 /** Guards the child if it exists. */
-export function childNamed({ namespaces }: CoreServices, tx: Transaction, name: string): Namespace | undefined {
+export function childNamed(
+  { namespaces }: Pick<CoreServices, "namespaces">,
+  tx: Transaction,
+  name: string,
+): Namespace | undefined {
   const child = namespaces.tree(tx, "read").at(`${namespaceOf(tx).path}${name}/`);
   if (child !== undefined) namespaces.guard(tx, child);
   return child;

@@ -15,6 +15,8 @@ import { keyMembers, pgpKeysOf } from "../seal/pgp-keys.ts";
 import { shareOf } from "../seal/share-field.ts";
 import { deliverShares } from "./new-shares.ts";
 
+type Services = Pick<CoreServices, "namespaceRekeys" | "namespaces" | "volatileSecrets">;
+
 const SHARE_FIELDS = {
   key: { type: "json", description: "One share, in hexadecimal or base64." },
   nonce: { type: "string", description: "The nonce of the rekey, or of its verification." },
@@ -22,12 +24,12 @@ const SHARE_FIELDS = {
 
 type Context = Pick<SystemContext, "namespace" | "request" | "sudo">;
 
-export function namespaceRekeyPaths(services: CoreServices): readonly SystemPath[] {
+export function namespaceRekeyPaths(services: Services): readonly SystemPath[] {
   const families = REKEY_FAMILIES.filter(({ target }) => target === "unseal");
   return families.flatMap((family) => [initPath, updatePath, verifyPath].map((make) => make(services, family)));
 }
 
-function initPath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+function initPath(services: Services, { prefix, reply }: RekeyFamily): SystemPath {
   const { namespaceRekeys: rekeys } = services;
   const status = async (tx: Transaction, namespace: SealableNamespace) =>
     rekeyStatusBody(await rekeys.status(tx, namespace));
@@ -71,7 +73,7 @@ function initPath(services: CoreServices, { prefix, reply }: RekeyFamily): Syste
   });
 }
 
-function updatePath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+function updatePath(services: Services, { prefix, reply }: RekeyFamily): SystemPath {
   return defineSystemPath({
     pattern: `${prefix}/update`,
     access: "policy",
@@ -104,7 +106,7 @@ function updatePath(services: CoreServices, { prefix, reply }: RekeyFamily): Sys
   });
 }
 
-function verifyPath(services: CoreServices, { prefix, reply }: RekeyFamily): SystemPath {
+function verifyPath(services: Services, { prefix, reply }: RekeyFamily): SystemPath {
   const { namespaceRekeys: rekeys } = services;
   const status = async (tx: Transaction, namespace: SealableNamespace) =>
     verificationBody(await rekeys.status(tx, namespace));
@@ -148,14 +150,18 @@ function requireSudo({ sudo }: Context): void {
 }
 
 /** The request's namespace in the state of a later transaction. */
-function current({ namespaces }: CoreServices, tx: Transaction, context: Context): SealableNamespace {
+function current(
+  { namespaces }: Pick<CoreServices, "namespaces">,
+  tx: Transaction,
+  context: Context,
+): SealableNamespace {
   const namespace = namespaces.tree(tx, "write").ownerOf(ownedBy(context.namespace));
   if (namespace === undefined || namespace.closing || !isSealable(namespace)) throw new NamespaceNotFoundError();
   return namespace;
 }
 
 async function transact(
-  services: CoreServices,
+  services: Pick<CoreServices, "namespaces" | "volatileSecrets">,
   context: Context,
   body: (tx: Transaction, namespace: SealableNamespace, hold: Hold) => Promise<JsonMembers>,
 ): Promise<DataResponse> {
@@ -167,7 +173,7 @@ async function transact(
 
 /** Like `transact`, with the request's share. */
 async function submit(
-  services: CoreServices,
+  services: Pick<CoreServices, "namespaces" | "volatileSecrets">,
   context: Context,
   fields: Fields<typeof SHARE_FIELDS>,
   body: (tx: Transaction, namespace: SealableNamespace, share: RekeyShare) => Promise<JsonMembers>,

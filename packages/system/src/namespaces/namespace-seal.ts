@@ -10,11 +10,15 @@ import { shareOf } from "../seal/share-field.ts";
 import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
 import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
 
-export function namespaceSealPaths(services: CoreServices): readonly SystemPath[] {
+type Services = Pick<CoreServices, "namespaceSeals" | "namespaces">;
+
+export function namespaceSealPaths(
+  services: Services & Pick<CoreServices, "leases" | "mounts" | "volatileSecrets">,
+): readonly SystemPath[] {
   return [statusPath, sealPath, unsealPath, deleteSealedPath].map((make) => make(services));
 }
 
-function statusPath(services: CoreServices): SystemPath {
+function statusPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "namespaces/*path/seal-status",
     access: "policy",
@@ -35,7 +39,7 @@ function statusPath(services: CoreServices): SystemPath {
   });
 }
 
-function sealPath(services: CoreServices): SystemPath {
+function sealPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "namespaces/*path/seal",
     access: "policy",
@@ -56,7 +60,7 @@ function sealPath(services: CoreServices): SystemPath {
   });
 }
 
-function unsealPath(services: CoreServices): SystemPath {
+function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces" | "volatileSecrets">): SystemPath {
   const { namespaceSeals: seals, volatileSecrets } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/unseal",
@@ -93,7 +97,9 @@ function unsealPath(services: CoreServices): SystemPath {
   });
 }
 
-function deleteSealedPath(services: CoreServices): SystemPath {
+function deleteSealedPath(
+  services: Pick<CoreServices, "leases" | "mounts" | "namespaceSeals" | "namespaces">,
+): SystemPath {
   const { namespaces, namespaceSeals: seals, mounts } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/delete-sealed",
@@ -125,7 +131,7 @@ function deleteSealedPath(services: CoreServices): SystemPath {
 }
 
 /** Throws `LogicalError`. A namespace that is being deleted can be unsealed, because revoking its leases needs the key. */
-function sealableChild(services: CoreServices, tx: Transaction, name: string): SealableNamespace {
+function sealableChild(services: Pick<CoreServices, "namespaces">, tx: Transaction, name: string): SealableNamespace {
   const namespace = childNamed(services, tx, nameOf(name));
   if (namespace === undefined || namespace.discarded) throw refused(NO_SUCH_NAMESPACE);
   if (!isSealable(namespace)) throw refused("namespace is not sealable");

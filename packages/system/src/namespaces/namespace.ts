@@ -19,7 +19,9 @@ const MAX_DEPTH = 16;
 const MAX_NAMESPACES = 20_000;
 const MAX_METADATA_BYTES = 8192;
 
-export function namespacePath(services: CoreServices): SystemPath {
+export function namespacePath(
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaceKeys" | "namespaceSeals" | "namespaces">,
+): SystemPath {
   const { namespaces } = services;
   return defineSystemPath({
     pattern: "namespaces/*path",
@@ -101,7 +103,7 @@ export function namespacePath(services: CoreServices): SystemPath {
 }
 
 async function create(
-  { namespaces, mounts, dependencies }: CoreServices,
+  { namespaces, mounts, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "namespaces">,
   tx: Transaction,
   name: string,
 ): Promise<Namespace> {
@@ -122,7 +124,7 @@ async function create(
 }
 
 function save(
-  { namespaces }: CoreServices,
+  { namespaces }: Pick<CoreServices, "namespaces">,
   tx: Transaction,
   namespace: Namespace,
   details: NamespaceDetails,
@@ -132,7 +134,11 @@ function save(
   return namespaceBody(namespace, details);
 }
 
-function close(services: CoreServices, tx: Transaction, namespace: Namespace): void {
+function close(
+  services: Pick<CoreServices, "mounts" | "namespaceKeys" | "namespaces">,
+  tx: Transaction,
+  namespace: Namespace,
+): void {
   const { namespaces, namespaceKeys, mounts } = services;
   // Throws if the namespace is sealed: revoking its leases needs its key.
   namespaceKeys.of(tx, namespace);

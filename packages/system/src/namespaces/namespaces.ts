@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { isScan } from "@strongroom/logical";
 import { namespaceBody } from "./namespace-body.ts";
 
-export function namespacesPath({ namespaces }: CoreServices): SystemPath {
+export function namespacesPath({ namespaces }: Pick<CoreServices, "namespaces">): SystemPath {
   return defineSystemPath({
     pattern: "namespaces",
     access: "policy",
@@ -35,7 +35,10 @@ export function namespacesPath({ namespaces }: CoreServices): SystemPath {
   });
 }
 
-export function internalUiNamespacesPath({ namespaces, policies }: CoreServices): SystemPath {
+export function internalUiNamespacesPath({
+  namespaces,
+  policies,
+}: Pick<CoreServices, "namespaces" | "policies">): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/namespaces",
     access: "authenticated",

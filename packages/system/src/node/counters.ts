@@ -5,7 +5,10 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { liveAccessors } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 
-export function counterPaths({ tokens, identities }: CoreServices): readonly SystemPath[] {
+export function counterPaths({
+  tokens,
+  identities,
+}: Pick<CoreServices, "identities" | "tokens">): readonly SystemPath[] {
   return [
     counterPath("tokens", "The number of valid service tokens.", async ({ transaction, nowMs }) => {
       let total = 0;

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { type ClusterMember, memberName, memberProgress } from "@strongroom/core/node";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 
-export function haStatusPath({ dependencies }: CoreServices): SystemPath {
+export function haStatusPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { cluster, clock } = dependencies;
   return defineSystemPath({
     pattern: "ha-status",

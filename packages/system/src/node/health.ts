@@ -22,7 +22,7 @@ const CODES = {
   removedcode: { type: "int", default: 530, description: "Status for a node that was removed from the cluster." },
 } as const;
 
-export function healthPath({ dependencies }: CoreServices): SystemPath {
+export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, store, cluster, clock, version, auditDevices } = dependencies;
   return defineSystemPath({
     pattern: "health",

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp } from "@strongroom/logical";
 
-export function hostInfoPath({ dependencies }: CoreServices): SystemPath {
+export function hostInfoPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "host-info",
     access: "policy",

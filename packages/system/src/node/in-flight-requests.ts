@@ -14,7 +14,7 @@ const METHODS: Readonly<Record<RunningRequest["operation"], string>> = {
   delete: "DELETE",
 };
 
-export function inFlightRequestsPath({ dependencies }: CoreServices): SystemPath {
+export function inFlightRequestsPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "in-flight-req",
     access: "policy",

@@ -1,7 +1,7 @@
 /** `sys/leader`: the leader, as this node sees it. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function leaderPath({ dependencies }: CoreServices): SystemPath {
+export function leaderPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "leader",
     access: "open",

@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import type { Mount } from "@strongroom/core/mounts";
 import { type JsonValue, lowerCase, type RequestContext, refused } from "@strongroom/logical";
 
-export function lockedUsersPath({ mounts }: CoreServices): SystemPath {
+export function lockedUsersPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "locked-users",
     access: "policy",
@@ -40,7 +40,7 @@ export function lockedUsersPath({ mounts }: CoreServices): SystemPath {
   });
 }
 
-export function unlockUserPath({ mounts }: CoreServices): SystemPath {
+export function unlockUserPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "locked-users/:mount_accessor/unlock/*alias_identifier",
     names: { alias_identifier: lowerCase },

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { type LogLevel, logLevelOf } from "@strongroom/runtime";
 
-export function loggersPaths({ dependencies: { logs } }: CoreServices): SystemPath[] {
+export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dependencies">): SystemPath[] {
   const named = (name: string | undefined) =>
     [...logs.levels()].filter(([each]) => name === undefined || each === name);
   const change = (name: string | undefined, level: LogLevel | undefined): LogicalResponse => {

@@ -5,7 +5,7 @@ import type { CoreRequest } from "@strongroom/core/request";
 import { type DataResponse, LogicalError } from "@strongroom/logical";
 import { metricsSummary, metricsText } from "@strongroom/runtime";
 
-export function metricsPath({ dependencies }: CoreServices): SystemPath {
+export function metricsPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "metrics",
     access: "policy",

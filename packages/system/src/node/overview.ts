@@ -8,7 +8,7 @@ import { sleep } from "@strongroom/runtime";
 
 const PAUSE_MS = 1_000;
 
-export function overviewPath({ dependencies, streams }: CoreServices): SystemPath {
+export function overviewPath({ dependencies, streams }: Pick<CoreServices, "dependencies" | "streams">): SystemPath {
   return defineSystemPath({
     pattern: "overview",
     access: "policy",

@@ -1,7 +1,7 @@
 /** `sys/step-down`: transfers leadership to another voter. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function stepDownPath({ dependencies }: CoreServices): SystemPath {
+export function stepDownPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "step-down",
     access: "sudo",

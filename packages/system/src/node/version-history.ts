@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { readVersionHistory } from "@strongroom/core/node";
 import { formatTimestamp, type LogicalResponse } from "@strongroom/logical";
 
-export function versionHistoryPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function versionHistoryPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   const history = (context: SystemContext): LogicalResponse => {
     const installed = readVersionHistory(context.transaction, barrier);
     const info = installed.map(({ version, installedMs, buildDate }, i) => [

@@ -7,6 +7,8 @@ import { searchMembers, tenantOf } from "../audit/search-members.ts";
 import type { Client } from "../clients/client.ts";
 import { type ClientRead, readsOf } from "../clients/client-reads.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "namespaces">;
+
 export class History {
   /** The client with the tokens that only the trail can trace to it. */
   client: Client;
@@ -15,12 +17,12 @@ export class History {
   readonly reads: ClientRead[] = [];
   /** Says what the searches could not see. */
   readonly gaps: Set<string> = new Set();
-  readonly #services: CoreServices;
+  readonly #services: Services;
   readonly #within: Namespace;
   readonly #since: string;
 
   /** `since` is an ISO time, or empty for all records. */
-  constructor(services: CoreServices, within: Namespace, client: Client, since: string) {
+  constructor(services: Services, within: Namespace, client: Client, since: string) {
     this.#services = services;
     this.#within = within;
     this.#since = since;

@@ -67,7 +67,12 @@ export async function knownSecrets(
 }
 
 /** The places that a path may stand for. A mount may have moved since the path was recorded. */
-export function placesOf(services: CoreServices, tx: Transaction, within: Namespace, given: string): readonly Place[] {
+export function placesOf(
+  services: Pick<CoreServices, "mounts" | "namespaces">,
+  tx: Transaction,
+  within: Namespace,
+  given: string,
+): readonly Place[] {
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
   if (namespace.closing || isBehindSeal(namespace) || lockedBy(namespace)) return [];
   const mounts = services.mounts.all(tx, "read");
@@ -81,7 +86,7 @@ export function placesOf(services: CoreServices, tx: Transaction, within: Namesp
 
 /** Undefined if the mount is gone. */
 export function atPlace<T>(
-  { mounts }: CoreServices,
+  { mounts }: Pick<CoreServices, "mounts">,
   { tx, nowMs }: Pick<Review, "tx" | "nowMs">,
   { namespace, mountUuid }: Place,
   use: (hooks: ExposureHooks, context: Context) => T,

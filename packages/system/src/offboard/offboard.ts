@@ -6,11 +6,28 @@ import { atPlace, placesOf } from "./known-secrets.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
-export function offboardPaths(services: CoreServices): readonly SystemPath[] {
+type Services = Pick<
+  CoreServices,
+  | "budgets"
+  | "dependencies"
+  | "handle"
+  | "identities"
+  | "leases"
+  | "mounts"
+  | "namespaceKeys"
+  | "namespaces"
+  | "policies"
+  | "roles"
+  | "standing"
+  | "streams"
+  | "tokens"
+>;
+
+export function offboardPaths(services: Services): readonly SystemPath[] {
   return [offboardPath(services), dismissPath(services)];
 }
 
-function offboardPath(services: CoreServices): SystemPath {
+function offboardPath(services: Services): SystemPath {
   const sinceOf = (since: string): string =>
     parseSearchQuery({ ...EVERY_REQUEST, since }, services.dependencies.clock.wallMs()).since;
   return defineSystemPath({
@@ -56,7 +73,7 @@ function offboardPath(services: CoreServices): SystemPath {
   });
 }
 
-function dismissPath(services: CoreServices): SystemPath {
+function dismissPath(services: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
   return defineSystemPath({
     pattern: "expiring/dismiss",
     access: "sudo",

@@ -8,10 +8,27 @@ import { StrongroomError } from "@strongroom/runtime";
 import { type Review, reviewOf } from "../policies/review.ts";
 import { Report } from "./report.ts";
 
+type Services = Pick<
+  CoreServices,
+  | "budgets"
+  | "dependencies"
+  | "handle"
+  | "identities"
+  | "leases"
+  | "mounts"
+  | "namespaceKeys"
+  | "namespaces"
+  | "policies"
+  | "roles"
+  | "standing"
+  | "streams"
+  | "tokens"
+>;
+
 type Context = Omit<SystemContext, "transaction">;
 
 export class Offboarding {
-  readonly services: CoreServices;
+  readonly services: Services;
   readonly context: Context;
   readonly fields: FieldSchemas;
   /** The request's namespace. */
@@ -20,7 +37,7 @@ export class Offboarding {
   readonly report: Report;
   #requests = 0;
 
-  constructor(services: CoreServices, context: Context, fields: FieldSchemas) {
+  constructor(services: Services, context: Context, fields: FieldSchemas) {
     this.services = services;
     this.context = context;
     this.fields = fields;

@@ -12,9 +12,11 @@ import type { DataResponse } from "@strongroom/logical";
 import { withOpenOperations } from "./open-paths.ts";
 import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
+type Services = Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">;
+
 type Systems = () => readonly SystemBackend[];
 
-export function capabilitiesPath(services: CoreServices, systems: Systems): SystemPath {
+export function capabilitiesPath(services: Services, systems: Systems): SystemPath {
   return defineSystemPath({
     pattern: "capabilities",
     access: "policy",
@@ -46,7 +48,10 @@ export function capabilitiesPath(services: CoreServices, systems: Systems): Syst
   });
 }
 
-export function capabilitiesSelfPath(services: CoreServices, systems: Systems): SystemPath {
+export function capabilitiesSelfPath(
+  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
+  systems: Systems,
+): SystemPath {
   return defineSystemPath({
     pattern: "capabilities-self",
     access: "policy",
@@ -68,7 +73,7 @@ export function capabilitiesSelfPath(services: CoreServices, systems: Systems): 
   });
 }
 
-export function capabilitiesAccessorPath(services: CoreServices, systems: Systems): SystemPath {
+export function capabilitiesAccessorPath(services: Services, systems: Systems): SystemPath {
   const { tokens } = services;
   return defineSystemPath({
     pattern: "capabilities-accessor",
@@ -97,7 +102,7 @@ export function capabilitiesAccessorPath(services: CoreServices, systems: System
 
 /** By path. For a single path also under `capabilities`; with several, that would look like another path. */
 async function capabilitiesOf(
-  services: CoreServices,
+  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   context: SystemContext,
   { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },

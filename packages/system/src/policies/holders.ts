@@ -1,8 +1,14 @@
 /** Walks everything that holds policies in a namespace: entities, groups, live tokens and login roles. */
 
 import { enterNamespace, inNamespace, type Namespace, namespaceOf, ownerId } from "@strongroom/core/common";
-import type { Entity, Group } from "@strongroom/core/identity";
-import { allPolicies, EMPTY_IDENTITY, type Identity, identityOf } from "@strongroom/core/identity";
+import {
+  allPolicies,
+  EMPTY_IDENTITY,
+  type Entity,
+  type Group,
+  type Identity,
+  identityOf,
+} from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import {
   cleanPolicies,

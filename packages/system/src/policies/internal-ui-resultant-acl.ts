@@ -11,7 +11,7 @@ import {
   type ParameterValues,
 } from "@strongroom/policy";
 
-export function internalUiResultantAclPath({ policies }: CoreServices): SystemPath {
+export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/resultant-acl",
     access: "policy",

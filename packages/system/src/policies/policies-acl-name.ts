@@ -13,6 +13,8 @@ import { policiesBelow } from "./policies-acl.ts";
 import { policyTextOf } from "./policy-body.ts";
 import { putPolicy, UNENFORCED_FIELDS } from "./policy-write.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies">;
+
 const FIELDS = {
   name: { type: "string", description: "The policy's name; case-insensitive." },
   policy: {
@@ -24,7 +26,7 @@ const FIELDS = {
   ...UNENFORCED_FIELDS,
 } as const satisfies FieldSchemas;
 
-export function policiesAclNamePath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
     access: "policy",
@@ -69,7 +71,7 @@ export function policiesAclNamePath(services: CoreServices, systems: () => reado
   });
 }
 
-export function policyNamePath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function policyNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policy/*name",
     access: "policy",
@@ -114,7 +116,7 @@ export function policyNamePath(services: CoreServices, systems: () => readonly S
 
 /** `textName`: the member of the response that has the policy's text. */
 function readPolicy(
-  { policies }: CoreServices,
+  { policies }: Pick<CoreServices, "policies">,
   { transaction }: SystemContext,
   { name = "", textName }: { readonly name: string | undefined; readonly textName: "policy" | "rules" },
 ): LogicalResponse {
@@ -123,7 +125,11 @@ function readPolicy(
   return { kind: "data", data: { name: policy.name, [textName]: policy.text } };
 }
 
-function deletePolicy({ policies }: CoreServices, { transaction }: SystemContext, name = ""): LogicalResponse {
+function deletePolicy(
+  { policies }: Pick<CoreServices, "policies">,
+  { transaction }: SystemContext,
+  name = "",
+): LogicalResponse {
   policies.delete(transaction, requirePolicyName(name));
   return { kind: "empty" };
 }

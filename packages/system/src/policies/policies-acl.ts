@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type LogicalResponse, listResponse } from "@strongroom/logical";
 import { requirePolicyName } from "@strongroom/policy";
 
-export function policiesAclPath({ policies }: CoreServices): SystemPath {
+export function policiesAclPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl",
     access: "policy",
@@ -22,7 +22,7 @@ export function policiesAclPath({ policies }: CoreServices): SystemPath {
   });
 }
 
-export function policyPath({ policies }: CoreServices): SystemPath {
+export function policyPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
   const names = async ({ transaction }: SystemContext): Promise<LogicalResponse> => {
     const keys = await policies.list(transaction);
     return { kind: "data", data: { keys, policies: keys } };
@@ -44,7 +44,7 @@ export function policyPath({ policies }: CoreServices): SystemPath {
 
 /** The full names of the policies at any depth below `folder`. Throws `LogicalError`. */
 export async function policiesBelow(
-  { policies }: CoreServices,
+  { policies }: Pick<CoreServices, "policies">,
   { transaction }: SystemContext,
   folder = "",
 ): Promise<readonly string[]> {

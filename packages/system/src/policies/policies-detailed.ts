@@ -2,7 +2,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { policiesBelow } from "./policies-acl.ts";
 
-export function policiesDetailedPaths(services: CoreServices): readonly SystemPath[] {
+export function policiesDetailedPaths(services: Pick<CoreServices, "policies">): readonly SystemPath[] {
   return ["policies/detailed/acl", "policies/detailed/acl/*name"].map((pattern) =>
     defineSystemPath({
       pattern,

@@ -30,7 +30,23 @@ import { usedChanges } from "./standing-holders.ts";
 
 type Templates = Pick<Holder, "templates" | "isShared">;
 
-export function policiesDiffPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function policiesDiffPath(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   return defineSystemPath({
     pattern: "policies/diff",
     access: "sudo",

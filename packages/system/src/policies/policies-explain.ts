@@ -14,7 +14,10 @@ import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
-export function policiesExplainPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function policiesExplainPath(
+  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   const { policies, tokens, namespaces } = services;
   return defineSystemPath({
     pattern: "policies/explain",

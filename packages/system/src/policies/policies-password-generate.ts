@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { encodeJson, RawJson } from "@strongroom/logical";
 import { generatePassword, parsePasswordPolicy, requirePlainPolicyName } from "@strongroom/policy";
 
-export function policiesPasswordGeneratePath({ passwordPolicies }: CoreServices): SystemPath {
+export function policiesPasswordGeneratePath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/password/:name/generate",
     access: "policy",

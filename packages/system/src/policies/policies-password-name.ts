@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { requirePlainPolicyName } from "@strongroom/policy";
 import { policyTextOf } from "./policy-body.ts";
 
-export function policiesPasswordNamePath({ passwordPolicies }: CoreServices): SystemPath {
+export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/password/:name",
     access: "policy",

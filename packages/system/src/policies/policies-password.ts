@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { listResponse } from "@strongroom/logical";
 
-export function policiesPasswordPath({ passwordPolicies }: CoreServices): SystemPath {
+export function policiesPasswordPath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/password",
     access: "policy",

@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import type { JsonValue } from "@strongroom/logical";
 import { deadRuleWarnings, PolicyParseError, parsePolicy } from "@strongroom/policy";
 
-export function policiesValidatePath({ budgets }: CoreServices): SystemPath {
+export function policiesValidatePath({ budgets }: Pick<CoreServices, "budgets">): SystemPath {
   return defineSystemPath({
     pattern: "policies/validate",
     access: "authenticated",

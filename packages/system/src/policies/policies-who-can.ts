@@ -22,7 +22,23 @@ import { locatePath } from "./policy-body.ts";
 import { queuedReview, type Review } from "./review.ts";
 import { hasWildcards, reachedParts } from "./standing-holders.ts";
 
-export function policiesWhoCanPath(services: CoreServices, systems: () => readonly SystemBackend[]): SystemPath {
+export function policiesWhoCanPath(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >,
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   return defineSystemPath({
     pattern: "policies/who-can",
     access: "sudo",

@@ -51,7 +51,12 @@ export function pathsOf(fields: Fields<typeof PATHS_FIELDS>): readonly string[] 
 /**
  * Looks up a token. Throws `LogicalError` for an invalid token, and `PermissionDeniedError` for one of another tenant.
  */
-export function tokenOfId(services: CoreServices, tx: Transaction, id: string, nowMs: number): TokenEntry {
+export function tokenOfId(
+  services: Pick<CoreServices, "namespaces" | "tokens">,
+  tx: Transaction,
+  id: string,
+  nowMs: number,
+): TokenEntry {
   const { tokens } = services;
   const entry = tokens.authenticator.find(tx, tokens.authenticator.present(utf8(id)), "read", nowMs);
   if (entry === undefined) throw refused("invalid token");
@@ -78,7 +83,7 @@ interface PolicyCheck {
 
 /** `path` may lead into a namespace below the transaction's. */
 export function policyCheckOf(
-  services: CoreServices,
+  services: Pick<CoreServices, "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   tx: Transaction,
   { token, path }: { readonly token: TokenEntry; readonly path: string },
@@ -102,7 +107,7 @@ interface LocatedPath extends Pick<PolicyCheck, "target"> {
 
 /** Resolves a path as a request's. It may lead into a namespace below the transaction's. */
 export function locatePath(
-  { namespaces, mounts }: CoreServices,
+  { namespaces, mounts }: Pick<CoreServices, "mounts" | "namespaces">,
   systems: readonly SystemBackend[],
   tx: Transaction,
   path: string,

@@ -28,7 +28,7 @@ type PolicyFields = Fields<typeof UNENFORCED_FIELDS> & { get(name: "name"): stri
 
 /** Stores a policy. Throws `PolicyParseError` for invalid text, and `LogicalError` for an unsupported name or field. */
 export async function putPolicy(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   transaction: Transaction,
   { fields, text }: { readonly fields: PolicyFields; readonly text: string },

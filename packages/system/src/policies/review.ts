@@ -7,8 +7,35 @@ import { LogicalError, type Pacer, refused } from "@strongroom/logical";
 import { Budget } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
+type Services = Pick<
+  CoreServices,
+  | "budgets"
+  | "dependencies"
+  | "identities"
+  | "leases"
+  | "mounts"
+  | "namespaceKeys"
+  | "namespaces"
+  | "policies"
+  | "roles"
+  | "standing"
+  | "tokens"
+>;
+
 export interface Review {
-  readonly services: CoreServices;
+  readonly services: Pick<
+    CoreServices,
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >;
   readonly tx: Transaction;
   readonly nowMs: number;
   readonly pacer: Pacer;
@@ -23,9 +50,9 @@ const STEPS_OF_AN_ACL_MAX = 30_000_000;
 const REVIEWS_OF_A_TENANT_MAX = 64;
 
 /** The reviews of each tenant that run or wait, by worker. */
-const queues = new WeakMap<CoreServices, Map<string, { last: Promise<unknown>; length: number }>>();
+const queues = new WeakMap<CoreServices["budgets"], Map<string, { last: Promise<unknown>; length: number }>>();
 
-export function reviewOf(services: CoreServices, context: Context): Review {
+export function reviewOf(services: Services, context: Context): Review {
   return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
 }
 
@@ -34,12 +61,12 @@ export function reviewOf(services: CoreServices, context: Context): Review {
  * policies in memory. Throws `LogicalError` if too many wait.
  */
 export async function queuedReview<T>(
-  services: CoreServices,
+  services: Services,
   context: Context,
   run: (review: Review) => Promise<T>,
 ): Promise<T> {
-  const byTenant = queues.get(services) ?? new Map();
-  queues.set(services, byTenant);
+  const byTenant = queues.get(services.budgets) ?? new Map();
+  queues.set(services.budgets, byTenant);
   const tenant = context.token.namespaceId === undefined ? "" : (context.namespace.path.split("/")[0] ?? "");
   const queue = byTenant.get(tenant) ?? { last: Promise.resolve(), length: 0 };
   if (queue.length >= REVIEWS_OF_A_TENANT_MAX)

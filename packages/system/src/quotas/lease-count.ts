@@ -8,7 +8,7 @@ import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
-export function leaseQuotasPath({ leaseQuotas }: CoreServices): SystemPath {
+export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas">): SystemPath {
   return defineSystemPath({
     pattern: "quotas/lease-count",
     access: "policy",
@@ -26,7 +26,9 @@ export function leaseQuotasPath({ leaseQuotas }: CoreServices): SystemPath {
   });
 }
 
-export function leaseQuotaPath(services: CoreServices): SystemPath {
+export function leaseQuotaPath(
+  services: Pick<CoreServices, "dependencies" | "leaseQuotas" | "mounts" | "namespaces">,
+): SystemPath {
   const { leaseQuotas } = services;
   const { barrier, entropy } = services.dependencies;
   const recount = (tx: Transaction, { path }: QuotaScope): void => {

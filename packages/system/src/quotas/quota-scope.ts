@@ -27,7 +27,7 @@ export const SCOPE_FIELDS = {
 
 /** The scope of the quota that a request writes. `quotas`: those of its type, by name. Throws `LogicalError`. */
 export async function scopeIn(
-  services: CoreServices,
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces">,
   tx: Transaction,
   fields: Fields<typeof SCOPE_FIELDS>,
   quotas: Readonly<Record<string, QuotaScope>>,
@@ -52,7 +52,7 @@ export function quotaNamed<Q>(quotas: Readonly<Record<string, Q>>, name: string)
 
 /** Throws `LogicalError` if no namespace or mount has the path, or if the mount's logins have no roles. */
 function placeOf(
-  { namespaces, mounts }: CoreServices,
+  { namespaces, mounts }: Pick<CoreServices, "mounts" | "namespaces">,
   tx: Transaction,
   given: Pick<QuotaScope, "path" | "role">,
 ): Pick<QuotaScope, "path" | "kind"> {

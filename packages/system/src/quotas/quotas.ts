@@ -5,7 +5,7 @@ import type { RateLimit } from "@strongroom/core/quotas";
 import { type JsonNode, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 
-export function quotasConfigPath({ quotas }: CoreServices): SystemPath {
+export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
   return defineSystemPath({
     pattern: "quotas/config",
     access: "policy",
@@ -53,7 +53,7 @@ export function quotasConfigPath({ quotas }: CoreServices): SystemPath {
   });
 }
 
-export function rateLimitsPath({ quotas }: CoreServices): SystemPath {
+export function rateLimitsPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
   return defineSystemPath({
     pattern: "quotas/rate-limit",
     access: "policy",
@@ -71,7 +71,9 @@ export function rateLimitsPath({ quotas }: CoreServices): SystemPath {
   });
 }
 
-export function rateLimitPath(services: CoreServices): SystemPath {
+export function rateLimitPath(
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "quotas">,
+): SystemPath {
   const { quotas } = services;
   return defineSystemPath({
     pattern: "quotas/rate-limit/:name",

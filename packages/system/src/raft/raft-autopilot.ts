@@ -32,7 +32,9 @@ const FIELDS = {
   disable_upgrade_migration: { type: "bool", description: "This parameter is ignored." },
 } as const satisfies FieldSchemas;
 
-export function raftAutopilotConfigurationPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function raftAutopilotConfigurationPath({
+  dependencies: { barrier },
+}: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/autopilot/configuration",
     access: "policy",
@@ -62,7 +64,7 @@ export function raftAutopilotConfigurationPath({ dependencies: { barrier } }: Co
   });
 }
 
-export function raftAutopilotStatePath({ dependencies }: CoreServices): SystemPath {
+export function raftAutopilotStatePath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { cluster, store, barrier } = dependencies;
   return defineSystemPath({
     pattern: "storage/raft/autopilot/state",

@@ -6,7 +6,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
-export function raftBootstrapPaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { joinVoucher } = dependencies.cluster;
   const challenge = defineSystemPath({
     pattern: "storage/raft/bootstrap/challenge",

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName, memberProgress } from "@strongroom/core/node";
 
-export function raftConfigurationPath({ dependencies }: CoreServices): SystemPath {
+export function raftConfigurationPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/configuration",
     access: "policy",

@@ -1,7 +1,7 @@
 /** `sys/storage/raft/digest`: a digest of this node's whole state, to compare with other nodes'. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function raftDigestPath({ dependencies }: CoreServices): SystemPath {
+export function raftDigestPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/digest",
     access: "policy",

@@ -13,7 +13,9 @@ const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
 const ROWS_PER_PAGE = 512;
 
-export function raftHoldPath(services: CoreServices): SystemPath {
+export function raftHoldPath(
+  services: Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces">,
+): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold",
     access: "sudo",
@@ -70,7 +72,11 @@ async function firstOf(
   return { rows, count: Math.min(count, MAX_COUNTED) };
 }
 
-function jobBody(services: CoreServices, tx: Transaction, { key }: KeyedRow): JsonMembers {
+function jobBody(
+  services: Pick<CoreServices, "jobs" | "mounts" | "namespaceKeys" | "namespaces">,
+  tx: Transaction,
+  { key }: KeyedRow,
+): JsonMembers {
   const { namespaces, namespaceKeys, mounts, jobs } = services;
   const id = DUE_JOBS.idOf(key);
   const owner = mountOfJob(id);
@@ -86,7 +92,11 @@ function jobBody(services: CoreServices, tx: Transaction, { key }: KeyedRow): Js
   };
 }
 
-function leaseBody({ namespaces, mounts, leases }: CoreServices, tx: Transaction, row: KeyedRow): JsonMembers {
+function leaseBody(
+  { namespaces, mounts, leases }: Pick<CoreServices, "leases" | "mounts" | "namespaces">,
+  tx: Transaction,
+  row: KeyedRow,
+): JsonMembers {
   const ref = leases.rows.refOf(row);
   const owner = leaseOwner(ref.path);
   return {

@@ -7,7 +7,7 @@ import { LogicalError } from "@strongroom/logical";
 const DEFAULT_TTL_SECONDS = 600;
 const MAX_TTL_SECONDS = 86_400;
 
-export function raftJoinTokenPath({ dependencies }: CoreServices): SystemPath {
+export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join-token",
     access: "sudo",

@@ -2,10 +2,10 @@
  * `sys/storage/raft/join`: Vault's way to join, with the leader's address. Here a node joins at its start, by token.
  */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
-export function raftJoinPath(_services: CoreServices): SystemPath {
+export function raftJoinPath(): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join",
     access: "open",

@@ -7,7 +7,7 @@ const FIELDS = {
   server_id: { type: "string", description: "The node's name or ID.", default: "" },
 } as const satisfies FieldSchemas;
 
-export function raftPromotePath({ dependencies: { cluster } }: CoreServices): SystemPath {
+export function raftPromotePath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return memberPath({
     pattern: "storage/raft/promote",
     summary: "Make a learner a voter.",
@@ -17,7 +17,7 @@ export function raftPromotePath({ dependencies: { cluster } }: CoreServices): Sy
   });
 }
 
-export function raftDemotePath({ dependencies: { cluster } }: CoreServices): SystemPath {
+export function raftDemotePath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return memberPath({
     pattern: "storage/raft/demote",
     summary: "Make a voter a learner.",
@@ -27,7 +27,7 @@ export function raftDemotePath({ dependencies: { cluster } }: CoreServices): Sys
   });
 }
 
-export function raftTransferLeaderPath({ dependencies: { cluster } }: CoreServices): SystemPath {
+export function raftTransferLeaderPath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/transfer-leader",
     access: "sudo",

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
 
-export function raftRemovePeerPath({ dependencies }: CoreServices): SystemPath {
+export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/remove-peer",
     access: "sudo",

@@ -18,7 +18,7 @@ const RESTORE = {
   },
 } satisfies OperationDefinition;
 
-export function raftSnapshotPath({ dependencies: { cluster } }: CoreServices): SystemPath {
+export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot",
     access: "policy",
@@ -47,7 +47,7 @@ export function raftSnapshotPath({ dependencies: { cluster } }: CoreServices): S
   });
 }
 
-export function raftSnapshotForcePath(_services: CoreServices): SystemPath {
+export function raftSnapshotForcePath(): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-force",
     access: "policy",

@@ -5,7 +5,9 @@ import { deleteKeyBackup, readKeyBackup } from "@strongroom/core/node";
 import { LogicalError } from "@strongroom/logical";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 
-export function rekeyBackupPaths({ dependencies: { barrier } }: CoreServices): readonly SystemPath[] {
+export function rekeyBackupPaths({
+  dependencies: { barrier },
+}: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   return REKEY_FAMILIES.map(({ backup }) =>
     defineSystemPath({
       pattern: backup,

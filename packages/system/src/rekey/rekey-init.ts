@@ -6,7 +6,7 @@ import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
 import { checkTarget, REKEY_FAMILIES } from "./rekey-family.ts";
 
-export function rekeyInitPaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
   const { operations } = seal;
   return REKEY_FAMILIES.map((family) =>

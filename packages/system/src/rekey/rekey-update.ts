@@ -3,7 +3,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { approvedBody, giveRekeyShare, newKeys, rekeyStatusBody } from "./rekey-body.ts";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 
-export function rekeyUpdatePaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal, logger } = dependencies;
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({

@@ -7,7 +7,7 @@ import type { RekeyStatus } from "@strongroom/seal";
 import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 
-export function rekeyVerifyPaths({ dependencies }: CoreServices): readonly SystemPath[] {
+export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
   const { operations } = seal;
   return REKEY_FAMILIES.map(({ prefix, reply, listenerMayOpen }) =>

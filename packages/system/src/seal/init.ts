@@ -26,7 +26,7 @@ const DEFAULT_THRESHOLD = 3;
 /** Of the seal that init creates. */
 const FIRST_GENERATION = 1;
 
-export function initPath({ dependencies }: CoreServices): SystemPath {
+export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, store, entropy, logger, clock } = dependencies;
   return defineSystemPath({
     pattern: "init",

@@ -18,7 +18,7 @@ const FIELDS = {
   any_address: { type: "bool", description: "Also unseal members whose address has changed. Default: false." },
 } as const satisfies FieldSchemas;
 
-export function memberUnsealPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function memberUnsealPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "member-unseal",
     access: "sudo",

@@ -17,7 +17,7 @@ const DAY_SECONDS = 86_400;
 const ROTATE_PATTERNS = ["rotate", "rotate/keyring"];
 const CONFIG_PATTERNS = ["rotate/config", "rotate/keyring/config"];
 
-export function rotatePaths({ dependencies: { barrier } }: CoreServices): readonly SystemPath[] {
+export function rotatePaths({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   return ROTATE_PATTERNS.map((pattern) =>
     defineSystemPath({
       pattern,
@@ -42,7 +42,9 @@ export function rotatePaths({ dependencies: { barrier } }: CoreServices): readon
   );
 }
 
-export function rotateConfigPaths({ dependencies: { barrier } }: CoreServices): readonly SystemPath[] {
+export function rotateConfigPaths({
+  dependencies: { barrier },
+}: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   return CONFIG_PATTERNS.map((pattern) =>
     defineSystemPath({
       pattern,
@@ -91,7 +93,7 @@ export function rotateConfigPaths({ dependencies: { barrier } }: CoreServices): 
   );
 }
 
-export function keyStatusPath({ dependencies: { barrier } }: CoreServices): SystemPath {
+export function keyStatusPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "key-status",
     access: "policy",

@@ -6,7 +6,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { HOLD_KEY, type ReplicatedStore } from "@strongroom/storage";
 import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 
-export function sealStatusPath({ dependencies }: CoreServices): SystemPath {
+export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, store } = dependencies;
   return defineSystemPath({
     pattern: "seal-status",

@@ -1,7 +1,7 @@
 /** `sys/seal`: seals this node by removing its keys from memory. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 
-export function sealPath({ dependencies, keyKeeper }: CoreServices): SystemPath {
+export function sealPath({ dependencies, keyKeeper }: Pick<CoreServices, "dependencies" | "keyKeeper">): SystemPath {
   return defineSystemPath({
     pattern: "seal",
     access: "sudo",

@@ -6,7 +6,7 @@ import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 import { shareOf } from "./share-field.ts";
 import { unsealedMembers } from "./unsealed-members.ts";
 
-export function unsealPath({ dependencies }: CoreServices): SystemPath {
+export function unsealPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal } = dependencies;
   return defineSystemPath({
     pattern: "unseal",

@@ -21,7 +21,11 @@ const LAST_MAX = 1000;
 const TAIL_WEIGHT = 100;
 const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "stream"];
 
-export function auditTailPath({ streams, namespaces, dependencies }: CoreServices): SystemPath {
+export function auditTailPath({
+  streams,
+  namespaces,
+  dependencies,
+}: Pick<CoreServices, "dependencies" | "namespaces" | "streams">): SystemPath {
   const { auditDisk: disk, auditMembers, barrier, clock, timers } = dependencies;
   const questions = new Slots(1);
   /** A tenant asks each member one question at a time, and an answer counts before the next is asked for. */

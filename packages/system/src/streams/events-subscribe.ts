@@ -25,7 +25,9 @@ interface Selection {
   readonly filter: EventFilter;
 }
 
-export function eventsSubscribePath(services: CoreServices): SystemPath {
+export function eventsSubscribePath(
+  services: Pick<CoreServices, "dependencies" | "feed" | "mounts" | "namespaces" | "policies" | "streams">,
+): SystemPath {
   const { streams, feed, dependencies } = services;
   return defineSystemPath({
     pattern: "events/subscribe/*type",
@@ -103,7 +105,7 @@ async function* messages(
 
 /** Undefined unless the subscriber asked for the change and may read its secret. */
 function eventFor(
-  { mounts, namespaces, policies }: CoreServices,
+  { mounts, namespaces, policies }: Pick<CoreServices, "mounts" | "namespaces" | "policies">,
   tx: Transaction,
   {
     bearer,

@@ -4,7 +4,12 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { TokenLeases } from "@strongroom/core/streams";
 import { refused } from "@strongroom/logical";
 
-export function leasesWatchPath({ streams, leases, mounts, dependencies }: CoreServices): SystemPath {
+export function leasesWatchPath({
+  streams,
+  leases,
+  mounts,
+  dependencies,
+}: Pick<CoreServices, "dependencies" | "leases" | "mounts" | "streams">): SystemPath {
   const tokenLeases = new TokenLeases({ store: dependencies.store, rows: leases.rows, mounts });
   return defineSystemPath({
     pattern: "leases/watch",

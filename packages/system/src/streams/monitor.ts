@@ -8,7 +8,7 @@ import { type LogLevel, logLevelOf } from "@strongroom/runtime";
 /** Lines that wait for a slow client. Further ones are dropped and counted. */
 const QUEUED_LINES = 512;
 
-export function monitorPath({ streams, dependencies }: CoreServices): SystemPath {
+export function monitorPath({ streams, dependencies }: Pick<CoreServices, "dependencies" | "streams">): SystemPath {
   return defineSystemPath({
     pattern: "monitor",
     access: "policy",

@@ -9,7 +9,9 @@ import { formatTimestamp, type JsonValue, LogicalError } from "@strongroom/logic
 
 const READ_DEADLINE_MS = 10_000;
 
-export function watchPath(services: CoreServices): SystemPath {
+export function watchPath(
+  services: Pick<CoreServices, "dependencies" | "feed" | "handle" | "mounts" | "streams">,
+): SystemPath {
   const { streams, feed, mounts } = services;
   return defineSystemPath({
     pattern: "watch/*path",
@@ -88,7 +90,11 @@ async function* messages(
 }
 
 /** Each value is a request of its own with the watcher's token, so that it is authorized, limited and audited as one. */
-function valueReader({ dependencies, handle }: CoreServices, opening: CoreRequest, watched: WatchedPath): ReadValue {
+function valueReader(
+  { dependencies, handle }: Pick<CoreServices, "dependencies" | "handle">,
+  opening: CoreRequest,
+  watched: WatchedPath,
+): ReadValue {
   const { clock, entropy } = dependencies;
   return async ({ name, version }) => {
     const { watchable } = watched.authorize();

@@ -6,7 +6,7 @@ import { TICKET_TTL_SECONDS } from "@strongroom/core/streams";
 import { LogicalError } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 
-export function websocketTicketPath({ tickets }: CoreServices): SystemPath {
+export function websocketTicketPath({ tickets }: Pick<CoreServices, "tickets">): SystemPath {
   return defineSystemPath({
     pattern: "websocket-ticket",
     access: "authenticated",

@@ -10,7 +10,7 @@ import { listResponse } from "@strongroom/logical";
 
 const MOST = 100_000;
 
-export function tokenAccessorsPath({ tokens }: CoreServices): SystemPath {
+export function tokenAccessorsPath({ tokens }: Pick<CoreServices, "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "accessors",
     access: "sudo",

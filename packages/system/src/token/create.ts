@@ -8,6 +8,8 @@ import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongro
 import { utf8 } from "@strongroom/runtime";
 import { durationField } from "./duration-field.ts";
 
+type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "tokens">;
+
 const FIELDS = {
   id: { type: "string", description: "The token ID (default: random). Needs sudo.", default: "" },
   role_name: { type: "string", description: "Ignored: the role is in the path." },
@@ -47,15 +49,17 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function tokenCreatePath(services: CoreServices): SystemPath {
+export function tokenCreatePath(services: Services): SystemPath {
   return pathOf(services, "create", false);
 }
 
-export function tokenCreateOrphanPath(services: CoreServices): SystemPath {
+export function tokenCreateOrphanPath(services: Services): SystemPath {
   return pathOf(services, "create-orphan", true);
 }
 
-export function tokenCreateByRolePath(services: CoreServices): SystemPath {
+export function tokenCreateByRolePath(
+  services: Pick<CoreServices, "identities" | "mounts" | "policies" | "roles" | "tokens">,
+): SystemPath {
   const { role_name: _ignored, ...fields } = FIELDS;
   return defineSystemPath({
     pattern: "create/:role_name",
@@ -81,7 +85,7 @@ export function tokenCreateByRolePath(services: CoreServices): SystemPath {
   });
 }
 
-function pathOf(services: CoreServices, pattern: string, orphan: boolean): SystemPath {
+function pathOf(services: Services, pattern: string, orphan: boolean): SystemPath {
   return defineSystemPath({
     pattern,
     access: "policy",
@@ -103,7 +107,7 @@ function pathOf(services: CoreServices, pattern: string, orphan: boolean): Syste
 type CreateFields = Omit<typeof FIELDS, "role_name">;
 
 function create(
-  { tokens, policies, mounts, identities }: CoreServices,
+  { tokens, policies, mounts, identities }: Services,
   context: SystemContext,
   fields: Fields<CreateFields & FieldSchemas>,
   by: { readonly orphan: boolean; readonly role: { readonly name: string; readonly role: TokenRole } | undefined },

@@ -12,7 +12,9 @@ import { present, utf8 } from "@strongroom/runtime";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
-export function tokenLookupSelfPath(services: CoreServices): SystemPath {
+type Services = Pick<CoreServices, "identities" | "namespaces">;
+
+export function tokenLookupSelfPath(services: Services): SystemPath {
   const lookup = (context: SystemContext): DataResponse => {
     const { request, token } = context;
     const id = present(request.token, "a request with a bearer has a token");
@@ -34,7 +36,7 @@ export function tokenLookupSelfPath(services: CoreServices): SystemPath {
   });
 }
 
-export function tokenLookupPath(services: CoreServices): SystemPath {
+export function tokenLookupPath(services: Pick<CoreServices, "identities" | "namespaces" | "tokens">): SystemPath {
   const { tokens } = services;
   const lookup = (context: SystemContext, named: string): DataResponse => {
     const { request, token, transaction, nowMs } = context;
@@ -75,7 +77,22 @@ export function tokenLookupPath(services: CoreServices): SystemPath {
   });
 }
 
-export function tokenLookupAccessorPath(services: CoreServices): SystemPath {
+export function tokenLookupAccessorPath(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >,
+): SystemPath {
   const { tokens } = services;
   return defineSystemPath({
     pattern: "lookup-accessor",
@@ -109,7 +126,7 @@ export function tokenLookupAccessorPath(services: CoreServices): SystemPath {
 
 /** In alphabetical order, as in Vault. */
 function tokenBody(
-  { identities, namespaces }: CoreServices,
+  { identities, namespaces }: Services,
   { transaction, nowMs }: SystemContext,
   entry: TokenEntry,
   id: Uint8Array,

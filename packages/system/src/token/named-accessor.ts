@@ -17,7 +17,24 @@ interface Prepared {
 }
 
 /** The preparation for `tokenOfName`. Throws `LogicalError` for the name of a client that is not one token. */
-export async function prepareName(services: CoreServices, context: SystemContext, name: string): Promise<Prepared> {
+export async function prepareName(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >,
+  context: SystemContext,
+  name: string,
+): Promise<Prepared> {
   if (!mayListAccessors(services, context)) return { accessor: name };
   const client = await resolveClient(reviewOf(services, context), context.namespace, name);
   if (client.kind === "unknown") return { accessor: name };
@@ -30,7 +47,7 @@ export async function prepareName(services: CoreServices, context: SystemContext
 
 /** Returns the hash of the named token, or undefined. Throws `PermissionDeniedError` and `PreparedStaleError`. */
 export function tokenOfName(
-  services: CoreServices,
+  services: Pick<CoreServices, "policies" | "tokens">,
   context: SystemContext,
   name: string,
   mode: "read" | "write",
@@ -49,7 +66,10 @@ export function tokenOfName(
   return undefined;
 }
 
-function mayListAccessors({ policies }: CoreServices, { transaction, bearer }: SystemContext): boolean {
+function mayListAccessors(
+  { policies }: Pick<CoreServices, "policies">,
+  { transaction, bearer }: SystemContext,
+): boolean {
   return (
     policies.aclWith(transaction, bearer.entry, bearer.identity, "read").check(LIST_ACCESSORS).outcome === "allowed"
   );

@@ -7,7 +7,11 @@ import type { TokenEntry } from "@strongroom/core/token";
 import type { Transaction } from "@strongroom/storage";
 
 /** The namespace of such a token. Throws `PermissionDeniedError` for any other token. */
-export function namespaceOfNamed({ namespaces }: CoreServices, tx: Transaction, entry: TokenEntry): Namespace {
+export function namespaceOfNamed(
+  { namespaces }: Pick<CoreServices, "namespaces">,
+  tx: Transaction,
+  entry: TokenEntry,
+): Namespace {
   const home = namespaces.tree(tx, "read").ownerOf(entry);
   if (home === undefined || home.closing || !isWithin(home, namespaceOf(tx)))
     throw new PermissionDeniedError("bad token");

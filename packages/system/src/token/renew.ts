@@ -27,6 +27,8 @@ import {
 import { present, utf8 } from "@strongroom/runtime";
 import { namespaceOfNamed } from "./named-token.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "roles" | "tokens">;
+
 const INCREMENT = {
   increment: {
     type: "duration",
@@ -54,7 +56,7 @@ interface Prepared {
   readonly value: unknown;
 }
 
-export function tokenRenewSelfPath(services: CoreServices): SystemPath {
+export function tokenRenewSelfPath(services: Services): SystemPath {
   const schemas = {
     ...INCREMENT,
     token: { type: "string", size: "medium", description: "This parameter is ignored." },
@@ -78,7 +80,9 @@ export function tokenRenewSelfPath(services: CoreServices): SystemPath {
   });
 }
 
-export function tokenRenewPath(services: CoreServices): SystemPath {
+export function tokenRenewPath(
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces" | "roles" | "tokens">,
+): SystemPath {
   const { store } = services.tokens;
   const schemas = {
     ...INCREMENT,
@@ -109,7 +113,7 @@ export function tokenRenewPath(services: CoreServices): SystemPath {
   });
 }
 
-export function tokenRenewAccessorPath(services: CoreServices): SystemPath {
+export function tokenRenewAccessorPath(services: Services): SystemPath {
   const { store } = services.tokens;
   const schemas = {
     ...INCREMENT,
@@ -141,7 +145,7 @@ export function tokenRenewAccessorPath(services: CoreServices): SystemPath {
 
 /** The operation that renews the token which `find` returns. */
 function renewal<S extends FieldSchemas>(
-  services: CoreServices,
+  services: Services,
   summary: string,
   find: (context: SystemContext, fields: Fields<S>) => Renewed,
 ): SystemOperation<S, SystemContext> {
@@ -160,7 +164,7 @@ function renewal<S extends FieldSchemas>(
   };
 }
 
-async function renew(services: CoreServices, context: SystemContext, token: Renewed): Promise<LogicalResponse> {
+async function renew(services: Services, context: SystemContext, token: Renewed): Promise<LogicalResponse> {
   const { transaction, nowMs } = context;
   if (token.entry.type === "batch") throw batch();
   const login = loginOf(services, context, token);
@@ -186,7 +190,7 @@ async function renew(services: CoreServices, context: SystemContext, token: Rene
 
 /** Undefined for a token that no login created. */
 function loginOf(
-  { mounts, tokens, dependencies }: CoreServices,
+  { mounts, tokens, dependencies }: Pick<CoreServices, "dependencies" | "mounts" | "tokens">,
   context: SystemContext,
   { entry, incrementSeconds }: Renewed,
 ): Login | undefined {
@@ -221,7 +225,11 @@ async function currentGrant(
 }
 
 /** Throws `LogicalError` if the role that created the token no longer exists. */
-function roleOf({ roles }: CoreServices, { transaction }: SystemContext, entry: TokenEntry): TokenRole | undefined {
+function roleOf(
+  { roles }: Pick<CoreServices, "roles">,
+  { transaction }: SystemContext,
+  entry: TokenEntry,
+): TokenRole | undefined {
   if (entry.role === "") return undefined;
   const role = roles.get(transaction, entry.role);
   if (role !== undefined) return role;

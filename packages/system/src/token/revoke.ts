@@ -12,10 +12,12 @@ import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
+type Services = Pick<CoreServices, "leases" | "namespaces" | "tokens">;
+
 const TOKEN = { token: { type: "string", size: "medium", description: "The token to revoke." } } as const;
 const DONE = { kind: "empty" } as const;
 
-export function tokenRevokeSelfPath(services: CoreServices): SystemPath {
+export function tokenRevokeSelfPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "revoke-self",
     access: "policy",
@@ -39,15 +41,30 @@ export function tokenRevokeSelfPath(services: CoreServices): SystemPath {
   });
 }
 
-export function tokenRevokePath(services: CoreServices): SystemPath {
+export function tokenRevokePath(services: Services): SystemPath {
   return byId(services, "revoke", "tree");
 }
 
-export function tokenRevokeOrphanPath(services: CoreServices): SystemPath {
+export function tokenRevokeOrphanPath(services: Services): SystemPath {
   return byId(services, "revoke-orphan", "orphan");
 }
 
-export function tokenRevokeAccessorPath(services: CoreServices): SystemPath {
+export function tokenRevokeAccessorPath(
+  services: Pick<
+    CoreServices,
+    | "budgets"
+    | "dependencies"
+    | "identities"
+    | "leases"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
+    | "roles"
+    | "standing"
+    | "tokens"
+  >,
+): SystemPath {
   return defineSystemPath({
     pattern: "revoke-accessor",
     access: "policy",
@@ -74,7 +91,7 @@ export function tokenRevokeAccessorPath(services: CoreServices): SystemPath {
   });
 }
 
-function byId(services: CoreServices, pattern: string, closing: Closing): SystemPath {
+function byId(services: Services, pattern: string, closing: Closing): SystemPath {
   const orphan = closing === "orphan";
   return defineSystemPath({
     pattern,
@@ -101,7 +118,7 @@ function byId(services: CoreServices, pattern: string, closing: Closing): System
 
 /** A token that is already being revoked may have unmarked descendants, if the node that marked it has died. */
 async function revoke(
-  services: CoreServices,
+  services: Services,
   own: SystemContext,
   hash: Uint8Array,
   closing: Closing,

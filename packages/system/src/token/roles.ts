@@ -68,7 +68,7 @@ const FIELDS = {
   bound_cidrs: { type: "comma-string-slice", description: "Older name of token_bound_cidrs." },
 } as const satisfies FieldSchemas;
 
-export function tokenRolePath({ roles }: CoreServices): SystemPath {
+export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPath {
   return defineSystemPath({
     pattern: "roles/:role_name",
     access: "policy",
@@ -115,7 +115,7 @@ export function tokenRolePath({ roles }: CoreServices): SystemPath {
   });
 }
 
-export function tokenRolesPath({ roles }: CoreServices): SystemPath {
+export function tokenRolesPath({ roles }: Pick<CoreServices, "roles">): SystemPath {
   return defineSystemPath({
     pattern: "roles",
     access: "policy",

@@ -1,9 +1,9 @@
 /** `auth/token/tidy`: starts a check of the tokens' indexes. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { TokenTidier } from "@strongroom/core/token";
 
-export function tokenTidyPath(_services: CoreServices): SystemPath {
+export function tokenTidyPath(): SystemPath {
   return defineSystemPath({
     pattern: "tidy",
     access: "policy",

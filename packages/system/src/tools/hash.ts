@@ -1,6 +1,6 @@
 /** `sys/tools/hash`: hashes the client's input. */
 import { createHash } from "node:crypto";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 
 const ALGORITHMS: ReadonlyMap<string, string> = new Map([
@@ -24,11 +24,11 @@ const BODY = {
   format: { type: "string", description: "The encoding of the result: hex or base64.", default: "hex" },
 } as const satisfies FieldSchemas;
 
-export function hashPath(_services: CoreServices): SystemPath {
+export function hashPath(): SystemPath {
   return pathOf("tools/hash", {});
 }
 
-export function hashByAlgorithmPath(_services: CoreServices): SystemPath {
+export function hashByAlgorithmPath(): SystemPath {
   return pathOf("tools/hash/:urlalgorithm", {
     urlalgorithm: { type: "string", description: "The algorithm, if it is given in the path." },
   });

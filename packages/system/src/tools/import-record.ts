@@ -19,7 +19,7 @@ const NAMES = new JsonRow<{ readonly names: readonly string[] }>("the parts of t
 const MAX_PARTS = 16_384;
 const PART_NAME = /^[\w-]{1,64}$/;
 
-export function importRecordPaths({ namespaceKeys }: CoreServices): readonly SystemPath[] {
+export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespaceKeys">): readonly SystemPath[] {
   const rows = (tx: Transaction): BarrierView => namespaceKeys.view(tx, scopesOf(namespaceOf(tx)).system);
   return [
     defineSystemPath({

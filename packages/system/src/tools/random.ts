@@ -1,7 +1,7 @@
 /** `sys/tools/random`: random bytes from the server. */
 
 import { base64Json, hexJson } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type FieldSchemas, type Fields, LogicalError, type RawJson } from "@strongroom/logical";
 
 const DEFAULT_BYTES = 32;
@@ -19,15 +19,15 @@ const SOURCE = {
   description: "The source of the bytes: platform, seal or all. They are the same here.",
 } as const;
 
-export function randomPath(_services: CoreServices): SystemPath {
+export function randomPath(): SystemPath {
   return pathOf("tools/random", {}, () => undefined);
 }
 
-export function randomByLengthPath(_services: CoreServices): SystemPath {
+export function randomByLengthPath(): SystemPath {
   return pathOf("tools/random/:urlbytes", { urlbytes: URL_BYTES }, (fields) => lengthOf(fields.get("urlbytes")));
 }
 
-export function randomBySourcePath(_services: CoreServices): SystemPath {
+export function randomBySourcePath(): SystemPath {
   return pathOf("tools/random/:source/:urlbytes", { source: SOURCE, urlbytes: URL_BYTES }, (fields) => {
     const source = fields.get("source") ?? "";
     if (!SOURCES.includes(source)) throw new LogicalError("invalid_request", `unsupported entropy source "${source}"`);

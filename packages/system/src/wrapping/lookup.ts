@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type DataResponse, formatTimestamp } from "@strongroom/logical";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 
-export function wrappingLookupPath({ wrapper }: CoreServices): SystemPath {
+export function wrappingLookupPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPath {
   const lookup = (context: SystemContext, token: string | undefined): DataResponse => {
     const found = wrapper.find(context.transaction, presentedToken(context, token), context.nowMs);
     // A response from a namespace below must not pass for one from the same path in this namespace.

@@ -2,7 +2,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 
-export function rewrapPath({ wrapper }: CoreServices): SystemPath {
+export function rewrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPath {
   return defineSystemPath({
     pattern: "wrapping/rewrap",
     access: "policy",

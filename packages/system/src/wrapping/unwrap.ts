@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { RawJson } from "@strongroom/logical";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 
-export function unwrapPath({ wrapper }: CoreServices): SystemPath {
+export function unwrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPath {
   return defineSystemPath({
     pattern: "wrapping/unwrap",
     access: "login",

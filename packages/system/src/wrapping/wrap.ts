@@ -1,10 +1,10 @@
 /** `sys/wrapping/wrap`: wraps the client's data. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError, RawJson } from "@strongroom/logical";
 import { copyBytes } from "@strongroom/runtime";
 
-export function wrapPath(_services: CoreServices): SystemPath {
+export function wrapPath(): SystemPath {
   return defineSystemPath({
     pattern: "wrapping/wrap",
     access: "policy",

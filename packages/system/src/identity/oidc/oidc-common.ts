@@ -34,7 +34,7 @@ export function issuerOf(given: string): string {
  * must get the same issuer from every node.
  */
 export async function fullIssuer(
-  { dependencies }: CoreServices,
+  { dependencies }: Pick<CoreServices, "dependencies">,
   tx: Transaction,
   configured: string,
   below: string,
@@ -48,7 +48,7 @@ export async function fullIssuer(
 
 /** The key with this name; the default one is created when it is first needed. */
 export async function keyNamed(
-  { identities }: CoreServices,
+  { identities }: Pick<CoreServices, "identities">,
   { transaction, entropy, nowMs }: SystemContext,
   name: string,
 ): Promise<SigningKey | undefined> {

@@ -25,6 +25,8 @@ import {
   refuseReferenced,
 } from "./oidc-common.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities">;
+
 export const ALLOW_ALL = "allow_all";
 const DEFAULT_PROVIDER = "default";
 export const OPENID = "openid";
@@ -36,11 +38,11 @@ const CLIENT_ID_LENGTH = 32;
 const SECRET_PREFIX = "hvo_secret_";
 const SECRET_LENGTH = 64;
 
-export function providerSettingsPaths(services: CoreServices): readonly SystemPath[] {
+export function providerSettingsPaths(services: Services): readonly SystemPath[] {
   return [...assignmentPaths(services), ...scopePaths(services), ...clientPaths(services), ...providerPaths(services)];
 }
 
-function assignmentPaths(services: CoreServices): readonly SystemPath[] {
+function assignmentPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
     defineSystemPath({
@@ -117,7 +119,7 @@ function assignmentPaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function scopePaths(services: CoreServices): readonly SystemPath[] {
+function scopePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
     defineSystemPath({
@@ -194,7 +196,7 @@ function scopePaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function clientPaths(services: CoreServices): readonly SystemPath[] {
+function clientPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
     defineSystemPath({
@@ -295,7 +297,7 @@ function clientPaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function providerPaths(services: CoreServices): readonly SystemPath[] {
+function providerPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   const bodyOf = async (
     tx: Transaction,

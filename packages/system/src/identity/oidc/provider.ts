@@ -28,6 +28,8 @@ import { fullIssuer } from "./oidc-common.ts";
 import { ALLOW_ALL, builtIn, OPENID } from "./provider-settings.ts";
 import { clientCredentials, isRedirectAllowed, verifiesChallenge } from "./rfc6749.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities">;
+
 const CODE_LIFE_MS = 300_000;
 const CHALLENGE = /^[\w.~-]{43,128}$/;
 
@@ -84,7 +86,7 @@ const TOKEN_FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function providerPaths(services: CoreServices): readonly SystemPath[] {
+export function providerPaths(services: Services): readonly SystemPath[] {
   const authorizeHandler = {
     summary: "Issue an authorization code for the entity of this request.",
     handler: (context: SystemContext, fields: Fields<typeof AUTHORIZE_FIELDS>) => authorize(services, context, fields),
@@ -204,7 +206,7 @@ function discovery(issuer: string, { scopes }: Provider): JsonMembers {
 }
 
 function authorize(
-  { identities }: CoreServices,
+  { identities }: Pick<CoreServices, "identities">,
   { transaction, bearer, identity, entropy, nowMs }: SystemContext,
   fields: Fields<typeof AUTHORIZE_FIELDS>,
 ): DataResponse {
@@ -272,7 +274,7 @@ function authorize(
 }
 
 async function exchange(
-  services: CoreServices,
+  services: Services,
   { transaction, nowMs }: SystemContext,
   fields: Fields<typeof TOKEN_FIELDS>,
   request: LogicalRequest,
@@ -370,7 +372,7 @@ async function exchange(
 }
 
 function userinfo(
-  services: CoreServices,
+  services: Services,
   { transaction, nowMs }: SystemContext,
   name: string,
   request: LogicalRequest,
@@ -405,7 +407,7 @@ function userinfo(
 
 /** The claims of all scopes that still exist. */
 function scopeClaims(
-  { identities }: CoreServices,
+  { identities }: Pick<CoreServices, "identities">,
   { transaction, nowMs }: Pick<SystemContext, "transaction" | "nowMs">,
   scopes: readonly string[],
   identity: Identity,

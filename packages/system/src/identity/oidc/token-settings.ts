@@ -26,14 +26,16 @@ import {
   refuseReferenced,
 } from "./oidc-common.ts";
 
+type Services = Pick<CoreServices, "dependencies" | "identities">;
+
 const ISSUER_WARNING = "The tokens of every member now name this issuer, so verifiers must expect it.";
 const CLIENT_ID_LENGTH = 26;
 
-export function tokenSettingsPaths(services: CoreServices): readonly SystemPath[] {
+export function tokenSettingsPaths(services: Services): readonly SystemPath[] {
   return [configPath(services), ...keyPaths(services), ...rolePaths(services)];
 }
 
-function configPath(services: CoreServices): SystemPath {
+function configPath(services: Services): SystemPath {
   const { oidc } = services.identities;
   return defineSystemPath({
     pattern: "oidc/config",
@@ -67,7 +69,7 @@ function configPath(services: CoreServices): SystemPath {
   });
 }
 
-function keyPaths(services: CoreServices): readonly SystemPath[] {
+function keyPaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
     defineSystemPath({
@@ -195,7 +197,7 @@ function keyPaths(services: CoreServices): readonly SystemPath[] {
   ];
 }
 
-function rolePaths(services: CoreServices): readonly SystemPath[] {
+function rolePaths(services: Services): readonly SystemPath[] {
   const { oidc } = services.identities;
   return [
     defineSystemPath({

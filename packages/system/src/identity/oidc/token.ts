@@ -9,7 +9,7 @@ import { fullIssuer } from "./oidc-common.ts";
 
 const BASE = "identity/oidc";
 
-export function identityTokenPaths(services: CoreServices): readonly SystemPath[] {
+export function identityTokenPaths(services: Pick<CoreServices, "dependencies" | "identities">): readonly SystemPath[] {
   const { identities } = services;
   const { oidc } = identities;
   return [
@@ -138,6 +138,10 @@ export function identityTokenPaths(services: CoreServices): readonly SystemPath[
   ];
 }
 
-async function allKeys({ identities }: CoreServices, tx: Transaction, nowMs: number): Promise<readonly PublicKey[]> {
+async function allKeys(
+  { identities }: Pick<CoreServices, "identities">,
+  tx: Transaction,
+  nowMs: number,
+): Promise<readonly PublicKey[]> {
   return [...(await identities.oidc.keys.all(tx)).values()].flatMap((key) => publicKeys(key, nowMs));
 }
