@@ -5,11 +5,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@strongroom/runtime/testing";
 import { findBao } from "./bao-binary.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { processMemory } from "./process-memory.ts";
@@ -72,9 +73,11 @@ export async function agentBench(args: readonly string[]): Promise<void> {
   );
   const heads = ["write to file ms", "idle reads", "resident MiB", "anonymous MiB"].map((head) => head.padStart(16));
   process.stdout.write(`agent     ${heads.join("")}\n${rows.join("\n")}\n`);
-  const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
   mkdirSync(dirname(values.json), { recursive: true });
-  writeFileSync(values.json, `${JSON.stringify({ machine, options: values, figures }, undefined, 2)}\n`);
+  writeFileSync(
+    values.json,
+    `${JSON.stringify({ machine, options: { ...values, json: undefined }, figures }, undefined, 2)}\n`,
+  );
 }
 
 async function measure(agent: string, [program = "", ...args]: readonly string[], run: Run): Promise<Figure> {

@@ -4,12 +4,13 @@
  * the machine has little influence.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { AuditLog, type AuditRequest, AuditSalt, NodeAuditDisk } from "@strongroom/audit";
 import { RawJson } from "@strongroom/logical";
 import { MetricsRegistry, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 
 const REQUESTS_A_TURN = 32;
@@ -38,7 +39,6 @@ export async function auditBench(args: readonly string[]): Promise<void> {
       `${operation.padEnd(9)}   ${cpuUsARequest.toFixed(1).padStart(14)}   ${String(bytesARequest).padStart(13)}\n`,
     );
   }
-  const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
   mkdirSync(dirname(values.json), { recursive: true });
   writeFileSync(values.json, `${JSON.stringify({ machine, figures }, undefined, 2)}\n`);
 }

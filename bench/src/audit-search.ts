@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { AuditLog, AuditSalt, NodeAuditDisk } from "@strongroom/audit";
@@ -13,6 +13,7 @@ import { LocalCluster, type LocalNode } from "@strongroom/cli";
 import { RawJson } from "@strongroom/logical";
 import { MetricsRegistry, SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
@@ -85,7 +86,6 @@ export async function auditSearchBench(args: readonly string[]): Promise<void> {
       slowestReadMeanwhileMs: Math.round(Math.max(...readsMs)),
     };
     for (const [name, figure] of Object.entries(figures)) process.stdout.write(`${name.padEnd(26)}${figure}\n`);
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, records, figures }, undefined, 2)}\n`);
   } finally {

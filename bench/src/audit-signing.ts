@@ -4,10 +4,11 @@
  * read a second. The difference includes those reads, which makes it an upper bound.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
@@ -45,7 +46,6 @@ export async function auditSigningBench(args: readonly string[]): Promise<void> 
     const [idleMs, signingMs] = [printRow("idle", idle), printRow("signing", signing)];
     const percent = (signingMs - idleMs) / NODES / 10;
     process.stdout.write(`\nsigning and heads cost a busy worker at most ${percent.toFixed(2)} % of its core\n`);
-    const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
     mkdirSync(dirname(values.json), { recursive: true });
     writeFileSync(values.json, `${JSON.stringify({ machine, idle, signing, percent }, undefined, 2)}\n`);
   } finally {

@@ -5,7 +5,7 @@
  */
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -13,6 +13,7 @@ import { promisify } from "node:util";
 import { LocalCluster } from "@strongroom/cli";
 import { present } from "@strongroom/runtime";
 import { fill, startFillable } from "./filled-server.ts";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { processMemory } from "./process-memory.ts";
 import { requireWrk, wrkLoad } from "./wrk.ts";
@@ -58,7 +59,6 @@ export async function backupBench(args: readonly string[]): Promise<void> {
     }
   }
   mkdirSync(dirname(values.json), { recursive: true });
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   writeFileSync(values.json, `${JSON.stringify({ machine, results }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
 }

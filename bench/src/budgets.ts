@@ -6,13 +6,14 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { get } from "node:https";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import type { LoadOrder } from "./budgets/load-process.ts";
 import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./budgets/loads.ts";
 import { HttpsPool } from "./https-pool.ts";
+import { machine } from "./machine.ts";
 import { nodeMetric } from "./node-metric.ts";
 import { openLoop } from "./open-loop.ts";
 import { benchOptions, UsageError } from "./options.ts";
@@ -82,7 +83,6 @@ export async function budgetsBench(args: readonly string[]): Promise<void> {
     }
     const keepsRecords = await keepsFirstRecord(cluster);
     process.stdout.write(`\nThe other tenant's first audit record is ${keepsRecords ? "still there" : "LOST"}.\n`);
-    const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, seconds, rate, rows, keepsRecords }, undefined, 2)}\n`);
     const misses = rows.filter(

@@ -4,11 +4,12 @@
  * `kill -9` of the leader. The load comes from the same machine, so the figures include the clients.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { type FailoverResult, failover } from "./failover.ts";
 import { libraryLoad } from "./library-load.ts";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { type LoadResult, requireWrk, wrkLoad } from "./wrk.ts";
@@ -40,7 +41,6 @@ export async function clusterBench(args: readonly string[]): Promise<void> {
     const gaps = await failover(cluster, values.kills);
     report(rows, gaps);
     mkdirSync(join(values.json, ".."), { recursive: true });
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     writeFileSync(values.json, `${JSON.stringify({ machine, rows, failover: gaps }, undefined, 2)}\n`);
     process.stdout.write(`\nWritten to ${values.json}\n`);
   } finally {

@@ -4,10 +4,11 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findBao } from "./bao-binary.ts";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { childrenCpuUs } from "./process-cpu.ts";
 
@@ -38,7 +39,6 @@ export async function commandBench(args: readonly string[]): Promise<void> {
     ({ command, scheme, cpuMs }) => `${command.padEnd(8)}  ${scheme.padEnd(6)}  ${cpuMs.toFixed(0).padStart(6)}`,
   );
   process.stdout.write(`command   scheme  CPU ms\n${lines.join("\n")}\n`);
-  const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
   mkdirSync(dirname(values.json), { recursive: true });
   writeFileSync(values.json, `${JSON.stringify({ machine, figures }, undefined, 2)}\n`);
 }

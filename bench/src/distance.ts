@@ -4,11 +4,12 @@
  * group commit (ADR 22). The contestants take turns, so that a slow minute of the machine affects both.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { startBao } from "./bao.ts";
 import { DistantCluster, type Load, type Probe, type Sample } from "./distance/distant-cluster.ts";
 import { GroupCommitSwitch } from "./distance/group-commit-switch.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { quantile } from "./quantile.ts";
@@ -69,7 +70,6 @@ export async function distanceBench(args: readonly string[]): Promise<void> {
   printPeers(settings, options);
   printGroupCommit(settings, options);
   const { json, rate, "group-rate": groupRate } = options;
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   mkdirSync(dirname(json), { recursive: true });
   writeFileSync(json, `${JSON.stringify({ machine, rate, groupRate, settings }, undefined, 2)}\n`);
 }

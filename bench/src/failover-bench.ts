@@ -3,10 +3,11 @@
  * with the default or another timing of heartbeats and elections.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster, type LocalNode } from "@strongroom/cli";
 import { failover } from "./failover.ts";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 
 const PROFILES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -36,7 +37,6 @@ export async function failoverBench(args: readonly string[]): Promise<void> {
     );
     const file = values.json === "" ? `bench/results/failover-${values.profile}.json` : values.json;
     mkdirSync(dirname(file), { recursive: true });
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     writeFileSync(file, `${JSON.stringify({ machine, profile: values.profile, pace, ...result }, undefined, 2)}\n`);
   } finally {
     await cluster.close();

@@ -4,13 +4,14 @@
  * in a quiet cluster, and right after a node was killed. The leader is killed first, and then the node with most clients.
  */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
 import { SECRET, sharedClockMs, Watchers } from "./fleet/watchers.ts";
 import { inParallel } from "./in-parallel.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { nodeMetric } from "./node-metric.ts";
 import { benchOptions } from "./options.ts";
@@ -77,7 +78,6 @@ export async function fleetBench(args: readonly string[]): Promise<void> {
     const faults = changes.at(-1)?.faults ?? {};
     const listed = Object.entries(faults).map(([kind, count]) => `${count} × ${kind}`);
     process.stdout.write(`\nSkipped or repeated changes, resyncs and ended watches: ${listed.join(", ") || "none"}\n`);
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, clients, memory, changes }, undefined, 2)}\n`);
     if (listed.length > 0 || changes.some(({ missed }) => missed > 0)) process.exitCode = 1;

@@ -4,10 +4,11 @@
  * entity is in a group, which is in another group.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { fill, startFillable } from "./filled-server.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
@@ -57,7 +58,6 @@ export async function identityBench(args: readonly string[]): Promise<void> {
       }
     }
     process.stdout.write(tableOf(sizes, rounds));
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(join(values.json, ".."), { recursive: true });
     writeFileSync(values.json, `${JSON.stringify({ machine, sizes, rounds }, undefined, 2)}\n`);
     process.stdout.write(`\nWritten to ${values.json}\n`);

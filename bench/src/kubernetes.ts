@@ -3,7 +3,7 @@
  * its memory, and what it does while nothing changes and when it restarts.
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
@@ -18,6 +18,7 @@ import {
   type Vault,
   vaultOf,
 } from "@strongroom/kubernetes/testing";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
@@ -82,7 +83,6 @@ export async function kubernetesBench(args: readonly string[]): Promise<void> {
   for (const [name, value] of Object.entries(figures)) {
     process.stdout.write(`${name.padEnd(20)}${value.toFixed(1).padStart(10)}\n`);
   }
-  const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
   mkdirSync(dirname(json), { recursive: true });
   writeFileSync(json, `${JSON.stringify({ machine, ...sizes, ...figures }, undefined, 2)}\n`);
 }

@@ -1,11 +1,12 @@
 /** `npm run bench -- leaks`: `leaks scan -history` beside gitleaks and Betterleaks, on one history with planted secrets. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { cpus, homedir, tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { inParallel } from "./in-parallel.ts";
 import { plantHistory, randomText } from "./leaks-history.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 
@@ -82,7 +83,6 @@ export async function leaksBench(args: readonly string[]): Promise<void> {
         `${row.map((cell, i) => (i === 0 ? String(cell).padEnd(28) : String(cell).padStart(11))).join("")}\n`,
       );
     }
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, commits, figures }, undefined, 2)}\n`);
   } finally {

@@ -5,12 +5,13 @@
  * node keeps and reads the end of its log, so both clusters get a log of the maximum size.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { failover } from "./failover.ts";
 import { fill, startFillable } from "./filled-server.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
@@ -58,7 +59,6 @@ export async function leasesBench(args: readonly string[]): Promise<void> {
   print(withAll);
   compare(without, withAll);
   mkdirSync(join(values.json, ".."), { recursive: true });
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   writeFileSync(values.json, `${JSON.stringify({ machine, without, withAll }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
 }

@@ -5,10 +5,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
 import { LocalCluster } from "@strongroom/cli";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 
@@ -60,7 +61,6 @@ export async function loginTimingBench(args: readonly string[]): Promise<void> {
       process.stdout.write(`${method.type.padEnd(12)}${times}${percent.toFixed(1).padStart(10)} %\n`);
       rows.push({ method: method.type, wrongMs, unknownMs, percent });
     }
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(dirname(values.json), { recursive: true });
     writeFileSync(values.json, `${JSON.stringify({ machine, tries: values.tries, rows }, undefined, 2)}\n`);
   } finally {

@@ -3,10 +3,11 @@
  * once it is idle again. Each node has a worker a core, as by default.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, cpus, tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { type ProcessMemory, processMemory } from "./process-memory.ts";
 import { requireWrk, wrkLoad, wrkRecipe } from "./wrk.ts";
@@ -70,7 +71,6 @@ export async function memoryBench(args: readonly string[]): Promise<void> {
     rmSync(directory, { recursive: true, force: true });
   }
   mkdirSync(dirname(values.json), { recursive: true });
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   writeFileSync(values.json, `${JSON.stringify({ machine, workers, rows }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
 }

@@ -3,11 +3,12 @@
  * database mount: memory and CPU at rest, CPU for one more namespace, and the time that deleting one takes.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
 import { present } from "@strongroom/runtime";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { processMemory } from "./process-memory.ts";
@@ -66,7 +67,6 @@ export async function namespacesBench(args: readonly string[]): Promise<void> {
     rmSync(directory, { recursive: true, force: true });
   }
   mkdirSync(dirname(values.json), { recursive: true });
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   writeFileSync(values.json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
 }

@@ -5,10 +5,11 @@
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, cpus, tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { startBareServer } from "./bare-server.ts";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { type Call, prepare } from "./subject.ts";
@@ -76,7 +77,6 @@ export async function oneCoreBench(args: readonly string[]): Promise<void> {
     }
     process.stdout.write(`\n${above(rows)}`);
     mkdirSync(dirname(values.json), { recursive: true });
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     writeFileSync(values.json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
     process.stdout.write(`\nWritten to ${values.json}\n`);
   } finally {

@@ -4,11 +4,12 @@
  * with a million certificates.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { startBao } from "./bao.ts";
 import { type ContestOptions, comparison, contest, HEADER, type Row } from "./contest.ts";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { fullMount } from "./pki/full-mount.ts";
 import { massRevocation, type RevocationFigures } from "./pki/mass-revocation.ts";
@@ -64,7 +65,6 @@ export async function pkiBench(args: readonly string[]): Promise<void> {
     const figures = await part({ directory, basePort: values["base-port"] }).finally(() =>
       rmSync(directory, { recursive: true, force: true }),
     );
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     const file = join(values.results, `pki-${name}.json`);
     mkdirSync(values.results, { recursive: true });
     writeFileSync(file, `${JSON.stringify({ machine, figures }, undefined, 2)}\n`);

@@ -3,9 +3,9 @@
  * compiles a set of policies once and checks at each request.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { cpus } from "node:os";
 import { dirname } from "node:path";
 import { compileAcl, NO_IDENTITY, parsePolicy } from "@strongroom/policy";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 
 const SIZES = [10, 1_000, 10_000];
@@ -29,7 +29,6 @@ export async function policyBench(args: readonly string[]): Promise<void> {
   });
   const figures = SIZES.map(measure);
   process.stdout.write(tableOf(figures));
-  const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
   mkdirSync(dirname(values.json), { recursive: true });
   writeFileSync(values.json, `${JSON.stringify({ machine, figures }, undefined, 2)}\n`);
 }

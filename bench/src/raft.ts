@@ -4,13 +4,14 @@
  * server, and fsync on wherever there is a disk. Entries have 256 bytes, with one and with 256 in flight.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, loadavg, tmpdir } from "node:os";
+import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { createWal, NodeIdentity, NodeWalDisk, openThreadWal, TlsPeerTransport } from "@strongroom/cluster";
 import { EMPTY_CONF_STATE, toIndex, toTerm } from "@strongroom/raft";
 import { silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { machine } from "./machine.ts";
 import { type DiskLog, startDiskLog } from "./raft/disk-log.ts";
 import { Group, type MemberParts } from "./raft/group.ts";
 import { certifyNodes } from "./raft/identities.ts";
@@ -71,7 +72,6 @@ export async function raftBench(args: readonly string[]): Promise<void> {
     }
   }
   mkdirSync(join(values.json, ".."), { recursive: true });
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   writeFileSync(values.json, `${JSON.stringify({ machine, entryBytes: ENTRY_BYTES, rows }, undefined, 2)}\n`);
   process.stdout.write(`\nWritten to ${values.json}\n`);
 }

@@ -3,11 +3,12 @@
  * memory, open files and disk of each node, and judges on the one that is never restarted whether they level off.
  */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { StrongroomClient } from "@strongroom/client";
+import { machine } from "./machine.ts";
 import { openLoop } from "./open-loop.ts";
 import { benchOptions } from "./options.ts";
 import { childrenCpuUs, processCpuUs } from "./process-cpu.ts";
@@ -59,7 +60,6 @@ export async function soakBench(args: readonly string[]): Promise<void> {
     const failovers = new Failovers(cluster, tally);
     const load = new MixedLoad({ ...access, targets: () => failovers.targets }, client, tally);
     const save = (figures: object): void => {
-      const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
       const all = {
         machine,
         minutes,

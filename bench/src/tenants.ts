@@ -3,10 +3,11 @@
  * `busy` writes secrets, policies or mounts on the leader, while tenant `app` writes secrets through a follower.
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { ProxyNetwork } from "./network/proxy-network.ts";
 import { benchOptions, UsageError } from "./options.ts";
@@ -78,7 +79,6 @@ export async function tenantsBench(args: readonly string[]): Promise<void> {
     if ((await cluster.leader()) !== leader) throw new Error("the leader changed during the run");
     const figures = loads.map((load) => summary(samples, load));
     print(figures);
-    const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, delay, links, clients, figures }, undefined, 2)}\n`);
     if (figures.some(({ cost }) => cost > COST_MAX)) process.exitCode = 1;

@@ -4,10 +4,11 @@
  * three nodes over TLS on the same machine.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { startBao } from "./bao.ts";
 import { comparison, contest, HEADER, type Row } from "./contest.ts";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { startStrongroom } from "./strongroom.ts";
 import type { Subject } from "./subject.ts";
@@ -60,7 +61,6 @@ export async function transitBench(args: readonly string[]): Promise<void> {
       process.stdout.write(`${subject}: ${((BATCH * 1e6) / serverCpuUs).toFixed(0)} items a server core-second\n`);
     }
     mkdirSync(dirname(values.json), { recursive: true });
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     writeFileSync(values.json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
     process.stdout.write(`\nWritten to ${values.json}\n`);
   } finally {

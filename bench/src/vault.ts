@@ -5,7 +5,7 @@
  * for Strongroom and node-vault for the peer. All take turns, so that a slow minute of the machine affects all of them.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { startBao } from "./bao.ts";
 import { startBareServer } from "./bare-server.ts";
@@ -13,6 +13,7 @@ import { chartOf } from "./chart.ts";
 import { comparison, contest, type Entrant, HEADER, multiples, type Row, rowOf } from "./contest.ts";
 import { inParallel } from "./in-parallel.ts";
 import { libraryLoad, nodeVaultLoad } from "./library-load.ts";
+import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
 import { startStrongroom } from "./strongroom.ts";
 import type { Servers, Subject } from "./subject.ts";
@@ -99,7 +100,6 @@ function report(rows: readonly Row[], { json, chart }: { readonly json: string; 
     if (table !== "")
       process.stdout.write(`\nStrongroom's figures as multiples of ${other}, median (range):\n${table}`);
   }
-  const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
   const write = (file: string, text: string): void => {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);

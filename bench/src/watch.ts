@@ -4,11 +4,12 @@
  */
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
 import { WebSocket } from "ws";
+import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
 import { processCpuUs } from "./process-cpu.ts";
 import { processMemory } from "./process-memory.ts";
@@ -52,7 +53,6 @@ export async function watchBench(args: readonly string[]): Promise<void> {
     const throughput = await measureThroughput(cluster, seconds);
     printTable(latency);
     printTable(throughput);
-    const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, latency, throughput }, undefined, 2)}\n`);
   } finally {

@@ -1,9 +1,10 @@
 /** `npm run bench -- who-can`: the time of `policy who-can` and `policy diff` with many entities and policies. */
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { inParallel } from "./in-parallel.ts";
+import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 
@@ -59,7 +60,6 @@ export async function whoCanBench(args: readonly string[]): Promise<void> {
       const times = `median ${median(timesMs)} ms, at most ${Math.max(...timesMs)} ms`;
       process.stdout.write(`${name.padEnd(28)}${String(holders).padStart(6)} holders   ${times}\n`);
     }
-    const machine = { cpu: cpus()[0]?.model, cores: cpus().length, node: process.version };
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(json, `${JSON.stringify({ machine, entities, policies, figures }, undefined, 2)}\n`);
   } finally {

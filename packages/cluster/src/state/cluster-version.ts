@@ -2,19 +2,7 @@
  * The formats that all members of a cluster support, as a number in a replicated row. During a rolling upgrade old and
  * new software run side by side: a node reads every format that it knows, and writes none that is newer than the
  * cluster's version. A command raises the number once every member reports that it supports the new one; it never
- * falls. `docs/formats/snapshot.md` has every byte.
- *
- * | version | since then |
- * |---|---|
- * | 1 | the first version |
- * | 2 | checkpoints are signed |
- * | 3 | names of policies may have any printable character |
- * | 4 | the mount table has parts |
- * | 5 | key services can unseal the cluster |
- * | 6 | entities, groups, namespaces and quotas decide about requests; changes enter a feed |
- * | 7 | scheduled work has an index; writes guard only the settings that they depend on |
- * | 8 | secrets rotate, and backups run, on a schedule; a restored cluster can hold such work |
- * | 9 | links and webhooks have owners; batch tokens can be ended; jobs record their interrupted runs |
+ * falls. `docs/formats/snapshot.md` has every byte, and what each version changed.
  */
 import { equalBytes } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, type Command, decodeClusterVersion } from "@strongroom/storage";

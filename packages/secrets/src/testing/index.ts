@@ -1,6 +1,7 @@
 /** The helpers and internals that the tests under `test/` use. */
 
 export { ACCOUNT, type Keys, Moto, policyAllowing } from "../aws/testing/moto.ts";
+export { DRIVERS } from "../database/drivers/index.ts";
 export { Postgres } from "../database/testing/postgres.ts";
 export { PostgresClient } from "../database/testing/postgres-client.ts";
 export { Receiver } from "../kv/testing/receiver.ts";

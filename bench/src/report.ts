@@ -1,0 +1,161 @@
+/**
+ * Writes the figures of `bench/results` into docs/performance.md, between the comments that name each result. It refuses
+ * results of different releases, so the page never mixes them.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { type Multiple, multiples, type Row, rowOf } from "./contest.ts";
+import type { Machine } from "./machine.ts";
+import { median } from "./median.ts";
+
+type Cell = string | number;
+type Figures<K extends string> = Readonly<Record<K, number>>;
+type Latency = Figures<"p50Ms" | "p99Ms">;
+
+const root = resolve(import.meta.dirname, "../..");
+const page = resolve(root, "docs/performance.md");
+const { machine } = parse<object>("vault");
+
+const BLOCKS: Readonly<Record<string, () => string>> = {
+  machine: () =>
+    `The figures are of release ${machine.release}, on ${machine.cores} virtual cores (${machine.cpu}) with Node ${machine.node.slice(1)}.`,
+  vault() {
+    const { rows } = result<{ rows: readonly Row[] }>("vault");
+    const range = (ratio: Multiple["throughput"]): string =>
+      `${ratio.median.toFixed(1)} × (${ratio.min.toFixed(1)}–${ratio.max.toFixed(1)})`;
+    return table(
+      ["work", "clients", "a second", "median ms", "p99 ms", "throughput of OpenBao's", "for a second of server CPU"],
+      multiples(rows).map(({ work, clients, throughput, efficiency }) => {
+        const { perSecond = 0, p50Ms = 0, p99Ms = 0 } = rowOf(rows, "strongroom", work, clients) ?? {};
+        return [work, clients, perSecond, p50Ms.toFixed(1), p99Ms, range(throughput), range(efficiency)];
+      }),
+    );
+  },
+  distance() {
+    type Peer = { readonly write: Latency; readonly read: Latency; readonly staleShare: number };
+    const { settings } = result<{ settings: readonly (Figures<"nodes" | "delayMs"> & { peers: Peer[] })[] }>(
+      "distance",
+    );
+    return table(
+      ["nodes", "delay ms", "write", "OpenBao's", "read", "OpenBao's", "stale reads", "OpenBao's"],
+      settings.map(({ nodes, delayMs, peers }) => [
+        nodes,
+        delayMs,
+        ...peers.map(({ write }) => write.p50Ms),
+        ...peers.map(({ read }) => read.p50Ms),
+        ...peers.map(({ staleShare }) => `${Math.round(100 * staleShare)} %`),
+      ]),
+    );
+  },
+  cluster() {
+    type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };
+    const { gapsMs, minMs, medianMs, maxMs, lost } = result<{ failover: Failover }>("cluster").failover;
+    const head = ["kills", "shortest ms", "median ms", "longest ms", "acknowledged writes lost"];
+    return table(head, [[gapsMs.length, minMs, medianMs, maxMs, lost]]);
+  },
+  memory() {
+    const { rows } = result<{ rows: readonly (Figures<"residentMib" | "peakMib"> & { state: string })[] }>("memory");
+    const { verdicts } = result<{ verdicts: readonly (readonly { quarters: number[] }[])[] }>("soak");
+    const most = (state: string, figure: "residentMib" | "peakMib" = "residentMib"): number =>
+      Math.max(...rows.filter((row) => row.state === state).map((row) => row[figure]));
+    return table(
+      ["state", "resident MiB"],
+      [
+        ["a minute after the start", most("started")],
+        ["at the peak of large writes", most("large writes", "peakMib")],
+        ["a minute after them", most("idle again")],
+        ["during an hour of load, from the sources", Math.max(...(verdicts[0]?.[0]?.quarters ?? []))],
+      ],
+    );
+  },
+  fleet() {
+    type Change = Figures<"lastMs"> & { readonly killed: string };
+    const { memory, changes } = result<{ memory: Figures<"kibPerClient">; changes: readonly Change[] }>("fleet");
+    const last = (killed: string): string =>
+      seconds(median(changes.filter((each) => each.killed === killed).map(({ lastMs }) => lastMs)));
+    const head = [
+      "server KiB for a client",
+      "until the last client has a change",
+      "the same after the leader is killed",
+    ];
+    return table(head, [[memory.kibPerClient, last("none"), last("leader")]]);
+  },
+  backup() {
+    type Figure =
+      | "secrets"
+      | "fileMib"
+      | "backupSeconds"
+      | "restoreSeconds"
+      | "addedMib"
+      | "writesPerSecond"
+      | "writesPerSecondDuringBackup";
+    return table(
+      ["secrets", "file MiB", "backup s", "restore s", "added MiB of memory", "rate of writes meanwhile"],
+      result<{ results: readonly Figures<Figure>[] }>("backup").results.map((each) => [
+        each.secrets,
+        each.fileMib,
+        each.backupSeconds,
+        each.restoreSeconds,
+        each.addedMib,
+        `${(each.writesPerSecondDuringBackup / each.writesPerSecond).toFixed(2)} ×`,
+      ]),
+    );
+  },
+  agent() {
+    type Agent = Figures<"medianMs" | "idleReads" | "residentMib"> & { readonly agent: string };
+    const controller = result<Figures<"medianMs" | "idleReads" | "residentMib">>("kubernetes");
+    return table(
+      ["program", "from a write to the new value, median ms", "reads while idle", "resident MiB"],
+      [
+        ...result<{ figures: readonly Agent[] }>("agent").figures.map((each) => ({
+          ...each,
+          name: `\`${each.agent} agent\``,
+        })),
+        { ...controller, name: "the controller" },
+      ].map(({ name, medianMs, idleReads, residentMib }) => [name, medianMs, idleReads, residentMib]),
+    );
+  },
+  leaks() {
+    type Scan = Figures<"medianMs" | "unplanted"> & Readonly<Record<"name" | "cluster" | "forms" | "decoys", string>>;
+    return table(
+      ["scanner", "median", "cluster's values", "known forms", "false: decoys", "false: other files"],
+      result<{ figures: readonly Scan[] }>("leaks").figures.map((each) => [
+        each.name,
+        seconds(each.medianMs),
+        each.cluster,
+        each.forms,
+        each.decoys,
+        each.unplanted,
+      ]),
+    );
+  },
+};
+
+writeFileSync(
+  page,
+  readFileSync(page, "utf8").replaceAll(/(<!-- figures: ([a-z]+) -->\n)[^<]*/g, (_, start: string, name: string) => {
+    const block = BLOCKS[name];
+    if (block === undefined) throw new Error(`${page} asks for the unknown figures ${name}`);
+    return `${start}${block()}\n`;
+  }),
+);
+
+function parse<T>(name: string): T & { readonly machine: Machine } {
+  return JSON.parse(readFileSync(resolve(root, `bench/results/${name}.json`), "utf8")) as T & { machine: Machine };
+}
+
+function result<T>(name: string): T {
+  const found = parse<T>(name);
+  if (found.machine.release === machine.release) return found;
+  throw new Error(`bench/results/${name}.json is not of release ${machine.release}: run npm run bench -- ${name}`);
+}
+
+function table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
+  const text = (cell: Cell): string => (typeof cell === "string" ? cell : Math.round(cell).toLocaleString("en"));
+  const line = (cells: readonly Cell[]): string => `| ${cells.map(text).join(" | ")} |`;
+  return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
