@@ -16,7 +16,7 @@ import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 
 export function identityPaths(
-  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">,
+  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces" | "policies">,
 ): readonly SystemPath[] {
   const makers = [
     entityPaths,
