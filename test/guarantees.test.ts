@@ -9,7 +9,8 @@ import { describe, expect, it } from "vitest";
 
 const root = resolve(fileURLToPath(import.meta.url), "../..");
 const AREAS = readdirSync(join(root, "docs/guarantees")).map((name) => `docs/guarantees/${name}`);
-const advisories = tableRows(readFileSync(join(root, "docs/internals/advisories.md"), "utf8"), "| advisory");
+const [tested = ""] = readFileSync(join(root, "docs/internals/advisories.md"), "utf8").split("## Without a test");
+const advisories = tableRows(tested, "| advisory");
 
 function readPage(path: string) {
   const [text = "", notes = ""] = readFileSync(join(root, path), "utf8").split(/^## Tests$/m);

@@ -40,6 +40,19 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     expect(bodyOf(await node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP });
   });
 
+  it("is not reached by a name with dots as a segment", async () => {
+    await put("app", 'path "sys/mounts" { capabilities = ["read"] }');
+    const readWith = async (name: string): Promise<string> => {
+      const { token } = authOf(await node.call("update", "auth/token/create", { body: { policies: [name] } }));
+      return wireCode(node.call("read", "sys/mounts", { token }));
+    };
+    expect(await readWith("app")).toBe("ok");
+    for (const name of ["x/../app", "../acl/app", "./app", "x/../root"]) {
+      expect(await wireCode(put(name, APP)), name).toMatch(/^invalid_path/);
+      expect(await readWith(name), name).toMatch(/^permission_denied/);
+    }
+  });
+
   it("can have any name that a path can contain, which stays text", async () => {
     const names = [
       "team a",
