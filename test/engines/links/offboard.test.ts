@@ -181,6 +181,60 @@ describe("offboarding a person", () => {
   });
 });
 
+describe("a client that is partly deleted", () => {
+  async function peopleWhoRead(client: string): Promise<string[]> {
+    const query = new Map(Object.entries({ client: [client], operations: ["read"] }));
+    const { requests } = (await world.call("read", "sys/audit-search", { query })) as { requests: List };
+    return column(requests, "person");
+  }
+
+  it("is not clean while its user can log in with a new entity", async () => {
+    await start();
+    const mia = await login("mia");
+    await read(mia, "secret/data/db");
+    await world.call("delete", `identity/entity/id/${mia.entityId}`);
+    for (const name of ["mia", "userpass-mia", "bob", "userpass-bob"])
+      await expect(offboard(name)).rejects.toThrow(`by its path: auth/userpass/users/${name.slice(-3)}`);
+    expect((await offboard(mia.entityId)).problems).toEqual([expect.stringContaining("the entity is deleted")]);
+    for (const name of ["auth/userpass/users/mia", "userpass-mia"]) {
+      const report = await offboard(name);
+      expect([report.clean, column(report.secrets, "path")]).toEqual([true, ["secret/data/db"]]);
+    }
+    await expect(login("mia")).rejects.toThrow("invalid username or password");
+  });
+
+  it("is found by the path of its user in the records of an earlier release", async () => {
+    await start(8);
+    const mia = await login("mia");
+    await read(mia, "secret/data/db");
+    for (const path of [`identity/entity/id/${mia.entityId}`, "auth/userpass/users/mia"])
+      await world.call("delete", path);
+    expect(await peopleWhoRead("auth/userpass/users/mia")).toEqual(["userpass-mia"]);
+  });
+
+  it("keeps the namespace in its name", async () => {
+    const team = { namespace: "team" };
+    await start(9, team);
+    const mia = await login("mia", team);
+    await read(mia, "secret/data/db");
+    await world.call("delete", `identity/entity/id/${mia.entityId}`, team);
+    expect(await peopleWhoRead("team/userpass-mia")).toEqual(["team/userpass-mia"]);
+  });
+});
+
+describe("the owner of a tenant's link", () => {
+  it.each([8, 9])("has a name in who-can that offboard takes, at cluster version %i", async (version) => {
+    const team = { namespace: "team" };
+    await start(version, team);
+    const settings = { ...vault.fields(), direction: "push", folder: "app", policies: "staff" };
+    await world.write("secret/links/cloud", settings, await login("mia", team));
+    const asked = { operation: "read", path: "team/secret/data/" };
+    const { holders } = (await world.write("sys/policies/who-can", asked)) as { holders: List };
+    expect(holders.filter(({ kind }) => kind === "link")).toMatchObject([{ owner: { name: "team/userpass-mia" } }]);
+    expect(column((await plan("team/userpass-mia")).standing, "kind")).toEqual(["link"]);
+  });
+});
+
 describe("offboarding a role or a token", () => {
   it("deletes a role, and ends the batch tokens of that role alone", async () => {
     await start(8);

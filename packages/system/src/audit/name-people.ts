@@ -16,7 +16,14 @@ export async function withPeople(
     await review.pacer.step(STEPS_OF_A_ROW);
     people.set(found.person_id, nameOf(review, within, found));
   }
-  return requests.map((found) => ({ ...found, person: people.get(found.person_id) ?? found.person }));
+  return requests.map((found) => ({ ...found, person: people.get(found.person_id) ?? recordedName(found) }));
+}
+
+/** A record has the login name without its namespace, which the role of that login has. */
+function recordedName({ person, role }: FoundRequest): string {
+  const at = role.indexOf("/auth/");
+  const isLoginBelow = at > 0 && !/^(?:\/|auth\/)/.test(role) && !role.startsWith("/auth/token/", at);
+  return person !== "" && isLoginBelow ? role.slice(0, at + 1) + person : person;
 }
 
 /** The entity belongs to the request's namespace or to one above it. */

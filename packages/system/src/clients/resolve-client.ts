@@ -2,7 +2,7 @@
  * Resolves any name that a tool prints for a client: an accessor, its HMAC or the token's id in the audit trail, the id or
  * name of an entity, a login name, a display name, and the path or name of a role.
  */
-import { literalNames, NO_NAMES } from "@strongroom/audit";
+import { type ClientNames, literalNames, NO_NAMES } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
@@ -34,6 +34,8 @@ export async function resolveClient(review: Review, within: Namespace, given: st
   const found = byId.length > 0 || isBehindSeal(namespace) ? byId : await named(review, namespace, name);
   if (found.length > 1) throw ambiguous(review, within, given, found);
   if (found[0] !== undefined) return found[0];
+  if (name.startsWith("auth/"))
+    return { kind: "unknown", name, namespace, names: deletedRole(review, namespace, name) };
   const literal = literalNames(name, namespace.path);
   const tokens = [...literal.tokens, auditIdOf(review.services, name)];
   const namespaceId = namespace.id === within.id ? undefined : namespace.id;
@@ -44,8 +46,22 @@ export function unknownClient(name: string): LogicalError {
   return invalid(`no entity, login, role or live token has the name ${JSON.stringify(name)}`);
 }
 
+export function isEntityId(name: string): boolean {
+  return UUID.test(name);
+}
+
+/** Records from before cluster version 9 have only the name of a role, or the display name of a user. */
+function deletedRole(review: Review, home: Namespace, path: string): ClientNames {
+  const role = { ...NO_NAMES, roles: [home.path + path], namespaceId: home.id };
+  const mount = [...authMountsOf(review, home).values()].find(({ entry }) => path.startsWith(entry.path));
+  if (mount === undefined) return role;
+  const [prefix, name] = [displayPrefixOf(mount), path.slice(path.lastIndexOf("/") + 1)];
+  if (path.startsWith(mount.entry.path + USERS)) return { ...role, displayNames: [`${prefix}-${name}`] };
+  return METHODS_OF_USERS.has(mount.entry.type) ? role : { ...role, roleNames: [{ name, mount: prefix }] };
+}
+
 async function entityWithId(review: Review, within: Namespace, id: string): Promise<Client[]> {
-  if (!UUID.test(id)) return [];
+  if (!isEntityId(id)) return [];
   const { services, tx, pacer } = review;
   const { entities } = services.identities;
   for (const home of [within, ...services.namespaces.tree(tx, "read").descendants(within)]) {
@@ -66,9 +82,26 @@ async function named(review: Review, home: Namespace, name: string): Promise<Cli
     await pacer.step(STEPS_OF_A_ROW);
     found.push(...logins(review, home, mount, name), ...(await roles(review, home, mount, name)));
   }
+  if (found.length === 0) return usersWithoutEntity(review, home, [...mounts.values()], name);
   // An entity that has the name of its own role, or of its own login, is still one client.
   const keyOf = (client: Client): string => ("entity" in client && client.entity ? client.entity.id : client.name);
   return [...new Map(found.map((client) => [keyOf(client), client])).values()];
+}
+
+/** A stored user has no entity before its first login, and after that entity is deleted. It can still log in. */
+async function usersWithoutEntity(
+  review: Review,
+  home: Namespace,
+  mounts: readonly Mount[],
+  name: string,
+): Promise<Client[]> {
+  const found: Client[] = [];
+  for (const mount of mounts.filter(({ entry }) => entry.type === "userpass")) {
+    await review.pacer.step(STEPS_OF_A_ROW);
+    for (const start of ["", `${displayPrefixOf(mount)}-`].filter((each) => name.startsWith(each)))
+      found.push(...(await roles(review, home, mount, mount.entry.path + USERS + name.slice(start.length))));
+  }
+  return found;
 }
 
 /** `name` is an alias of the mount by itself, in a display name, or in the path of a user. */

@@ -5,7 +5,7 @@ import { clientSubjects, hasCutoffs } from "@strongroom/core/token";
 import { formatTimestamp, invalid, type LogicalResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { requireAuditAccess } from "../audit/audit-access.ts";
-import { unknownClient } from "../clients/resolve-client.ts";
+import { isEntityId, unknownClient } from "../clients/resolve-client.ts";
 import { awaitLeases, suspectsAmong } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { type HeldLease, strayLeases, unrecordedLeases } from "./held-leases.ts";
@@ -203,6 +203,9 @@ async function reportLimits(run: Offboarding, { target, history }: Case, holding
     const mount = report.pathOf(target.client.namespace, target.openAt);
     report.problems.add(`${mount} may still accept the client, which has no entity: give it one, and offboard that`);
   }
+  if (target.client.kind === "unknown" && isEntityId(target.client.name)) {
+    report.problems.add("the entity is deleted, so a login would create a new one: offboard each login by its name");
+  }
   if (history === undefined) return;
   const paths = history.reads.map(({ path }) => path);
   const { leases, untilMs } = await run.review(async (review) => ({
@@ -217,7 +220,7 @@ async function reportLimits(run: Offboarding, { target, history }: Case, holding
   }
   if (untilMs > 0 && history.tracedBatch && !target.client.name.startsWith("auth/token/roles/")) {
     report.problems.add(
-      `batch tokens that the client created before the upgrade may be valid until ${formatTimestamp(untilMs)}: revoke their path, and search only since the upgrade`,
+      `batch tokens that the client created before the upgrade may be valid until ${formatTimestamp(untilMs)}: revoke the path that created them, which audit search shows, and repeat with since set to the time of the upgrade`,
     );
   }
 }

@@ -11,8 +11,6 @@ import { resolveClient } from "../clients/resolve-client.ts";
 import type { Review } from "../policies/review.ts";
 
 const TOKEN_ROLES = "auth/token/roles/";
-/** These methods accept users that they do not store, so only a disabled entity refuses a login. */
-const DIRECTORIES: ReadonlySet<string> = new Set(["ldap", "radius", "kerberos"]);
 
 export interface Target {
   readonly client: Client;
@@ -48,7 +46,9 @@ export async function targetOf(review: Review, within: Namespace, name: string):
   }
   // The short name could not be resolved again once the role is deleted.
   if (client.kind === "role" && !name.endsWith(client.path)) {
-    throw invalid(`name a role by its path: ${namespace.path.slice(within.path.length)}${client.path}`);
+    throw invalid(
+      `name a role, or a user without an entity, by its path: ${namespace.path.slice(within.path.length)}${client.path}`,
+    );
   }
   const subjects = [...base.subjects, ...roleSubjects(review, client, mount)];
   if (login !== undefined && mount !== undefined && mount.entry.type !== "userpass") {
@@ -63,19 +63,10 @@ export async function targetOf(review: Review, within: Namespace, name: string):
  */
 function narrowed(client: Client, mounts: readonly Mount[]): Client {
   const { name, namespace, names } = client;
+  if (name.startsWith("auth/")) return client;
   const own = { ...NO_NAMES, tokens: names.tokens, entityIds: names.entityIds, namespaceId: namespace.id };
-  if (!name.startsWith("auth/")) {
-    const isLogin = mounts.some((mount) => isLoginOf(mount, name));
-    return { ...client, names: { ...own, displayNames: isLogin ? [name] : [] } };
-  }
-  const mount = mounts.find((each) => isAt(each, name));
-  const role = { ...NO_NAMES, roles: names.roles, namespaceId: namespace.id };
-  if (mount === undefined) return { ...client, names: role };
-  const [prefix, last] = [displayPrefixOf(mount), lastSegment(name)];
-  if (name.startsWith(`${mount.entry.path}users/`))
-    return { ...client, names: { ...role, displayNames: [`${prefix}-${last}`] } };
-  const hasRoles = !DIRECTORIES.has(mount.entry.type) && mount.entry.type !== "userpass";
-  return { ...client, names: { ...role, roleNames: hasRoles ? [{ name: last, mount: prefix }] : [] } };
+  const isLogin = mounts.some((mount) => isLoginOf(mount, name));
+  return { ...client, names: { ...own, displayNames: isLogin ? [name] : [] } };
 }
 
 /** Finds the batch tokens of a role that are in no record, because an earlier release has issued them. */

@@ -5,7 +5,7 @@ import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
-import { type AuthMounts, authMountsOf, loginNamesOf } from "../clients/login-names.ts";
+import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
 import { type Holder, holdersOf } from "./holders.ts";
 import { type Review, STEPS_OF_A_ROW } from "./review.ts";
@@ -139,7 +139,7 @@ export class HolderList {
     const isVisible = home !== undefined && isWithin(home, this.#within);
     const [accessor] = owner.accessors;
     return {
-      name: owner.displayName || (isVisible ? owner.entityName : ""),
+      name: isVisible ? this.#ownerName(home, owner) : owner.displayName,
       entity_id: owner.entityId,
       login: owner.creator?.displayName ?? "",
       role: isVisible && owner.roles[0] !== undefined ? this.placeOf(home) + owner.roles[0] : "",
@@ -147,12 +147,25 @@ export class HolderList {
     };
   }
 
+  /** The owner of a link from before cluster version 9 has no display name. */
+  #ownerName(home: Namespace, { displayName, entityId }: NonNullable<Standing["owner"]>): string {
+    if (displayName !== "") return this.placeOf(home) + displayName;
+    const { services, tx } = this.#review;
+    const { entities } = services.identities;
+    const entity = inNamespace(tx, home, () => entities.get(tx, entities.mergedInto(tx, entityId) ?? entityId));
+    return entity === undefined ? "" : this.placeOf(home) + personOf(this.#mountsOf(home), entity);
+  }
+
+  #mountsOf(home: Namespace): AuthMounts {
+    const mounts = this.#mounts.get(home) ?? authMountsOf(this.#review, home);
+    this.#mounts.set(home, mounts);
+    return mounts;
+  }
+
   #namesOf({ kind, id, name, entity, entry }: Holder, home: Namespace): object {
     const names = { kind, namespace: this.placeOf(home), id, name };
     if (kind === "group" || kind === "role") return names;
-    const mounts = this.#mounts.get(home) ?? authMountsOf(this.#review, home);
-    this.#mounts.set(home, mounts);
-    const logins = entity === undefined ? [] : loginNamesOf(mounts, entity);
+    const logins = entity === undefined ? [] : loginNamesOf(this.#mountsOf(home), entity);
     if (entry === undefined) return { ...names, logins };
     const { role = "", creator } = entry.lineage ?? {};
     const roles = [role, ...(creator?.roles ?? [])].filter((each) => each !== "" && each.startsWith(this.#within.path));

@@ -42,10 +42,14 @@ export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
 /** Returns the cells under `HOLDER_HEADER`. The id of a role is its name, and batch tokens have none that a command takes. */
 export function holderCells(holder: Holder): readonly string[] {
   const { kind, namespace = "", id, name } = holder;
-  return [kind, namespace + name, id === name || kind === "batch" ? "" : id, detailsOf(holder)].map(withoutControls);
+  const place = kind === "link" || kind === "webhook" ? namespace : "";
+  return [kind, namespace + name, id === name || kind === "batch" ? "" : place + id, detailsOf(holder)].map(
+    withoutControls,
+  );
 }
 
 function detailsOf({
+  namespace = "",
   name,
   logins = [],
   token,
@@ -57,14 +61,14 @@ function detailsOf({
   owner,
 }: Holder): string {
   const details = [
-    ...logins.filter((login) => login !== name && login !== role),
+    ...logins.map((login) => namespace + login).filter((login) => login !== namespace + name && login !== role),
     role,
     created_by && !logins.includes(created_by) && `created by ${created_by}`,
     token && `id ${token}`,
     login_path && `from ${login_path} until ${expire_time}`,
     destination && `to ${destination}`,
     owner === null ? "no owner" : owner && `owner ${owner.name || owner.entity_id}`,
-    owner?.login && owner.login !== owner.name && `created by ${owner.login}`,
+    owner?.login && !`/${owner.name}`.endsWith(`/${owner.login}`) && `created by ${owner.login}`,
     owner?.role,
   ];
   return details.filter(Boolean).join(", ");
