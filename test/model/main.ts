@@ -40,9 +40,11 @@ async function main(plan: Plan): Promise<number> {
   let runs = 0;
   print(`first seed: ${plan.firstSeed}`);
   for (; plan.goesOn(runs); runs++) {
-    const failure = await runSeed(plan.firstSeed + runs, { tally, shrinks: true });
+    const seed = plan.firstSeed + runs;
+    const failure = await runSeed(seed, { tally, shrinks: false });
     if (failure === undefined) continue;
-    print(failure);
+    print(`${failure.split("\n", 1)[0]}\nshrinking, for at most five minutes`);
+    print((await runSeed(seed, { tally, shrinks: true })) ?? `it has passed this time; at first:\n${failure}`);
     return 1;
   }
   const gaps = tally.gaps();

@@ -15,6 +15,8 @@ import { World } from "./world.ts";
 const MAX_STEPS = 300;
 const STEP_MS = 10;
 const PATIENCE_MS = 60_000;
+/** After this time the smallest failure so far is reported. */
+const SHRINKING_MS = 300_000;
 /** The chance of each kind of withdrawal to be part of a run. */
 const WITHDRAWAL_PERCENT = 50;
 
@@ -57,6 +59,7 @@ export async function runSeed(seed: number, { tally, shrinks }: RunOptions): Pro
     numRuns: 1,
     unbiased: true,
     endOnFailure: !shrinks,
+    skipAllAfterTimeLimit: SHRINKING_MS,
   });
   // The last run that failed is the smallest.
   return failed ? (report ?? `seed ${seed}: ${String(errorInstance)}`) : undefined;

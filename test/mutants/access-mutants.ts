@@ -190,7 +190,11 @@ const BATCH_AND_STREAM_MUTANTS = [
   ]),
   ...mutantsOf({ file: `${CORE}/streams/open-streams.ts`, test: STREAMS }, [
     ["stream-ignores-lock", "a stream stays open in a locked namespace", "        requireAvailable(namespace);\n"],
-    ["idle-stream-unchecked", "an idle stream outlives its token", "      this.#authorizeAll();\n"],
+    [
+      "idle-stream-unchecked",
+      "an idle stream outlives its token",
+      "      if (!this.#isChecking) void this.#authorizeAll();\n",
+    ],
   ]),
 ];
 

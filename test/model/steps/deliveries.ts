@@ -12,8 +12,8 @@ export const LINK_FOLDERS: Readonly<Record<string, string>> = { app: "app/", all
 
 export class Deliveries implements Part {
   readonly outside = new Outside((delivery) => this.#receive(delivery));
-  /** True while a deposed leader may hold its claim on a rotation. A request for that rotation would wait for time to pass. */
-  isClaimLeft = false;
+  /** A deposed leader may hold its claim on a rotation until this time. A request for that rotation would wait for it. */
+  claimEndsMs = 0;
   readonly #world: World;
   readonly #strays: Delivery[] = [];
 
@@ -24,7 +24,6 @@ export class Deliveries implements Part {
   /** Runs the jobs that are due, and counts the links and webhooks that must not send. */
   async runJobs(): Promise<void> {
     const world = this.#world;
-    this.isClaimLeft = false;
     await world.cluster.runJobs();
     for (const key of KEYS) {
       const accesses = [this.#ofWebhook(key), ...Object.keys(LINK_FOLDERS).map((link) => this.#ofLink(link, key))];

@@ -11,6 +11,8 @@ import { tokenIn } from "./tokens.ts";
 
 const LINK = fc.constantFrom(...Object.keys(LINK_FOLDERS));
 const PERIOD = "20s";
+/** Longer than the claim of a rotation. */
+const CLAIM_MS = 60_000;
 
 export async function writeLink(
   world: World,
@@ -62,7 +64,8 @@ export const STANDING_STEPS: readonly StepKind[] = [
     weight: 5,
     args: { client: fc.oneof(fc.constant("operator"), SLOT), key: KEY },
     applies: (world, { key }) =>
-      world.state.standing.has(world.secret(key, "rotation")) && !world.part(Deliveries).isClaimLeft,
+      world.state.standing.has(world.secret(key, "rotation")) &&
+      world.state.nowMs >= world.part(Deliveries).claimEndsMs,
     run: (world, { client, key }) =>
       world.ask("update", world.secret(key, "rotate"), { token: tokenIn(world, client).id }),
   }),
@@ -97,7 +100,7 @@ export const STANDING_STEPS: readonly StepKind[] = [
       deliveries.outside.fault = () => {
         if (by === "error") return { status: 500, json: {} };
         world.cluster.elect();
-        deliveries.isClaimLeft = true;
+        deliveries.claimEndsMs = world.state.nowMs + CLAIM_MS;
         return undefined;
       };
     },
