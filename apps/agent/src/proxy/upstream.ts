@@ -19,7 +19,6 @@ export interface Forwarded {
   readonly body: Uint8Array | undefined;
 }
 
-const READS = new Set(["GET", "HEAD", "LIST", "SCAN"]);
 /** With other nodes to try, a read or a handshake waits this long for one that is silent. */
 const SILENCE_MS = 10_000;
 
@@ -45,7 +44,7 @@ export class Upstream {
 
   /** Throws `CallError` if no node answers. */
   open(request: Forwarded, signal: AbortSignal): Promise<OpenReply> {
-    return this.#caller.open(request, { signal, silenceMs: READS.has(request.method) ? this.#silenceMs : undefined });
+    return this.#caller.open(request, { signal, readSilenceMs: this.#silenceMs });
   }
 
   close(): void {

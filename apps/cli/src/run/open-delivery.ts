@@ -31,8 +31,8 @@ export async function commandError(error: Error, connection: Connection, path?: 
   if (!(error instanceof CallError)) return new RemoteError(`Cannot read the secrets: ${error.message}.`, 200);
   if (error.cause instanceof NetworkError) return unanswered(connection, error, [error]);
   const reply = replyOf(error);
+  if (path === undefined) return new RemoteError(error.message, reply?.status ?? 0);
   if (reply === undefined) return new RemoteError(`Cannot read the secrets: ${error.message}.`, 0);
-  if (path === undefined) return new RemoteError(error.message, reply.status);
   const text = fromUtf8(reply.body);
   const response = { status: reply.status, address: new URL(error.address), refusal: refusalOf(reply), text };
   return new ServerApi(connection).failure({ method: "GET", path }, { ...response, json: parseBody(text) });

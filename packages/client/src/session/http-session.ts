@@ -97,7 +97,7 @@ export class HttpSession extends TokenSession {
     if (this.#isLookupDeferred) this.logInAgain();
   }
 
-  /** Makes a request that is harmless to repeat. The reply names the token that was used. */
+  /** Makes a request as `HttpCaller.call` does. The reply names the token that was used. */
   async call(
     request: ApiRequest,
     options: CallOptions = {},

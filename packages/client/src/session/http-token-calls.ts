@@ -12,7 +12,10 @@ export const ENDLESS: Lifetime = { ttlSeconds: Number.POSITIVE_INFINITY, renewab
 export function httpTokenCalls(caller: HttpCaller, namespace: string | undefined): TokenCalls {
   return {
     async post(request, options) {
-      return (await caller.call({ ...request, method: "POST", namespace }, options)).body;
+      // The other requests look up and open a wrapping token, and create nothing.
+      const isLogin = !request.path.startsWith("sys/");
+      if (isLogin) await caller.findResponsiveNode(options);
+      return (await caller.call({ ...request, method: "POST", namespace, hasKey: isLogin }, options)).body;
     },
     async lookUp(token, options) {
       try {

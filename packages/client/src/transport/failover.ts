@@ -95,12 +95,15 @@ export class Failover<Channel extends Endpoint> {
       const index = this.#preferred;
       const channel = channels[index] as Channel;
       throwIfAborted(channel.address, signal);
-      const remainingMs = Math.max(1, endMs - clock.monotonicMs());
+      const startMs = clock.monotonicMs();
+      const remainingMs = Math.max(1, endMs - startMs);
       const tryMs =
         channels.length === 1 ? remainingMs : Math.min(remainingMs, Math.max(TRY_MS_MIN, deadlineMs * TRY_SHARE));
       try {
         return await attempt(channel, tryMs);
       } catch (thrown) {
+        // A caller that gives up before the attempt's limit must not leave the next call to a hanging node.
+        if (signal?.aborted && clock.monotonicMs() - startMs >= TRY_MS_MIN) this.#leave(index);
         throwIfAborted(channel.address, signal);
         const failure = readFailure(asError(thrown), channel.address);
         kind.onFailure?.(failure);

@@ -1,8 +1,12 @@
-/** The pauses of `HttpCaller`, on virtual time, and the codes that it reads. */
+/** The repetitions and pauses of `HttpCaller`, on virtual time, and the codes that it reads. */
+import type { IncomingMessage } from "node:http";
+import { NetworkError } from "@strongroom/network";
 import type { HttpRequest } from "@strongroom/network/http";
 import { utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
+import { AbortedError } from "../errors.ts";
+import { httpTokenCalls } from "../session/http-token-calls.ts";
 import { isInvalidToken } from "./failure.ts";
 import { HttpCaller } from "./http-caller.ts";
 import { refusalOf } from "./http-refusal.ts";
@@ -10,24 +14,80 @@ import type { HttpConnection, RawReply } from "./http-types.ts";
 
 const READ = { method: "GET", path: "a" } as const;
 const OK = reply(200, "");
+const HONORS = reply(200, "", { "strongroom-idempotency": "honored" });
+const LOST = new NetworkError("socket hang up", { unsent: false });
 
 function reply(status: number, error: string, headers: RawReply["headers"] = {}): RawReply {
   return { status, headers, body: utf8(JSON.stringify({ errors: [error] })) };
 }
 
-/** The nodes give `replies` in turn. `seen` has the host and the second of each request. */
-function cluster(replies: RawReply[], connection: Partial<HttpConnection> = {}) {
+/** The nodes give `replies` in turn. `seen` has the host and the second of each request, `sent` its URL and key. */
+function cluster(replies: (RawReply | Error)[], connection: Partial<HttpConnection> = {}) {
   const [time, random] = [new VirtualTime(), new SeededRandom(1)];
   const seen: string[] = [];
-  const send = async ({ url }: HttpRequest): Promise<RawReply> => {
+  const sent: { url: string; key: unknown }[] = [];
+  const send = async ({ url, headers }: HttpRequest): Promise<RawReply> => {
     seen.push(`${new URL(url).host} ${Math.floor(time.monotonicMs() / 1000)}`);
-    return replies.shift() ?? OK;
+    sent.push({ url: String(url), key: headers?.["idempotency-key"] });
+    const next = replies.shift() ?? OK;
+    if (next instanceof Error) throw next;
+    return next;
   };
   const http = () => ({ send, open: () => Promise.reject(new Error("unused")), close: () => {} });
   const settings = { addresses: ["http://a"], inOrder: true, deadlineMs: 60_000, ...connection };
   const caller = new HttpCaller(settings, { clock: time, timers: time, random, entropy: random, http });
-  return { seen, read: () => time.advanceUntil(caller.call(READ, {})) };
+  const login = { path: "auth/approle/login", data: {}, requestId: "" };
+  return {
+    seen,
+    sent,
+    read: () => time.advanceUntil(caller.call(READ, {})),
+    write: (path = "pki/issue/web") => time.advanceUntil(caller.call({ method: "PUT", path, hasKey: true }, {})),
+    logIn: () => time.advanceUntil(httpTokenCalls(caller, undefined).post(login, {})),
+  };
 }
+
+describe.each([
+  ["write", "http://a/v1/pki/issue/web"],
+  ["logIn", "http://a/v1/auth/approle/login"],
+] as const)("a session's %s whose response is lost", (method, url) => {
+  it("is repeated with its key at a node that honors keys", async () => {
+    const nodes = cluster([LOST, HONORS]);
+    await nodes[method]();
+    const key = nodes.sent[0]?.key;
+    expect(key).toBeTypeOf("string");
+    expect(nodes.sent).toEqual([url, "http://a/v1/sys/health", url].map((each) => ({ url: each, key })));
+  });
+
+  it.each([LOST, reply(502, "bad gateway")])("is not repeated at any other server: %#", async (failure) => {
+    const nodes = cluster([failure]);
+    await expect(nodes[method]()).rejects.toThrow("may have taken effect");
+    expect(nodes.sent.map((each) => each.url)).toEqual([url, "http://a/v1/sys/health"]);
+  });
+});
+
+describe("a session's write", () => {
+  it("is not repeated in doubt at a path that ignores keys", async () => {
+    const { sent, write } = cluster([LOST, HONORS]);
+    await expect(write("sys/wrapping/wrap")).rejects.toThrow("may have taken effect");
+    expect(sent).toHaveLength(1);
+  });
+
+  it("is repeated at any server that has not received all of it", async () => {
+    const { sent, write } = cluster([reply(408, "too slow")]);
+    await write();
+    expect(sent.map(({ url }) => url)).toEqual(["http://a/v1/pki/issue/web", "http://a/v1/pki/issue/web"]);
+  });
+
+  it("is not sent to a hanging node if it is a login", async () => {
+    const { sent, logIn } = cluster([LOST], { addresses: ["http://a", "http://b"] });
+    await logIn();
+    expect(sent.map(({ url }) => url)).toEqual([
+      "http://a/v1/sys/seal-status",
+      "http://b/v1/sys/seal-status",
+      "http://b/v1/auth/approle/login",
+    ]);
+  });
+});
 
 describe("Retry-After", () => {
   it.each([
@@ -76,5 +136,43 @@ describe("the code of an error", () => {
     [400, "the share is empty", "invalid_share", undefined],
   ])("of an older server comes from %i %j", (status, text, code, subcode) => {
     expect(refusalOf(reply(status, text))).toMatchObject({ code, subcode });
+  });
+});
+
+describe("a relayed write with a hanging node", () => {
+  /** The node `hangs` never responds, and `loses` breaks the connection of its first request. */
+  function relay(addresses: readonly string[]) {
+    const [time, random] = [new VirtualTime(), new SeededRandom(1)];
+    const seen: string[] = [];
+    const open = ({ url, signal }: HttpRequest): Promise<IncomingMessage> => {
+      const { host, pathname } = new URL(url);
+      seen.push(host + pathname);
+      if (host === "hangs") return new Promise((_, reject) => signal?.addEventListener("abort", () => reject(LOST)));
+      if (host === "loses" && seen.length === 1) return Promise.reject(LOST);
+      return Promise.resolve({ statusCode: 200, headers: HONORS.headers, destroy: () => {} } as IncomingMessage);
+    };
+    const http = () => ({ send: () => Promise.reject(new Error("unused")), open, close: () => {} });
+    const settings = { addresses, inOrder: true, deadlineMs: Number.POSITIVE_INFINITY };
+    const caller = new HttpCaller(settings, { clock: time, timers: time, random, entropy: random, http });
+    const write = (headers = {}) => {
+      const patience = new AbortController();
+      time.after(30_000, () => patience.abort());
+      const options = { signal: patience.signal, readSilenceMs: 10_000 };
+      return time.advanceUntil(caller.open({ method: "PUT", target: "/v1/a", headers }, options));
+    };
+    return { seen, write };
+  }
+
+  it("goes to the next node once a client has given up", async () => {
+    const { seen, write } = relay(["http://hangs", "http://b"]);
+    await expect(write()).rejects.toBeInstanceOf(AbortedError);
+    await write();
+    expect(seen).toEqual(["hangs/v1/a", "b/v1/a"]);
+  });
+
+  it("does not wait for that node to confirm the key", async () => {
+    const { seen, write } = relay(["http://loses", "http://hangs"]);
+    await write({ "idempotency-key": "key" });
+    expect(seen).toEqual(["loses/v1/a", "hangs/v1/sys/health", "loses/v1/sys/health", "loses/v1/a"]);
   });
 });

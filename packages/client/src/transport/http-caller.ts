@@ -1,6 +1,6 @@
 /** Makes HTTP requests, with failover between the nodes. */
 import { type Entropy, fromUtf8 } from "@strongroom/runtime";
-import { type CallError, ClientOptionsError, OutcomeUnknownError, ResponseError } from "../errors.ts";
+import { CallError, ClientOptionsError, OutcomeUnknownError, ResponseError, UnavailableError } from "../errors.ts";
 import { checkNamespace, DEFAULT_DEADLINE_MS, DEFAULT_RETRY } from "../settings.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";
@@ -22,7 +22,7 @@ export interface ApiRequest {
   readonly token?: string | undefined;
   /** Replaces the connection's namespace. */
   readonly namespace?: string | undefined;
-  /** Gives all attempts one idempotency key. */
+  /** Marks a write that must take effect only once. All attempts get one idempotency key. */
   readonly hasKey?: boolean;
 }
 
@@ -30,11 +30,15 @@ export interface ApiReply {
   /** Empty for a response without a body. */
   readonly body: JsonObject;
   readonly text: string;
+  /** The time by the server's clock, rounded down to a second. Undefined if the response has no `Date`. */
+  readonly serverMs: number | undefined;
 }
 
 export interface OpenOptions extends CallOptions {
   /** The longest wait for one node's response. Default: no limit. */
   readonly silenceMs?: number | undefined;
+  /** Replaces `silenceMs` for reads, including the one that asks whether a node honors idempotency keys. */
+  readonly readSilenceMs?: number | undefined;
   /**
    * Acts for the end user, not as a relay: gives a write an idempotency key, and also repeats a request after 412 and 429,
    * and a read after 500.
@@ -79,7 +83,10 @@ export class HttpCaller {
     };
   }
 
-  /** Makes a request that is harmless to repeat. Throws `CallError`, also for a status of 404, and `ResponseError`. */
+  /**
+   * Makes a request that is harmless to repeat, or a write with `hasKey`. Throws `CallError`, also for a status of 404, and
+   * `ResponseError`.
+   */
   async call(request: ApiRequest, options: CallOptions): Promise<ApiReply> {
     const raw = this.#withHeaders(rawOf(request));
     const keyed = request.hasKey ? new KeyedWrite(raw, this.#keys) : undefined;
@@ -89,11 +96,28 @@ export class HttpCaller {
       if (reply.status >= 300) throw new ReplyError(reply);
       return reply;
     };
-    const reply = await this.#failover.call(attempt, { write: false }, options);
+    let doubt: CallError | undefined;
+    const onFailure = ({ kind, error }: Failure): void => {
+      if (keyed === undefined || kind !== "uncertain") return;
+      keyed.isInDoubt = true;
+      doubt ??= error;
+    };
+    const reply = await this.#failover.call(attempt, { write: false, onFailure }, options).catch((error: unknown) => {
+      const isUnconfirmed = error instanceof CallError && error.cause instanceof ResponseError;
+      throw doubt !== undefined && isUnconfirmed ? notRepeated(doubt) : error;
+    });
     const text = fromUtf8(reply.body);
     const body = text === "" ? {} : parseObject(text);
     if (body === undefined) throw new ResponseError(`the response for ${request.path} is not a JSON object`);
-    return { body, text };
+    return { body, text, serverMs: Date.parse(reply.headers.date ?? "") || undefined };
+  }
+
+  /** With several nodes, moves on to one that responds, so that a write is not lost at a hanging one. Throws `CallError`. */
+  async findResponsiveNode(options: CallOptions): Promise<void> {
+    if (this.#connection.addresses.length === 1) return;
+    const probe = this.#withHeaders({ method: "GET", target: "/v1/sys/seal-status" });
+    const attempt = (channel: HttpChannel, tryMs: number) => channel.send(probe, { tryMs, signal: options.signal });
+    await this.#failover.call(attempt, { write: false }, options);
   }
 
   /** Like `open`, but adds the connection's headers and reads the whole response. */
@@ -111,9 +135,9 @@ export class HttpCaller {
    * where its idempotency key is honored. Throws `CallError` if no node answers, or if the outcome is unknown.
    */
   open(request: RawRequest, options: OpenOptions): Promise<OpenReply> {
-    const { silenceMs, signal } = options;
+    const { silenceMs, readSilenceMs = silenceMs, signal } = options;
     return this.#exchange(request, { ...options, awaitsUnseal: true }, (channel, sent) =>
-      channel.open(sent, { silenceMs, signal }),
+      channel.open(sent, { silenceMs: READS.has(sent.method) ? readSilenceMs : silenceMs, signal }),
     );
   }
 
@@ -166,6 +190,14 @@ export class HttpCaller {
     const own = { "x-vault-request": "true", ...(namespace && { "x-vault-namespace": namespace }) };
     return { ...request, headers: { ...headers, ...own, ...request.headers } };
   }
+}
+
+function notRepeated(cause: CallError): UnavailableError {
+  const { message, address, grpcStatus } = cause;
+  return new UnavailableError(
+    `${message}; the write may have taken effect, and the server does not confirm that it would execute it only once`,
+    { code: "unavailable", address, grpcStatus, cause },
+  );
 }
 
 /** Returns what a response means for the next attempt, where that differs from its meaning for `call`. */

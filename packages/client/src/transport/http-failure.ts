@@ -59,7 +59,7 @@ function refused(cause: ReplyError, address: string): Failure {
   const { errors, isFromApi, ...codes } = refusalOf(cause.reply);
   const message = errors.join("; ").slice(0, MESSAGE_LENGTH_MAX) || `${address} responded with the status ${http}`;
   const grpcStatus = GRPC_STATUS[http] ?? status.UNKNOWN;
-  const isTemporary = http === 429 || http === 503;
+  const isTemporary = http === 408 || http === 429 || http === 503;
   const { error, kind } = refusal(message, { ...codes, address, grpcStatus, isTemporary, cause });
   if (cause.kind !== undefined) return { error, kind: cause.kind };
   // A gateway may have forwarded the request before it failed.

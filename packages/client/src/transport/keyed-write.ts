@@ -33,12 +33,12 @@ export class KeyedWrite {
   readonly #source: KeySource | undefined;
   #key: string | undefined;
 
-  /** Uses the request's own key, or else one from `source`. */
+  /** Uses the request's own key, or else one from `source`. A path that ignores keys gets none, and is never repeated in doubt. */
   constructor(request: RawRequest, source: KeySource) {
     const given = request.headers?.[KEY_HEADER];
     this.#request = request;
     this.#source = given === undefined ? source : undefined;
-    this.#key = given ?? source.create();
+    this.#key = honorsKey(request.target) ? (given ?? source.create()) : undefined;
   }
 
   /** Makes one attempt at one node. */
