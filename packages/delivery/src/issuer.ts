@@ -39,13 +39,15 @@ interface IssuerEvents {
 }
 
 /** Undefined if the response is a plain secret. */
-export function issuedIn({ around, wanted }: IssuerParts, { secret, token }: Response): Issued | undefined {
+export function issuedIn({ around, wanted }: IssuerParts, response: Response): Issued | undefined {
+  const { secret, token, serverMs } = response;
   if (secret === undefined || wanted.kvVersion !== undefined) return undefined;
   const lease = leaseOf(around, secret, wanted.request.path);
   const certificate = wanted.request.method === "GET" ? undefined : certificateIn(secret);
   if (lease !== undefined) return { secret, token, lease, certificate, ttlSeconds: lease.ttlSeconds, ageSeconds: 0 };
   if (certificate !== undefined) {
-    return { secret, token, lease, certificate, ...newValidity(certificate, around.context.clock.wallMs()) };
+    const validity = newValidity(certificate, { localMs: around.context.clock.wallMs(), serverMs });
+    return { secret, token, lease, certificate, ...validity };
   }
   return wanted.once
     ? { secret, token, lease, certificate, ttlSeconds: Number.POSITIVE_INFINITY, ageSeconds: 0 }

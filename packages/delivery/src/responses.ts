@@ -10,14 +10,16 @@ export interface Response {
   readonly secret: Secret | undefined;
   /** The token that the request was made with. */
   readonly token: string | undefined;
+  /** The server's time at the response. Undefined for a saved one. */
+  readonly serverMs?: number | undefined;
 }
 
 export async function request({ session }: Surroundings, wanted: Wanted): Promise<Response> {
   const isRead = wanted.request.method === "GET";
   await session.authenticated();
   try {
-    const { text, body, token } = await session.call({ ...wanted.request, hasKey: !isRead });
-    return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token };
+    const { text, body, token, serverMs } = await session.call({ ...wanted.request, hasKey: !isRead });
+    return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token, serverMs };
   } catch (error) {
     if (isRead && isMissing(error)) return { secret: undefined, token: undefined };
     throw error;
