@@ -306,6 +306,7 @@ describe("login", () => {
     expect(JSON.parse(harness.seen[0]?.body ?? "")).toEqual({ role_id: "r", secret_id: "s" });
     expect(() => tokenFile()).toThrow();
     expect((await login(["-method=magic"])).err).toContain("one of token, approle");
+    expect((await login(["-method=kubernetes", "role=r", "token_path=/missing"])).err).toContain("token_path=FILE");
   });
 
   it("reads a password like write, with or without a line break at the end", async () => {

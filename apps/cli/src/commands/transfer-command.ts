@@ -114,9 +114,10 @@ export function transferCommand(kind: Kind): Command {
       const { rate = DEFAULT_RATE } = flags;
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
       const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
-      const own = transferApi({ ...connectionFrom(context, flags), advice: OWN_ADVICE }, rate);
+      const connection = connectionFrom(context, flags);
+      const own = transferApi({ ...connection, advice: OWN_ADVICE }, rate);
       const remote = /^https?:\/\//.test(place)
-        ? transferApi(await remoteConnection(context, flags, place), rate)
+        ? transferApi({ ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }, rate)
         : undefined;
       if (imports && remote !== undefined) {
         const plan = await planMove({ source: remote, target: own, replace: flags.replace }, new Selection(flags.only));
@@ -145,6 +146,11 @@ export function transferCommand(kind: Kind): Command {
       return isComplete(imports ? plan : { ...plan, leftOut: [] }, outcome) ? EXIT.ok : EXIT.remote;
     },
   });
+}
+
+/** The timeout and the retries apply to both servers. The other settings describe this one only. */
+function limitsOf({ timeoutMs, retries }: Connection): Pick<Connection, "timeoutMs" | "retries"> {
+  return { ...(timeoutMs !== undefined && { timeoutMs }), ...(retries !== undefined && { retries }) };
 }
 
 async function remoteConnection({ environment, terminal }: Context, flags: Given, url: string): Promise<Connection> {

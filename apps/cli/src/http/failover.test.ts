@@ -59,6 +59,17 @@ describe("a command with several addresses", () => {
     expect((await at(addresses, "kv", "watch", "-after=wrong", "secret/next")).err).toContain(`GET ${addresses[2]}/`);
   });
 
+  it("leaves a hanging node of an import's source after VAULT_CLIENT_TIMEOUT", async () => {
+    const hanging = await serve(() => {});
+    const { rootToken } = server.node;
+    const environment = { VAULT_ADDR: direct, VAULT_TOKEN: rootToken, VAULT_REMOTE_TOKEN: rootToken };
+    const { code, err } = await run(["import", "-plan", `${hanging.url},${down}`], {
+      environment: { ...environment, VAULT_CLIENT_TIMEOUT: "1s", VAULT_MAX_RETRIES: "0" },
+    });
+    expect([code, hanging.sockets.length > 0]).toEqual([2, true]);
+    expect(err).toContain(`Cannot reach ${down}`);
+  });
+
   it("names each node if none answers", async () => {
     const other = `http://127.0.0.1:${await freePort()}`;
     const { code, err } = await at([down, other], "read", "a");

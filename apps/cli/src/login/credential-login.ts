@@ -42,7 +42,8 @@ export const credentialLogin: LoginMethod = async (context, { api, type, mount, 
       missing,
     });
     const login = await method().catch((error: unknown) => {
-      throw new LocalError(`Cannot log in: ${asError(error).message}.`);
+      const advice = names.includes("token_path") ? " Give the token as token_path=FILE or jwt=-." : "";
+      throw new LocalError(`Cannot log in: ${asError(error).message}.${advice}`);
     });
     if ("token" in login) throw new TypeError("a token needs no login");
     // The server may know further keys. Those of AWS only sign the request.

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
@@ -13,7 +13,8 @@ function saved() {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, "cache");
   const parts = { clock: new VirtualTime(), entropy: new SeededRandom(1) };
-  const open = (options = {}) => new CacheFile({ path, key: "key", scope: "scope", maxAgeMs: 1000, ...options }, parts);
+  const open = (options = {}) =>
+    new CacheFile({ path, key: "key", scopes: ["scope"], maxAgeMs: 1000, ...options }, parts);
   open().save(VARIABLES);
   const sealed = Buffer.from(readFileSync(path, "latin1").split(" ")[2] ?? "", "base64");
   return { path, open, sealed, clock: parts.clock };
@@ -28,11 +29,19 @@ describe("CacheFile", () => {
     expect(() => open().load()).toThrow("older than");
   });
 
-  it.each([{ key: "other" }, { scope: "other" }])("is neither opened nor removed with %j", (options) => {
+  it.each([{ key: "other" }, { scopes: ["other"] }])("is neither opened nor removed with %j", (options) => {
     const { open } = saved();
     expect(() => open(options).load()).toThrow("another key");
     open(options).remove();
     expect(open().load().variables).toEqual(VARIABLES);
+  });
+
+  it("is opened and removed after the addresses have changed their order", () => {
+    const { path, open } = saved();
+    const reordered = open({ scopes: ["other", "scope"] });
+    expect(reordered.load().variables).toEqual(VARIABLES);
+    reordered.remove();
+    expect(existsSync(path)).toBe(false);
   });
 
   it("detects a changed byte and a missing end", () => {

@@ -2,7 +2,7 @@
 import { scryptSync } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { type CacheKey, decryptCache, encryptCache } from "@strongroom/delivery/host";
-import { asError, type Clock, type Entropy } from "@strongroom/runtime";
+import { asError, type Clock, type Entropy, present } from "@strongroom/runtime";
 import { replaceFile, writeTarget } from "@strongroom/runtime/files";
 import { LocalError } from "../errors.ts";
 import type { Variables } from "./sources.ts";
@@ -10,8 +10,8 @@ import type { Variables } from "./sources.ts";
 interface CacheOptions {
   readonly path: string;
   readonly key: string | Uint8Array;
-  /** Identifies the server and the secrets. A file opens only with the same scope. */
-  readonly scope: string;
+  /** Each identifies a node and the secrets. A file is saved with the first, and opens only if its scope is listed. */
+  readonly scopes: readonly string[];
   readonly maxAgeMs: number;
 }
 
@@ -36,7 +36,8 @@ export class CacheFile {
   /** Replaces the file atomically. Throws `LocalError`. */
   save(variables: Variables): void {
     const contents: Contents = { saved_ms: this.#parts.clock.wallMs(), variables: [...variables] };
-    const sealed = encryptCache(contents, this.#key(), this.#parts.entropy);
+    const scope = present(this.#options.scopes[0], "a connection has an address");
+    const sealed = encryptCache(contents, this.#key(scope), this.#parts.entropy);
     try {
       replaceFile(this.#find().path, `${MAGIC} ${VERSION} ${sealed.toString("base64")}\n`, 0o600, { flush: true });
     } catch (cause) {
@@ -56,7 +57,7 @@ export class CacheFile {
     }
   }
 
-  /** Removes the file if this key and scope open it. Throws errors of the file system. */
+  /** Removes the file if this key and one of the scopes open it. Throws errors of the file system. */
   remove(): void {
     let file: { path: string; text: string };
     try {
@@ -81,15 +82,16 @@ export class CacheFile {
     if (text === "") throw new Error("it has not been written yet");
     const [, version, encoded = ""] = text.split(" ");
     if (version !== VERSION) throw new Error("its format version is unknown");
-    const contents = decryptCache(Buffer.from(encoded, "base64"), this.#key());
-    if (contents === undefined)
-      throw new Error("it is damaged, or was written with another key, server or list of secrets");
-    return contents as Contents;
+    for (const scope of this.#options.scopes) {
+      const contents = decryptCache(Buffer.from(encoded, "base64"), this.#key(scope));
+      if (contents !== undefined) return contents as Contents;
+    }
+    throw new Error("it is damaged, or was written with another key, server or list of secrets");
   }
 
   /** Uses scrypt because an operator may have chosen the token or key. */
-  #key(): CacheKey {
-    const { key, scope } = this.#options;
+  #key(scope: string): CacheKey {
+    const { key } = this.#options;
     const derive: CacheKey["derive"] = (salt, length) => scryptSync(key, salt, length, { N: 2 ** 14, r: 8, p: 1 });
     return { saltBytes: SALT_BYTES, associated: Buffer.from(scope), derive };
   }

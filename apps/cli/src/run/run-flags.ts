@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { asError, parseDuration } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
-import type { Connection } from "../http/connection.ts";
+import { addressesOf, type Connection } from "../http/connection.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { CacheFile } from "./cache-file.ts";
 import { RUN_LOGIN_METHODS } from "./run-login.ts";
@@ -83,9 +83,11 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
   }
   const key = keyFile === undefined ? connection.token : readKey(keyFile);
   if (key === undefined) throw new LocalError("-cache needs a token or -cache-key-file.");
-  const scope = JSON.stringify([connection.address.origin, connection.namespace ?? "", prefix, upper, sources]);
+  const scopes = addressesOf(connection).map(({ origin }) =>
+    JSON.stringify([origin, connection.namespace ?? "", prefix, upper, sources]),
+  );
   const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : durationMs("cache-max-age", maxAge);
-  return new CacheFile({ path, key, scope, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });
+  return new CacheFile({ path, key, scopes, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });
 }
 
 function readKey(file: string): Uint8Array {
