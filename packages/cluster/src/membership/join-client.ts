@@ -68,6 +68,8 @@ export interface JoinResult {
 }
 
 const CALL_TIMEOUT_MS = 10_000;
+/** A timer may fire slightly early. */
+const CUT_SHORT_MS = 5;
 const BACKOFF = { minMs: 250, maxMs: 2000 } as const;
 
 /** Errors that another node, or the same one later, may not return. */
@@ -90,9 +92,9 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
   const { clock, timers, logger } = dependencies;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
   let rounds = 0;
+  let last: PeerCallError | undefined;
   try {
     for (;;) {
-      let last: PeerCallError | undefined;
       for (const address of token.addresses) {
         const remainingMs = deadlineMs - clock.monotonicMs();
         if (remainingMs <= 0) break;
@@ -106,6 +108,8 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
           const isTooOld = options.nonVoter === true && error.message === WRONG_PROOF;
           if (!isTooOld && !isTransient(error))
             throw new JoinFailedError("join_refused", error.message, { cause: error });
+          // A call that the deadline cut short says less than the refusal before it.
+          if (last !== undefined && clock.monotonicMs() + CUT_SHORT_MS >= deadlineMs) break;
           last = isTooOld ? new PeerCallError("peer_refused", TOO_OLD_FOR_NON_VOTERS) : error;
           logger.info("a node cannot admit this one now; trying another", { address, reason: last.message });
         }
