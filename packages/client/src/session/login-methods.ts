@@ -82,7 +82,7 @@ export const auth: LoginMethods = {
 };
 
 function post(path: string, data: (tools: LoginTools | undefined) => Promise<JsonObject>): LoginMethod {
-  return async (tools) => ({ path: `auth/${path.replace("//", "/")}`, data: await data(tools) });
+  return async (tools) => ({ path: `auth/${path.replace("//login", "/login")}`, data: await data(tools) });
 }
 
 /** A wrapping token works once, so its secret ID is remembered for later logins. */
