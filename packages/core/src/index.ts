@@ -8,7 +8,7 @@ export type { IncomingRequest } from "./audit/audit-trail.ts";
 export type { ConfiguredAuditDevice } from "./audit/configured-devices.ts";
 export { Drill, type DrillReport } from "./backup/drill.ts";
 export { Budgets } from "./budgets/budgets.ts";
-export { type BudgetLimits, defaultBudgetLimits, RESOURCES } from "./budgets/limits.ts";
+export { type BudgetLimits, defaultBudgetLimits } from "./budgets/limits.ts";
 export { type ResponseHold, releaseAll } from "./budgets/meter.ts";
 export { Turns } from "./budgets/turns.ts";
 export { randomUuid } from "./common/base62.ts";

@@ -1,5 +1,5 @@
 /** The block `limits`: how much of each resource the clients of one worker share. */
-import { type BudgetLimits, RESOURCES } from "@strongroom/core";
+import { type BudgetLimits, RESOURCES } from "@strongroom/core/budget-limits";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 const MIB = 1024 * 1024;
