@@ -54,7 +54,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/operator/monitor.ts")).operatorMonitor,
   },
   offboard: {
-    summary: "End all access of a person, a role or a token",
+    summary: "End the access of a person, role or token",
     load: async () => (await import("./commands/offboard.ts")).offboard,
   },
   patch: {

@@ -23,9 +23,7 @@ describe("help", () => {
   it("shows the default and the environment variable of an option", async () => {
     const init = await run(["operator", "init", "-help"]);
     expect(init.out).toContain("-key-shares=N\n      Number of new key shares (default 5).\n");
-    expect(init.out).toContain(
-      "Address of the server (default https://127.0.0.1:8200). Variable:\n      VAULT_ADDR.\n",
-    );
+    expect(init.out).toContain("commas between them\n      (default https://127.0.0.1:8200). Variable: VAULT_ADDR.");
   });
 
   it("names a command's own options before those of the connection", async () => {

@@ -54,7 +54,7 @@ async function twoMembers() {
 describe("the audit streams of the members", { timeout: 60_000 }, () => {
   it("name a member of an older release", async () => {
     const { own, old } = await twoMembers();
-    expect(await own.search(QUERY)).toEqual({ requests: [], more: false, gaps: [] });
+    expect(await own.search(QUERY)).toEqual({ requests: [], more: false, gaps: [], namesTokens: true });
     expect((await old.search(QUERY)).gaps).toMatchObject([{ node: "node-2", kind: "old_release" }]);
   });
 

@@ -7,7 +7,7 @@ import { readInputWord } from "../../input/text-input.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
 export const tokenRevoke: Command = defineCommand({
-  usage: "[options] [TOKEN | ACCESSOR | PATH | ENTITY_ID | -]",
+  usage: "[options] [TOKEN | ACCESSOR | PATH | ENTITY | -]",
   description: `Revokes a token with all its children and leases. Once this command succeeds, no node accepts any of them. \`-\` reads the token from standard input, which keeps it out of the process list.
 
   strongroom token revoke -self
