@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs the programs that are not Debian's, so that .ci/run can do it while other steps leave a core idle. It only saves
-# time: a test installs whatever is missing when it starts.
+# Installs the programs that are not Debian's, before the tests: building one with Go can take longer than a test may.
+# If it fails, the test that needs the program tries again and reports the error.
 services=$(dirname "$0")
 set -- . 0
 . "$services/lib.sh"
