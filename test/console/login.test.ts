@@ -176,6 +176,8 @@ describe("the end of a login", () => {
     await page.clock.fastForward(14 * MINUTE);
     await sees(page, "You are idle");
     await page.keyboard.type("!");
+    // The page notes the key in a timer, which the jump of the clock must not overtake.
+    await page.getByText("You are idle").first().waitFor({ state: "hidden" });
     await page.clock.fastForward(14 * MINUTE);
     await sees(page, "You are idle");
     await page.clock.fastForward(2 * MINUTE);
