@@ -7,7 +7,7 @@ import { isIP } from "node:net";
 import type { ListenerConfig } from "../config/proxy-config.ts";
 import { Refusal } from "./messages.ts";
 
-/** Nobody can register these names in the public DNS: a single label, or a suffix for private use. */
+/** These names cannot be registered in the public DNS: a single label, or a suffix for private use. */
 const PRIVATE_NAME = /^[^.]*$|\.(?:local|internal|svc|consul|home\.arpa)$/;
 const LOCAL_NAME = /(?:^|\.)localhost$/;
 const LOOPBACK = /^(?:localhost|::1|127\.[\d.]+)$/;

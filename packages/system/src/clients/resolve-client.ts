@@ -29,7 +29,7 @@ export async function resolveClient(review: Review, within: Namespace, given: st
   if (/^hv[sb]\./.test(given))
     throw invalid("a token is a secret: name it by its accessor, or by its id in the audit trail");
   const { namespace, path: name } = review.services.namespaces.tree(review.tx, "read").resolve(within, given);
-  // An id wins over a name, so that nobody can make it ambiguous by choosing it as a name.
+  // An id wins over a name, so that no client can make it ambiguous by choosing it as a name.
   const byId = [...(await tokensNamed(review, namespace, name)), ...(await entityWithId(review, namespace, name))];
   const found = byId.length > 0 || isBehindSeal(namespace) ? byId : await named(review, namespace, name);
   if (found.length > 1) throw ambiguous(review, within, given, found);
