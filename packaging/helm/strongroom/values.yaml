@@ -159,6 +159,27 @@ controller:
   controllerClass: ""
   # Serve only this namespace, with a Role in place of a ClusterRole.
   watchNamespace: ""
+  # Serve only the objects of these namespaces, and leave the others to another controller. Default: all.
+  onlyNamespaces: []
+  # Let the roles view, edit and admin of Kubernetes read and write the kinds that are served. With null, a new controller
+  # gets this unless it has a watchNamespace, and an upgrade keeps what the release has.
+  aggregateRoles: null
+  # Let the controller create tokens of service accounts, which stores with a serviceAccountRef log in with.
+  serviceAccountTokens:
+    enabled: true
+    names: []          # default: all accounts
+  # ExternalSecrets, their stores, and VaultDynamicSecrets. Turn this off to serve only SealedSecrets.
+  externalSecrets:
+    enabled: true
+  # Further kinds, and the provider openBao. Beside external-secrets, read docs/kubernetes/move.md first.
+  clusterExternalSecrets:
+    enabled: false
+  pushSecrets:
+    enabled: false
+  passwordGenerator:
+    enabled: false
+  openBaoProvider:
+    enabled: false
   # Allow the annotation strongroom.io/restart, which needs the right to patch workloads.
   restartWorkloads: true
   # Also open SealedSecrets, with a key in transit. The controller logs in with its service account and this role.
@@ -175,6 +196,11 @@ controller:
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
+  # For the pods and their container.
+  annotations: {}
+  extraLabels: {}
+  volumes: []
+  volumeMounts: []
   extraArgs: []
 
 # Adds the agent to pods with vault.hashicorp.com annotations. Needs Kubernetes 1.29.
@@ -186,12 +212,24 @@ injector:
   # strongroom.io/inject: "true" are always refused then.
   failurePolicy: Ignore
   namespaceSelector: {}
+  # Use the network of the machine, for an API server that cannot reach pods. Both ports must be free there.
+  hostNetwork: false
+  port: 8443
+  metricsPort: 8080
+  # The resources of agents whose annotations name none: cpuRequest, cpuLimit, memRequest, memLimit, ephemeralRequest and
+  # ephemeralLimit. "" sets none.
+  agentDefaults: {}    # { cpuRequest: 25m, cpuLimit: 500m, memRequest: 96Mi, memLimit: 256Mi }
   resources:
     requests: { cpu: 50m, memory: 96Mi }
     limits: { memory: 256Mi }
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
+  # For the pods and their container.
+  annotations: {}
+  extraLabels: {}
+  volumes: []
+  volumeMounts: []
   extraArgs: []
 
 # The provider for the Secrets Store CSI driver, which must be installed. Its socket is a hostPath that belongs to root, so
@@ -211,6 +249,11 @@ csi:
   nodeSelector: {}
   tolerations: []
   priorityClassName: ""
+  # For the pods and their container.
+  annotations: {}
+  extraLabels: {}
+  volumes: []
+  volumeMounts: []
   extraArgs: []
 
 # The KMS v2 plugin, on the machines of the control plane. It must not depend on this Kubernetes cluster, so it needs
@@ -223,18 +266,25 @@ kms:
   socketDir: /run/strongroom
   # The host's folder with the CA and the credentials. The pod mounts it at /etc/strongroom-kms.
   credentialsDir: /etc/strongroom-kms
+  # The address of the probes and metrics, in the network of the machine. The ServiceMonitor needs ":8209".
+  healthAddress: 127.0.0.1:8209
   resources:
     requests: { cpu: 25m, memory: 96Mi }
     limits: { memory: 256Mi }
   nodeSelector: { node-role.kubernetes.io/control-plane: "" }
   tolerations: [{ operator: Exists }]
   priorityClassName: system-node-critical
+  # For the pods and their container.
+  annotations: {}
+  extraLabels: {}
+  volumes: []
+  volumeMounts: []
   # The flags for the CA and the login.
   # [-method=cert, -ca-cert=/etc/strongroom-kms/ca.crt, -client-cert=/etc/strongroom-kms/tls.crt, -client-key=/etc/strongroom-kms/tls.key]
   extraArgs: []
 
 serverTelemetry:
-  # For the Prometheus operator. Metrics are then served without a token.
+  # For the Prometheus operator, with the server and the parts. Metrics are then served without a token.
   serviceMonitor:
     enabled: false
     interval: 30s

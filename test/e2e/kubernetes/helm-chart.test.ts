@@ -53,6 +53,30 @@ controller: { enabled: true, installCRDs: false, watchNamespace: shop, sealedSec
 injector: { enabled: true, namespaceSelector: { matchLabels: { team: shop } } }
 csi: { enabled: true, namespace: kube-system, requestTokens: true }
 `;
+const POD_VALUES = `
+  annotations: { team: security }
+  extraLabels: { team: security, app.kubernetes.io/name: other }
+  volumes: [{ name: company, configMap: { name: company-ca } }]
+  volumeMounts: [{ name: company, mountPath: /etc/company }]`;
+const TUNED_PARTS = `
+global: { externalVaultAddr: "https://vault.example.com", externalCaSecretName: ca }
+serverTelemetry: { serviceMonitor: { enabled: true } }
+controller:${POD_VALUES}
+  enabled: true
+  installCRDs: false
+injector:${POD_VALUES}
+  enabled: true
+  hostNetwork: true
+  port: 9443
+  metricsPort: 9080
+  agentDefaults: { memLimit: 1Gi, cpuLimit: "", cpuRequest: 0.5 }
+csi:${POD_VALUES}
+  enabled: true
+  namespace: kube-system
+kms:${POD_VALUES}
+  enabled: true
+  healthAddress: ":8209"
+`;
 const KMS = "{ global: { externalVaultAddr: https://vault.example.com }, kms: { enabled: true } }";
 const RESTORE = `
 server:
@@ -66,7 +90,8 @@ const SECOND_SITE = `${SEAL}
 interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string };
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly rules?: readonly { readonly resources: readonly string[] }[];
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly data?: Readonly<Record<string, string>>;
 }
@@ -83,10 +108,10 @@ beforeAll(() => {
 }, INSTALL_MS);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function render(values: string): readonly Manifest[] {
+function render(values: string, ...flags: readonly string[]): readonly Manifest[] {
   const file = join(folder, "values.yaml");
   writeFileSync(file, values);
-  const text = execFileSync(helm, ["template", "vault", CHART, "--namespace", "secrets", "-f", file], {
+  const text = execFileSync(helm, ["template", "vault", CHART, "--namespace", "secrets", "-f", file, ...flags], {
     encoding: "utf8",
     stdio: "pipe",
   });
@@ -219,6 +244,9 @@ describe("the Helm chart", () => {
     ["server: { ha: { raft: { config: x } } }", "raft"],
     ["server: { restore: { file: /a }, ha: { bootstrap: false } }", "needs server.ha.bootstrap"],
     ["kms: { enabled: true }", "needs global.externalVaultAddr"],
+    ["controller: { enabled: true, externalSecrets: { enabled: false } }", "would serve nothing"],
+    ["controller: { enabled: true, watchNamespace: a, clusterExternalSecrets: { enabled: true } }", "onlyNamespaces"],
+    ["injector: { agentDefaults: { memoryLimit: 1Gi } }", "memoryLimit"],
   ])("refuses %s", (values, message) => {
     expect(() => render(values)).toThrow(message);
   });
@@ -228,6 +256,58 @@ describe("the Helm chart", () => {
     expect(manifests.map(({ kind }) => kind)).toEqual(["ServiceAccount", "DaemonSet"]);
     expect(manifests.flatMap(faultsOf)).toEqual([]);
     expect(JSON.stringify(manifests)).not.toMatch(/secretName|secretKeyRef/);
+  });
+
+  it("gives the pods of each part annotations, labels and volumes, and monitors them", () => {
+    const manifests = render(TUNED_PARTS);
+    expect(manifests.flatMap(faultsOf)).toEqual([]);
+    const workloads = manifests.filter(({ kind }) => kind === "Deployment" || kind === "DaemonSet");
+    expect(workloads).toHaveLength(4);
+    for (const { metadata, spec } of workloads) {
+      const labels = { team: "security", "app.kubernetes.io/name": metadata.name.replace("vault-", "") };
+      expect(spec?.["template"]).toMatchObject({
+        metadata: { annotations: { team: "security" }, labels },
+        spec: {
+          volumes: expect.arrayContaining([{ name: "company", configMap: { name: "company-ca" } }]),
+          containers: [{ volumeMounts: expect.arrayContaining([{ name: "company", mountPath: "/etc/company" }]) }],
+        },
+      });
+      const service = manifests.find((one) => one.metadata.name === `${metadata.name}-metrics`);
+      expect(service?.metadata.namespace).toBe(metadata.namespace);
+      expect({ matchLabels: service?.spec?.["selector"] }).toEqual(spec?.["selector"]);
+    }
+    expect(manifests.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
+      namespaceSelector: { matchNames: ["secrets", "kube-system"] },
+    });
+    const flags = ["-listen=:9443", "-health-address=:9080", "-agent-limits-mem=1Gi", "-agent-limits-cpu="];
+    expect(workloads.find(({ metadata }) => metadata.name.endsWith("injector"))?.spec?.["template"]).toMatchObject({
+      spec: {
+        hostNetwork: true,
+        containers: [{ args: expect.arrayContaining([...flags, "-agent-requests-cpu=0.5"]) }],
+      },
+    });
+  });
+
+  it("grants the tokens of service accounts only as far as the values say", () => {
+    const rules = (values: string) =>
+      render(`controller: { enabled: true, installCRDs: false, ${values} }`)
+        .flatMap((manifest) => manifest.rules ?? [])
+        .filter(({ resources }) => resources.includes("serviceaccounts/token"));
+    expect(rules("serviceAccountTokens: { names: [web] }")).toMatchObject([{ resourceNames: ["web"] }]);
+    expect(rules("serviceAccountTokens: { enabled: false }")).toEqual([]);
+    expect(rules("externalSecrets: { enabled: false }, sealedSecrets: { enabled: true }")).toEqual([]);
+  });
+
+  it("renders aggregated roles without a cluster only if nothing points to an earlier installation", () => {
+    const hasRoles = (values: string, ...flags: string[]) =>
+      JSON.stringify(render(`controller: { enabled: true, installCRDs: false, ${values} }`, ...flags)).includes(
+        "aggregate-to-",
+      );
+    expect(hasRoles("")).toBe(true);
+    expect(hasRoles("", "--is-upgrade")).toBe(false);
+    expect(hasRoles("", "--api-versions=external-secrets.io/v1/ExternalSecret")).toBe(false);
+    expect(hasRoles("aggregateRoles: false")).toBe(false);
+    expect(hasRoles("aggregateRoles: true", "--is-upgrade")).toBe(true);
   });
 
   it("has the definitions that the command prints: npm run generate:crds writes them", () => {

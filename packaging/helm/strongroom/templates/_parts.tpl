@@ -1,4 +1,7 @@
-{{/* What the controller, the injector, csi and kms have in common. Each takes the root context and the part's name. */}}
+{{/*
+What the controller, the injector, csi and kms have in common. Each takes the root context and the part's name.
+An upgrade with --reuse-values lacks the values that are newer than the release, so the templates repeat their defaults.
+*/}}
 
 {{- define "strongroom.part.name" -}}
 {{ include "strongroom.fullname" .root }}-{{ .part }}
@@ -62,14 +65,17 @@ subjects:
 {{- end }}
 {{- end -}}
 
-{{/* The start of a workload's spec, up to the members of the pod's spec that all parts share. */}}
+{{/* The start of a workload's spec, up to the members of the pod's spec that all parts share. "volumes" is a list. */}}
 {{- define "strongroom.part.pods" -}}
 {{- $values := get .root.Values .part -}}
 selector:
   matchLabels: {{ include "strongroom.part.selector" . | nindent 4 }}
 template:
   metadata:
-    labels: {{ include "strongroom.part.labels" . | nindent 6 }}
+    labels: {{ merge (include "strongroom.part.labels" . | fromYaml) ($values.extraLabels | default dict) | toYaml | nindent 6 }}
+    {{- with $values.annotations }}
+    annotations: {{ toYaml . | nindent 6 }}
+    {{- end }}
   spec:
     serviceAccountName: {{ include "strongroom.part.name" . }}
     {{- with .root.Values.server.imagePullSecrets }}
@@ -79,6 +85,9 @@ template:
     {{- with get $values $key }}
     {{ $key }}: {{ toJson . }}
     {{- end }}
+    {{- end }}
+    {{- with concat (.volumes | default list) ($values.volumes | default list) }}
+    volumes: {{ toYaml . | nindent 6 }}
     {{- end }}
     {{- if hasKey $values "replicas" }}
     securityContext: {{ include "strongroom.podSecurity" .root | nindent 6 }}
@@ -97,7 +106,7 @@ template:
     {{- end }}
 {{- end -}}
 
-{{/* A container with "args". It serves its probes on port 8080 unless "health" names another address. */}}
+{{/* A container with "args" and "mounts". It serves its probes on port 8080 unless "health" names another address. */}}
 {{- define "strongroom.part.container" -}}
 {{- $values := get .root.Values .part -}}
 {{- $health := splitList ":" (.health | default ":8080") -}}
@@ -108,6 +117,9 @@ args: {{ concat (list "kubernetes" .part (print "-health-address=" (join ":" $he
 securityContext: {{ include "strongroom.containerSecurity" . | nindent 2 }}
 {{- with $values.resources }}
 resources: {{ toYaml . | nindent 2 }}
+{{- end }}
+{{- with concat (.mounts | default list) ($values.volumeMounts | default list) }}
+volumeMounts: {{ toYaml . | nindent 2 }}
 {{- end }}
 {{- range $probe, $path := dict "startupProbe" "/healthz" "livenessProbe" "/healthz" "readinessProbe" "/readyz" }}
 {{ $probe }}:
@@ -140,10 +152,17 @@ resources: {{ toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
 
-{{/* Holds the CA, and not the server's key, which is in the same secret. */}}
+{{/* The "volumes" and "mounts" for the CA in a secret, if one is named. The server's key in the same secret is left out. */}}
 {{- define "strongroom.caVolume" -}}
-- name: ca
-  secret:
-    secretName: {{ . }}
-    items: [{ key: ca.crt, path: ca.crt }]
+{{- if . -}}
+volumes: [{ name: ca, secret: { secretName: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] } }]
+mounts: [{ name: ca, mountPath: /etc/strongroom-ca, readOnly: true }]
+{{- else -}}
+{ volumes: [], mounts: [] }
+{{- end -}}
+{{- end -}}
+
+{{/* The address of the probes and metrics of kms, in the host's network. */}}
+{{- define "strongroom.kms.health" -}}
+{{ .Values.kms.healthAddress | default "127.0.0.1:8209" }}
 {{- end -}}

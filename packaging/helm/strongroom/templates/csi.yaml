@@ -26,26 +26,19 @@ data:
   ca.crt: {{ . }}
 {{- end }}
 {{- end }}
+{{- $files := include "strongroom.caVolume" $ca | fromYaml }}
+{{- $volumes := prepend $files.volumes (dict "name" "provider" "hostPath" (dict "path" $values.providersDir "type" "DirectoryOrCreate")) }}
+{{- $mounts := prepend $files.mounts (dict "name" "provider" "mountPath" "/provider") }}
+{{- $pod := merge (dict "args" $args "volumes" $volumes "mounts" $mounts) $part }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {{ include "strongroom.part.metadata" $part | nindent 2 }}
 spec:
-  {{- include "strongroom.part.pods" $part | nindent 2 }}
+  {{- include "strongroom.part.pods" $pod | nindent 2 }}
       automountServiceAccountToken: {{ $values.requestTokens }}
       containers:
-        - {{ include "strongroom.part.container" (merge (dict "args" $args) $part) | indent 10 | trim }}
+        - {{ include "strongroom.part.container" $pod | indent 10 | trim }}
           ports:
             - { name: metrics, containerPort: 8080 }
-          volumeMounts:
-            - { name: provider, mountPath: /provider }
-            {{- if $ca }}
-            - { name: ca, mountPath: /etc/strongroom-ca, readOnly: true }
-            {{- end }}
-      volumes:
-        - name: provider
-          hostPath: { path: {{ quote $values.providersDir }}, type: DirectoryOrCreate }
-        {{- with $ca }}
-        {{- include "strongroom.caVolume" . | nindent 8 }}
-        {{- end }}
 {{- end }}

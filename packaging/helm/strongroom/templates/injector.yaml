@@ -5,9 +5,19 @@
 {{- end }}
 {{- $part := dict "root" . "part" "injector" }}
 {{- $name := include "strongroom.part.clusterName" $part }}
-{{- $args := list (print "-name=" $name) "-listen=:8443" (print "-agent-image=" (include "strongroom.image" .)) (print "-auth-path=" $values.authPath) }}
+{{- $port := $values.port | default 8443 | int }}
+{{- $metricsPort := $values.metricsPort | default 8080 | int }}
+{{- $args := list (print "-name=" $name) (print "-listen=:" $port) (print "-agent-image=" (include "strongroom.image" .)) (print "-auth-path=" $values.authPath) }}
 {{- $args = concat $args (include "strongroom.addressFlags" . | fromYamlArray) }}
 {{- if .Values.global.openshift }}{{ $args = append $args "-platform-user" }}{{ end }}
+{{- $defaults := $values.agentDefaults | default dict }}
+{{- range $key, $flag := dict "cpuRequest" "requests-cpu" "memRequest" "requests-mem" "ephemeralRequest" "requests-ephemeral" "cpuLimit" "limits-cpu" "memLimit" "limits-mem" "ephemeralLimit" "limits-ephemeral" }}
+{{- if and (hasKey $defaults $key) (not (kindIs "invalid" (get $defaults $key))) }}
+{{- $args = append $args (printf "-agent-%s=%v" $flag (get $defaults $key)) }}
+{{- end }}
+{{- end }}
+{{- $files := include "strongroom.caVolume" (include "strongroom.caSecret" .) | fromYaml }}
+{{- $pod := merge (dict "args" $args "health" (print ":" $metricsPort)) $files $part }}
 {{- $rule := "- { apiGroups: [%q], resources: [%s], resourceNames: [%s], verbs: [get, update] }" }}
 {{ include "strongroom.part.account" $part }}
 {{ include "strongroom.part.grant" (merge (dict "rules" (printf $rule "admissionregistration.k8s.io" "mutatingwebhookconfigurations" $name)) $part) }}
@@ -81,16 +91,20 @@ kind: Deployment
 metadata: {{ include "strongroom.part.metadata" $part | nindent 2 }}
 spec:
   replicas: {{ $values.replicas }}
-  {{- include "strongroom.part.pods" $part | nindent 2 }}
-      containers:
-        - {{ include "strongroom.part.container" (merge (dict "args" $args) $part) | indent 10 | trim }}
-          ports:
-            - { name: metrics, containerPort: 8080 }
-            - { name: https, containerPort: 8443 }
-          lifecycle: {{ include "strongroom.preStop" (dict "root" . "seconds" 5) | nindent 12 }}
-      {{- with include "strongroom.caSecret" . }}
-          volumeMounts:
-            - { name: ca, mountPath: /etc/strongroom-ca, readOnly: true }
-      volumes: {{ include "strongroom.caVolume" . | nindent 8 }}
+  {{- if $values.hostNetwork }}
+  # A new pod may need the ports of an old one.
+  strategy:
+    rollingUpdate: { maxUnavailable: 1 }
+  {{- end }}
+  {{- include "strongroom.part.pods" $pod | nindent 2 }}
+      {{- if $values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
       {{- end }}
+      containers:
+        - {{ include "strongroom.part.container" $pod | indent 10 | trim }}
+          ports:
+            - { name: metrics, containerPort: {{ $metricsPort }} }
+            - { name: https, containerPort: {{ $port }} }
+          lifecycle: {{ include "strongroom.preStop" (dict "root" . "seconds" 5) | nindent 12 }}
 {{- end }}
