@@ -15,7 +15,11 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
       "hasEnded || unsent.has(credential)",
       "hasEnded",
     ],
-    ["delivered-credential-released", "a credential that a target may have is revoked", "      unsent.clear();\n"],
+    [
+      "delivered-credential-released",
+      "a credential that a target may have is revoked",
+      "if (isDelivering && error !== SUPERSEDED) unsent.clear();",
+    ],
     [
       "replaced-credential-held",
       "a replaced credential stays valid",

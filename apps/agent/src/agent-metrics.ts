@@ -30,7 +30,7 @@ export class AgentMetrics {
   );
   readonly failing: Gauge = this.#registry.gauge(
     "strongroom_agent_templates_failing",
-    "Templates whose last attempt failed.",
+    "Templates that are failing or stale.",
   );
   readonly leases: Gauge = this.#registry.gauge("strongroom_agent_leases", "Leases that templates and the cache hold.");
   readonly watches: Gauge = this.#registry.gauge("strongroom_agent_watches", "Connected watches.");

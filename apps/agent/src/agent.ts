@@ -5,7 +5,7 @@ import { notifyReady } from "@strongroom/runtime/service-manager";
 import { AutoAuth } from "./auth/auto-auth.ts";
 import type { AgentConfig } from "./config/agent-config.ts";
 import { type Health, healthOf } from "./health.ts";
-import { writeOutput } from "./host/output-file.ts";
+import { KeptFiles } from "./host/kept-files.ts";
 import { PersistentCache } from "./host/persistent-cache.ts";
 import type { Parts } from "./parts.ts";
 import type { Listeners } from "./proxy/listeners.ts";
@@ -22,11 +22,14 @@ export class Agent {
   readonly #ended = Promise.withResolvers<number | Error>();
   /** The pid file and the ready file, once this process has written them. */
   readonly #markers: string[] = [];
+  #kept: KeptFiles | undefined;
   #autoAuth: AutoAuth | undefined;
   #targets: Targets | undefined;
   #listeners: Listeners | undefined;
   #stopTicking: Cancel | undefined;
   #isReady = false;
+  /** True if the cluster was unavailable at the start, and the cache has stood in for it. */
+  #hasResumed = false;
 
   constructor(program: "agent" | "proxy", config: AgentConfig, parts: Parts) {
     this.#program = program;
@@ -53,19 +56,32 @@ export class Agent {
     this.#targets?.reload();
   }
 
+  /** Replaces all certificates and leased credentials of the templates. */
+  reissue(): void {
+    this.#targets?.reissue();
+  }
+
+  /** Looks at the files as they are now. */
+  health(): Health {
+    return healthOf(this.#autoAuth?.status ?? NOT_STARTED, this.#targets?.status ?? [], this.#hasResumed);
+  }
+
   /** Everything that can be refused comes before the login, which may use up a secret ID. */
   async #start(): Promise<void> {
     const config = this.#config;
-    const parts = { ...this.#parts, onProgress: () => this.#review(), end: this.#ended.resolve };
     if (config.readyFile !== undefined) rmSync(config.readyFile, { force: true });
-    const cache = config.cache?.persist && new PersistentCache(config.cache.persist, parts);
+    const cache = config.cache?.persist && new PersistentCache(config.cache.persist, this.#parts);
+    const kept = new KeptFiles(this.#parts, cache?.part("files"));
+    const events = { onProgress: () => this.#review(), onOutage: () => this.#resume(), end: this.#ended.resolve };
+    const parts = { ...this.#parts, ...events, kept };
+    this.#kept = kept;
     if (config.templates.length > 0 || config.exec !== undefined) {
       const { Targets } = await import("./targets/targets.ts");
-      this.#targets = new Targets(config, { ...parts, saved: cache?.part("reactions") });
+      this.#targets = new Targets(config, { ...parts, cache });
     }
     if (config.listeners.length > 0) {
       const { Listeners } = await import("./proxy/listeners.ts");
-      const controls = { health: () => this.#health(), metrics: () => this.#metrics(), quit: () => this.stop() };
+      const controls = { health: () => this.health(), metrics: () => this.#metrics(), quit: () => this.stop() };
       this.#listeners = new Listeners(config, { ...parts, controls, saved: cache?.part("proxy") });
       await this.#listeners.open();
     }
@@ -74,10 +90,16 @@ export class Agent {
     this.#listeners?.start(this.#autoAuth.delivery);
     this.#targets?.start(this.#autoAuth.delivery);
     // The timer also keeps the process alive after a wrapped login, which leaves nothing else to do.
-    this.#stopTicking = parts.timers.every(FILE_CHECK_MS, () => {
-      this.#followKey(cache);
-      this.#autoAuth?.followCredential();
-    });
+    this.#stopTicking = parts.timers.every(
+      Math.min(FILE_CHECK_MS, config.templateSettings.pollMs ?? FILE_CHECK_MS),
+      () => {
+        this.#followKey(cache);
+        this.#autoAuth?.followCredential();
+        this.#targets?.repair();
+        this.#autoAuth?.repair();
+        for (const path of this.#markers) kept.repair(path);
+      },
+    );
     parts.logger.info(`the ${this.#program} has started`, { addresses: config.cluster.addresses.join(",") });
     this.#review();
   }
@@ -94,7 +116,7 @@ export class Agent {
   }
 
   #review(): void {
-    if (this.#isReady || !this.#health().ready) return;
+    if (this.#isReady || !this.#hasWrittenAll()) return;
     const { environment, logger } = this.#parts;
     this.#isReady = true;
     logger.info(`the ${this.#program} is ready`);
@@ -110,9 +132,30 @@ export class Agent {
     }
   }
 
+  /** An agent that exits after its work also waits for its commands. */
+  #hasWrittenAll(): boolean {
+    const targets = this.#targets?.progress ?? [];
+    const isDone = ({ written, delivered }: (typeof targets)[number]): boolean =>
+      this.#config.exitAfterAuth ? delivered : written;
+    return targets.every(isDone) && this.health().ready;
+  }
+
+  /** A restart during an outage goes on with what the persistent cache vouches for. */
+  #resume(): void {
+    if (this.#isReady || this.#config.exitAfterAuth || this.#kept?.hasEarlierRun !== true) return;
+    this.#hasResumed = true;
+    try {
+      this.#autoAuth?.resume();
+      this.#targets?.resume();
+    } catch (error) {
+      this.#ended.resolve(asError(error));
+    }
+    this.#review();
+  }
+
   #mark(path: string | undefined): void {
     if (path === undefined) return;
-    writeOutput({ path, bytes: utf8(`${process.pid}\n`) });
+    this.#kept?.write(new Map([[path, [{ path, bytes: utf8(`${process.pid}\n`) }]]]));
     this.#markers.push(path);
   }
 
@@ -124,16 +167,12 @@ export class Agent {
     }
   }
 
-  #health(): Health {
-    return healthOf(this.#autoAuth?.status ?? NOT_STARTED, this.#targets?.status ?? []);
-  }
-
   #metrics(): MetricsSnapshot {
     const { metrics } = this.#parts;
-    const { authenticated, templates } = this.#health();
+    const { authenticated, templates } = this.health();
     const { leases = 0, watches = 0 } = this.#autoAuth?.delivery.status ?? {};
     metrics.authenticated.set(Number(authenticated));
-    metrics.failing.set(templates.filter(({ state }) => state === "failing").length);
+    metrics.failing.set(templates.filter(({ state }) => state === "failing" || state === "stale").length);
     metrics.leases.set(leases + (this.#listeners?.cachedLeases ?? 0));
     metrics.watches.set(watches);
     return metrics.snapshot(this.#program);

@@ -1,19 +1,32 @@
 /** The body of `/agent/v1/health`. */
 
+/**
+ * - `pending`: not yet written.
+ * - `current`: it has the newest value or a valid credential, and its command has run.
+ * - `waiting`: a new value awaits `wait`, another template, or its turn.
+ * - `updating`: it has the new value, and its command is running.
+ * - `stale`: its credential has ended, or the cluster cannot confirm its value.
+ * - `failing`: it cannot be rendered or written, or its command fails.
+ */
+type OutputState = "pending" | "current" | "waiting" | "updating" | "stale" | "failing";
+
 export interface OutputStatus {
   readonly name: string;
+  /** True once an application can start with it. */
   readonly written: boolean;
+  readonly state: OutputState;
+  /** The reason for `stale` and `failing`. */
   readonly error: Error | undefined;
 }
 
 interface OutputHealth {
   readonly name: string;
-  readonly state: "pending" | "current" | "failing";
+  readonly state: OutputState;
   readonly error: string | undefined;
 }
 
 export interface Health {
-  /** True if the agent has a token, and every sink and template is current. */
+  /** True if the agent has a token, and every sink and template is current, waiting or updating. */
   readonly healthy: boolean;
   /** True once every sink and template has been written. It stays true during an outage. */
   readonly ready: boolean;
@@ -31,12 +44,18 @@ export interface LoginStatus {
   readonly sinks: readonly OutputStatus[];
 }
 
-export function healthOf(login: LoginStatus, templates: readonly OutputStatus[]): Health {
+const HEALTHY: readonly OutputState[] = ["current", "waiting", "updating"];
+
+/** With `hasResumed`, the outputs of an earlier run make the agent ready without a login. */
+export function healthOf(login: LoginStatus, templates: readonly OutputStatus[], hasResumed: boolean): Health {
   const outputs = [...login.sinks, ...templates];
-  const ready = login.hasLoggedIn && outputs.every(({ written }) => written);
+  const ready = (login.hasLoggedIn || (hasResumed && outputs.length > 0)) && outputs.every(({ written }) => written);
   return {
     healthy:
-      ready && login.authenticated && login.error === undefined && outputs.every(({ error }) => error === undefined),
+      ready &&
+      login.authenticated &&
+      login.error === undefined &&
+      outputs.every(({ state }) => HEALTHY.includes(state)),
     ready,
     authenticated: login.authenticated,
     login_error: login.error?.message,
@@ -45,6 +64,6 @@ export function healthOf(login: LoginStatus, templates: readonly OutputStatus[])
   };
 }
 
-function outputHealth({ name, written, error }: OutputStatus): OutputHealth {
-  return { name, state: error === undefined ? (written ? "current" : "pending") : "failing", error: error?.message };
+function outputHealth({ name, state, error }: OutputStatus): OutputHealth {
+  return { name, state, error: error?.message };
 }

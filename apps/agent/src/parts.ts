@@ -1,3 +1,4 @@
+import type { DeliveryParts } from "@strongroom/delivery";
 import type { Clock, Entropy, Logger, Random, Timers } from "@strongroom/runtime";
 import type { AgentMetrics } from "./agent-metrics.ts";
 
@@ -7,6 +8,8 @@ export interface Parts {
   readonly timers: Timers;
   readonly entropy: Entropy;
   readonly random: Random;
+  /** Replaces the network in a test. */
+  readonly http?: DeliveryParts["http"] | undefined;
   readonly logger: Logger;
   readonly metrics: AgentMetrics;
   /** The variables that templates and commands see. */

@@ -41,8 +41,13 @@ export async function runAgent(options: AgentOptions): Promise<number> {
     agent.reload();
     logger.info("reloaded");
   };
+  const reissue = (): void => {
+    logger.info("replacing all certificates and leased credentials");
+    agent.reissue();
+  };
   for (const signal of STOP_SIGNALS) process.on(signal, stop);
   process.on("SIGHUP", reload);
+  process.on("SIGUSR2", reissue);
   try {
     return await agent.run();
   } catch (error) {
@@ -51,6 +56,7 @@ export async function runAgent(options: AgentOptions): Promise<number> {
   } finally {
     for (const signal of STOP_SIGNALS) process.off(signal, stop);
     process.off("SIGHUP", reload);
+    process.off("SIGUSR2", reissue);
     file?.close();
   }
 }

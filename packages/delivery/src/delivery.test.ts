@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Delivery } from "./delivery.ts";
 import { ModelCluster } from "./testing/model-cluster.ts";
-import type { Consumer, DeliveryOptions, Reader } from "./types.ts";
+import type { Consumer, DeliveryOptions, Handover, Reader } from "./types.ts";
 
 const connection = { addresses: ["http://n1", "http://n2"] };
 const user = async (reader: Reader) => String((await reader.secret("db/creds/app"))?.data["user"]);
@@ -17,8 +17,8 @@ function start(options: Partial<DeliveryOptions> = {}, cluster = new ModelCluste
   /** `values` has everything that was delivered. */
   const follow = <T>(render: (reader: Reader) => Promise<T>, more: Partial<Consumer<T>> = {}) => {
     const values: T[] = [];
-    const deliver = async (value: T) => {
-      await more.deliver?.(value);
+    const deliver = async (value: T, handover: Handover) => {
+      await more.deliver?.(value, handover);
       values.push(value);
     };
     return { values, subscription: delivery.subscribe({ ...more, render, deliver }) };

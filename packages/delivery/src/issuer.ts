@@ -15,6 +15,8 @@ export interface Version {
   readonly secret: Secret | undefined;
   readonly certificate?: Certificate | undefined;
   readonly credential?: Credential | undefined;
+  /** The monotonic time at which it ends, or -Infinity once it is revoked. A plain secret has none. */
+  readonly endMs?: () => number;
 }
 
 /** A response with a limited lifetime. */
@@ -166,7 +168,7 @@ export class Issuer {
     const unused = this.#closed ? credential : this.#current?.credential;
     if (!this.#closed) {
       this.#current = { endMs, credential };
-      this.#events.onVersion({ secret, certificate, credential });
+      this.#events.onVersion({ secret, certificate, credential, endMs: () => credential?.endMs ?? endMs });
     }
     if (unused !== undefined) credentials.release(unused, this);
   }

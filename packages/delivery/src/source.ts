@@ -29,6 +29,7 @@ const BACKOFF_MS_MAX = 10_000;
 const SCHEDULE_SLACK_MS = 1000;
 
 export class Source {
+  readonly path: string;
   readonly dependents: Set<Dependent> = new Set();
   readonly #parts: SourceParts;
   readonly #unlisten: Cancel | undefined;
@@ -48,6 +49,7 @@ export class Source {
 
   constructor(parts: SourceParts) {
     const { watch, wanted } = parts;
+    this.path = wanted.request.path;
     this.#parts = parts;
     this.#unlisten = wanted.watched && watch?.listen(wanted.watched.name, () => this.#reload());
   }

@@ -6,9 +6,10 @@ import { Reading } from "./reading.ts";
 import type { Dependent, Source } from "./source.ts";
 import type { Sources } from "./sources.ts";
 import type { Surroundings } from "./surroundings.ts";
-import type { Consumer, Subscription, SubscriptionStatus } from "./types.ts";
+import type { Consumer, Origin, Subscription, SubscriptionStatus } from "./types.ts";
 
 const BACKOFF = { minMs: 250, maxMs: 30_000 } as const;
+const SUPERSEDED = new Error("the value is no longer the newest");
 
 export class Subscriber<Value> implements Subscription, Dependent {
   readonly pollMs: number | undefined;
@@ -21,6 +22,9 @@ export class Subscriber<Value> implements Subscription, Dependent {
   /** The credentials that the consumer's target may contain, and those of the running render. */
   readonly #held = new Set<Credential>();
   #reading: Reading | undefined;
+  /** What the target holds, as of the last delivery. */
+  #delivered: Reading["seen"] = new Map();
+  #superseded: AbortController | undefined;
   #status: SubscriptionStatus = { state: "pending", error: undefined, failures: 0, deliveredAtMs: undefined };
   #isDue = false;
   #running: Promise<void> | undefined;
@@ -40,6 +44,16 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   get status(): SubscriptionStatus {
     return this.#closing === undefined ? this.#status : { ...this.#status, state: "closed" };
+  }
+
+  get origins(): ReadonlySet<Origin> {
+    return this.#joined;
+  }
+
+  get validForMs(): number {
+    let endMs = Number.POSITIVE_INFINITY;
+    for (const version of this.#delivered.values()) endMs = Math.min(endMs, version?.endMs?.() ?? endMs);
+    return Math.max(0, endMs - this.#around.context.clock.monotonicMs());
   }
 
   async settled(): Promise<void> {
@@ -74,6 +88,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#cancelRetry?.();
     this.#outcome.resolve(closedError());
     this.#reading?.end();
+    this.#superseded?.abort(SUPERSEDED);
     this.#onClosed();
     // A running delivery may yet write a credential to the target.
     const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map(), overlapMs));
@@ -85,6 +100,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#cancelRetry?.();
     // The first step waits, so that changes of one moment cause one render.
     this.#running ??= Promise.resolve().then(() => this.#run());
+    this.#superseded?.abort(SUPERSEDED);
   }
 
   async #run(): Promise<void> {
@@ -93,7 +109,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
       this.#isDue = false;
       error = await this.#attempt();
       if (this.#closing !== undefined) break;
-      this.#record(error);
+      if (error !== SUPERSEDED) this.#record(error);
     }
     this.#running = undefined;
     if (error === undefined || this.#closing !== undefined) return;
@@ -120,17 +136,22 @@ export class Subscriber<Value> implements Subscription, Dependent {
         unsent.add(credential);
       },
     });
+    const superseded = new AbortController();
+    let isDelivering = false;
     this.#reading = reading;
+    this.#superseded = superseded;
     try {
       const value = await this.#consumer.render(reading);
       reading.end();
       if (this.#closing !== undefined) return undefined;
-      unsent.clear();
-      await this.#consumer.deliver(value);
+      isDelivering = true;
+      await this.#consumer.deliver(value, { superseded: superseded.signal, versions: reading.seen });
+      this.#delivered = reading.seen;
       this.#keepOnly(reading.seen, this.#around.overlapMs);
       return undefined;
     } catch (error) {
       reading.end();
+      if (isDelivering && error !== SUPERSEDED) unsent.clear();
       const nowMs = this.#around.context.clock.monotonicMs();
       for (const credential of this.#held) {
         const hasEnded = credential.endMs + this.#around.context.deadlineMs <= nowMs;

@@ -54,13 +54,29 @@ export interface Consumer<Value> {
    */
   render(reader: Reader): Promise<Value> | Value;
   /** Writes the value to its target. The value may equal the previous one. Replaced credentials end after this. */
-  deliver(value: Value): Promise<void> | void;
+  deliver(value: Value, handover: Handover): Promise<void> | void;
   /** Receives each failure of `render` or `deliver`. Both are tried again after a growing pause. */
   failed?(error: Error): void;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
   readonly pollMs?: number | undefined;
   /** Consumers with different scopes share no credential or certificate. */
   readonly scope?: string | undefined;
+}
+
+/** What a consumer needs in order to delay a delivery, or to make several together. */
+export interface Handover {
+  /**
+   * Aborts when another render is due, or the subscription closes. A `deliver` that has not changed its target may then
+   * throw the signal's reason. That is neither a failure nor a delivery, so the old credentials stay.
+   */
+  readonly superseded: AbortSignal;
+  /** What the render has read. Consumers that got the same response have the same object as its version. */
+  readonly versions: ReadonlyMap<Origin, unknown>;
+}
+
+/** One request. Consumers that share its response have the same object. */
+export interface Origin {
+  readonly path: string;
 }
 
 /** Reads for one `render`. The methods throw `CallError` if the server refuses, or is away and nothing is known. */
@@ -117,6 +133,10 @@ export interface Certificate {
 
 export interface Subscription {
   readonly status: SubscriptionStatus;
+  /** The requests of the last delivery and of all attempts since. */
+  readonly origins: ReadonlySet<Origin>;
+  /** The time until the first credential of the last delivery ends. Infinity if it has none. */
+  readonly validForMs: number;
   /** Resolves when the running or due delivery has succeeded, or at once if there is none. Rejects if it fails. */
   settled(): Promise<void>;
   /** Renders and delivers again. `reread` reads unleased secrets again; `reissue` also replaces the credentials. */
@@ -129,6 +149,8 @@ export interface SubscriptionStatus {
   /** `pending` lasts until the first delivery or failure. */
   readonly state: "pending" | "current" | "failing" | "closed";
   readonly error: Error | undefined;
+  /** The reason why the last delivery may not be current: a credential has ended, or the cluster cannot confirm a value. */
+  readonly doubt?: Error | undefined;
   /** The number of failures since the last delivery. */
   readonly failures: number;
   /** The time of the last delivery in milliseconds since 1970. */

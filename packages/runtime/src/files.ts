@@ -47,16 +47,36 @@ interface ReplaceOptions {
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
+/** New contents that lie beside their file, and have not yet replaced it. */
+export interface StagedFile {
+  /** Throws errors of the file system. */
+  commit(): void;
+  /** Does nothing after `commit`. */
+  discard(): void;
+}
+
 /** Replaces a file atomically: no reader sees it with other contents, mode or owner. Throws errors of the file system. */
-export function replaceFile(
+export function replaceFile(path: string, contents: string | Uint8Array, mode: number, options?: ReplaceOptions): void {
+  const staged = stageFile(path, contents, mode, options);
+  try {
+    staged.commit();
+  } catch (error) {
+    staged.discard();
+    throw error;
+  }
+}
+
+/** Does all of `replaceFile` that needs space or rights, so that several files can be replaced together. */
+export function stageFile(
   path: string,
   contents: string | Uint8Array,
   mode: number,
   { flush = false, owner }: ReplaceOptions = {},
-): void {
+): StagedFile {
   const part = `${path}.${process.pid}`;
+  const discard = (): void => rmSync(part, { force: true });
   // A process that died may have left this file under the same process id, above all in a container.
-  rmSync(part, { force: true });
+  discard();
   try {
     const file = openSync(part, "wx", 0o600);
     try {
@@ -66,11 +86,11 @@ export function replaceFile(
     } finally {
       closeSync(file);
     }
-    renameSync(part, path);
   } catch (error) {
-    rmSync(part, { force: true });
+    discard();
     throw error;
   }
+  return { commit: () => renameSync(part, path), discard };
 }
 
 function linkedName(name: string): string {

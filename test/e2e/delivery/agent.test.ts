@@ -83,7 +83,7 @@ describe("templates", OPTIONS, () => {
     const denied = template("denied", `${scene.credential}{{ secret "secret/denied" }}`);
     const failing = template(
       "failing",
-      scene.credential,
+      scene.value,
       'exec { command = ["sh", "-c", "echo >> tries; test -e mended"] }',
     );
     const agent = scene.start(scene.login() + LISTENER + denied + failing + template("good", scene.value));

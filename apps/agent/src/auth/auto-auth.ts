@@ -1,10 +1,11 @@
 /** Connects the `auto_auth` block to a delivery, which logs in and renews, and writes each token to the sinks. */
-import { type Activity, Delivery, type HttpConnection, type LoginMethod } from "@strongroom/delivery";
+import { type Activity, Delivery, type HttpConnection, isRetryable, type LoginMethod } from "@strongroom/delivery";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { AgentConfig } from "../config/agent-config.ts";
 import type { MethodConfig } from "../config/auto-auth-config.ts";
 import { AgentError } from "../errors.ts";
 import type { LoginStatus } from "../health.ts";
+import type { KeptFiles } from "../host/kept-files.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
 import { credentialChanges, loginMethodOf } from "./login-method.ts";
@@ -14,6 +15,9 @@ import { wrappedLogin } from "./wrapping.ts";
 
 interface AutoAuthParts extends Parts {
   readonly saved: SavedText | undefined;
+  readonly kept: KeptFiles;
+  /** Called when a login fails because the cluster is unavailable. */
+  readonly onOutage: () => void;
   /** Called when the sinks have a new token. */
   readonly onProgress: () => void;
   readonly end: (error: Error) => void;
@@ -31,7 +35,7 @@ export class AutoAuth {
 
   /** Starts to log in, if the configuration has a method. Throws `AgentError` or `ClientOptionsError`. */
   constructor(config: AgentConfig, parts: AutoAuthParts) {
-    const { autoAuth, templateSettings, templates, exitAfterAuth } = config;
+    const { autoAuth, templateSettings, exitAfterAuth } = config;
     const { clock, timers, random, entropy, saved } = parts;
     const login = autoAuth && loginMethodOf(autoAuth, parts.environment);
     const ttlSeconds = autoAuth?.method.wrapTtlSeconds;
@@ -50,15 +54,14 @@ export class AutoAuth {
         loginBackoff: autoAuth?.method.backoff,
         state: saved?.restored,
         save: saved && ((state) => saved.save(state)),
-        // A template with `wait` writes a new credential that much later.
-        overlapMs: templateSettings.overlapMs + Math.max(0, ...templates.map(({ wait }) => wait?.maxMs ?? 0)),
+        overlapMs: templateSettings.overlapMs,
         pollMs: templateSettings.pollMs,
         follows: !exitAfterAuth,
         onToken: isShared ? (token) => this.#writeSinks(token) : undefined,
         onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
         onActivity: (activity) => this.#note(activity),
       },
-      { clock, timers, random, entropy },
+      { clock, timers, random, entropy, ...(parts.http && { http: parts.http }) },
     );
     if (autoAuth && login && ttlSeconds !== undefined) void this.#logInWrapped(login, autoAuth.method, ttlSeconds);
   }
@@ -79,6 +82,14 @@ export class AutoAuth {
   /** Applies `enable_reauth_on_new_credentials`: logs in again if the credential has changed since the last call. */
   followCredential(): void {
     if (this.#hasNewCredential?.() === true) this.delivery.logInAgain();
+  }
+
+  repair(): void {
+    for (const sink of this.#sinks) sink.repair(this.delivery);
+  }
+
+  resume(): void {
+    for (const sink of this.#sinks) sink.resume();
   }
 
   close({ revoke }: { readonly revoke: boolean }): Promise<void> {
@@ -136,6 +147,7 @@ export class AutoAuth {
     else if (this.#config.autoAuth?.method.exitsOnError === true)
       end(new AgentError(`the login failed: ${error.message}`));
     else logger.error("error authenticating", { error });
+    if (isLogin && isRetryable(error)) this.#parts.onOutage();
   }
 }
 

@@ -9,12 +9,13 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  rmSync,
   type Stats,
   statSync,
 } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { asError } from "@strongroom/runtime";
-import { replaceFile } from "@strongroom/runtime/files";
+import { replaceFile, type StagedFile, stageFile } from "@strongroom/runtime/files";
 import { AgentError } from "../errors.ts";
 import { idOf } from "./owners.ts";
 
@@ -28,47 +29,112 @@ export interface OutputFile {
   readonly createsDirectories?: boolean;
   /** Keeps the previous contents in `PATH.bak`. */
   readonly backup?: boolean;
+  /** The agent's own part of a file that it appends to. Other programs may change the rest. */
+  readonly appended?: Uint8Array | undefined;
 }
 
 const DEFAULT_MODE = 0o644;
-const MODE_BITS = 0o7777;
+export const MODE_BITS = 0o7777;
 /** Templates that only call `writeToFile` often have this destination. */
 const DISCARDED = "/dev/null";
 
+interface Replacement {
+  readonly file: OutputFile;
+  readonly staged: StagedFile;
+  readonly previous: Buffer | undefined;
+}
+
+/** Returns true if the contents have changed. Throws `AgentError`. */
+export function writeOutput(file: OutputFile): boolean {
+  return writeOutputs([file]).length > 0;
+}
+
 /**
- * Returns true if the contents have changed. `beforeChange` runs first in that case. A symbolic link is replaced and
- * never followed, since a less trusted user may have planted it. Throws `AgentError`.
+ * Writes all of the files or none, and returns those whose contents have changed. `beforeChange` gets each of them before
+ * the first is replaced. A symbolic link is replaced and never followed, since a less trusted user may have planted it.
+ * Throws `AgentError`.
  */
-export function writeOutput(file: OutputFile, beforeChange?: () => void): boolean {
-  if (file.path === DISCARDED) return false;
+export function writeOutputs<File extends OutputFile>(
+  files: readonly File[],
+  beforeChange?: (file: File) => void,
+): File[] {
+  const replacements = new Map<File, Replacement>();
+  const done: Replacement[] = [];
   try {
-    return write(file, beforeChange);
+    for (const file of distinctOutputs(files)) {
+      const replacement = explained(file, () => stage(file));
+      if (replacement !== undefined) replacements.set(file, replacement);
+    }
+    for (const file of replacements.keys()) explained(file, () => beforeChange?.(file));
+    for (const replacement of replacements.values()) {
+      explained(replacement.file, () => replacement.staged.commit());
+      done.push(replacement);
+    }
+  } catch (error) {
+    for (const { staged } of replacements.values()) staged.discard();
+    for (const { file, previous } of done) {
+      if (previous === undefined) rmSync(file.path, { force: true });
+      else writeOutput({ ...file, bytes: previous, backup: false });
+    }
+    throw error;
+  }
+  return [...replacements.keys()];
+}
+
+/** Returns the files that end up on the disk. Of several with one path, that is the last. */
+export function distinctOutputs<File extends OutputFile>(files: readonly File[]): File[] {
+  return [
+    ...new Map(files.filter(({ path }) => path !== DISCARDED).map((file) => [resolve(file.path), file])).values(),
+  ];
+}
+
+/** Undefined unless the path is a regular file that the agent may read. */
+export function readOutput(path: string): Buffer | undefined {
+  const descriptor = openOutput(path);
+  if (descriptor === undefined) return undefined;
+  try {
+    return fstatSync(descriptor).isFile() ? readFileSync(descriptor) : undefined;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function openOutput(path: string): number | undefined {
+  try {
+    return openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  } catch {
+    return undefined;
+  }
+}
+
+function explained<T>({ path }: OutputFile, step: () => T): T {
+  try {
+    return step();
   } catch (cause) {
     const { code, message }: NodeJS.ErrnoException = asError(cause);
     const reason =
       code === "EBUSY" || code === "EXDEV"
         ? "it is a mount point and cannot be replaced. Mount its folder instead of the single file"
         : message;
-    throw new AgentError(`cannot write ${file.path}: ${reason}`, { cause });
+    throw new AgentError(`cannot write ${path}: ${reason}`, { cause });
   }
 }
 
-function write(file: OutputFile, beforeChange: (() => void) | undefined): boolean {
+/** Undefined if the file has the right bytes already. */
+function stage(file: OutputFile): Replacement | undefined {
   const { path, bytes } = file;
   const wanted = { uid: idOf("passwd", file.user), gid: idOf("group", file.group) };
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found !== undefined && !found.isFile() && !found.isSymbolicLink()) throw new Error("it is not a regular file");
   const existing = found?.isFile() === true ? found : undefined;
   const previous = existing && readAndAdjust(file, wanted);
-  if (previous?.equals(bytes) === true) return false;
-  beforeChange?.();
+  if (previous?.equals(bytes) === true) return undefined;
   if (found === undefined && file.createsDirectories === true)
     mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   const mode = file.mode ?? (existing === undefined ? modeOfNewFile(path) : existing.mode & MODE_BITS);
   const owner = { uid: wanted.uid ?? keptUser(existing), gid: wanted.gid ?? keptGroup(existing, mode) };
   if (file.backup === true && previous !== undefined) replaceFile(`${path}.bak`, previous, mode, { owner });
-  replaceFile(path, bytes, mode, { flush: true, owner });
-  return true;
+  return { file, previous, staged: stageFile(path, bytes, mode, { flush: true, owner }) };
 }
 
 /** Reads the existing file. If it has the right bytes already, it gets the configured mode and owner in place. */
@@ -76,13 +142,9 @@ function readAndAdjust(
   { path, bytes, mode }: OutputFile,
   wanted: { uid: number | undefined; gid: number | undefined },
 ): Buffer | undefined {
-  let descriptor: number;
-  try {
-    descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  } catch {
-    // A file that the agent may not read can still be replaced.
-    return undefined;
-  }
+  const descriptor = openOutput(path);
+  // A file that the agent may not read can still be replaced.
+  if (descriptor === undefined) return undefined;
   try {
     const contents = readFileSync(descriptor);
     if (!contents.equals(bytes)) return contents;

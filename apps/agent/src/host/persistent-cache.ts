@@ -9,7 +9,7 @@ import type { PersistConfig } from "../config/proxy-config.ts";
 import { AgentError } from "../errors.ts";
 
 /** The parts of the agent that save their state, each as one text. */
-export type CachePart = "delivery" | "proxy" | "reactions";
+export type CachePart = "delivery" | "files" | "proxy" | "reactions" | "variables";
 
 /** The saved state of one part. */
 export interface SavedText {

@@ -1,19 +1,20 @@
 /** Runs the program of `exec` with the variables of `env_template`, and restarts it when they change. */
 import { closeSync, openSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import type { Reader } from "@strongroom/delivery";
+import { type Origin, parseObject, type Reader } from "@strongroom/delivery";
 import { fitsVariable, Program } from "@strongroom/delivery/host";
+import { asError } from "@strongroom/runtime";
 import type { ExecConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
-import { writeOutput } from "../host/output-file.ts";
+import type { SavedText } from "../host/persistent-cache.ts";
 import { exitOf } from "../host/program-exit.ts";
-import type { Parts } from "../parts.ts";
 import type { Rendered } from "../templates/index.ts";
-import { Target } from "./target.ts";
-import type { TemplateSet } from "./template-set.ts";
+import { Target, type TargetParts } from "./target.ts";
+import type { Plan } from "./units.ts";
 
-interface ProgramParts extends Parts {
-  readonly templates: TemplateSet;
+interface ProgramParts extends TargetParts {
+  /** Holds the variables, for a start during an outage. */
+  readonly saved: SavedText | undefined;
   /** Resolves once every file has been written. */
   readonly filesWritten: Promise<void>;
   /** Receives the exit code of a program that ended by itself, or the reason why it did not start. */
@@ -28,13 +29,33 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   readonly #sources: readonly TemplateSource[];
   readonly #parts: ProgramParts;
   #running: { readonly program: Program; readonly variables: Variables; isStopping: boolean } | undefined;
+  #savedText: string | undefined;
   #closed = false;
 
   constructor(config: ExecConfig, sources: readonly TemplateSource[], parts: ProgramParts) {
-    super("exec", parts.timers);
+    super("exec", sources, parts);
     this.#config = config;
     this.#sources = sources;
     this.#parts = parts;
+    this.#savedText = parts.saved?.restored;
+  }
+
+  override get isStarting(): boolean {
+    return false;
+  }
+
+  /** A program that does not run has no old value that must match the files. */
+  override follows(origin: Origin): boolean {
+    return this.#running !== undefined && super.follows(origin);
+  }
+
+  /** Starts the program with the variables of an earlier run. */
+  override resume(): void {
+    if (this.progress.written || this.#running !== undefined) return;
+    const variables = parseObject(this.#savedText ?? "")?.[this.key] as Variables | undefined;
+    if (variables === undefined) return;
+    super.resume();
+    if (this.progress.written) this.#start(variables);
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -54,20 +75,40 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     return rendered;
   }
 
-  protected override async deliver(rendered: ReadonlyMap<string, Rendered>): Promise<void> {
+  protected override plan(rendered: ReadonlyMap<string, Rendered>): Plan {
     const variables = Object.fromEntries([...rendered].map(([name, { bytes }]) => [name, variableText(name, bytes)]));
     this.inputs.follow(new Map([...rendered.values()].flatMap(({ inputs }) => [...inputs])));
-    for (const { files } of rendered.values())
-      for (const file of files) writeOutput({ ...file, createsDirectories: true });
-    if (this.#running !== undefined) {
-      if (!this.#config.restarts || isDeepStrictEqual(variables, this.#running.variables)) return;
-      this.#parts.logger.info("the secrets have changed: restarting the program");
-      await this.#stop();
+    const files = [...rendered.values()].flatMap(({ files }) => files);
+    const running = this.#running;
+    const starts = running === undefined || (this.#config.restarts && !isDeepStrictEqual(variables, running.variables));
+    return {
+      files: files.map((file) => ({ ...file, createsDirectories: true })),
+      isOwed: () => starts,
+      reacts: starts,
+      isLast: true,
+      react: async () => {
+        this.#save(variables);
+        if (!starts) return;
+        if (running !== undefined) this.#parts.logger.info("the secrets have changed: restarting the program");
+        await this.#stop();
+        this.#start(variables);
+      },
+    };
+  }
+
+  #save(variables: Variables): void {
+    const text = JSON.stringify({ [this.key]: variables });
+    if (text === this.#savedText) return;
+    try {
+      this.#parts.saved?.save(text);
+      this.#savedText = text;
+    } catch (error) {
+      this.#parts.logger.warn("the cache was not saved", { error: asError(error) });
     }
-    if (!this.#closed) this.#start(variables);
   }
 
   #start(variables: Variables): void {
+    if (this.#closed) return;
     const { command, stdoutFile, stderrFile } = this.#config;
     const { environment, timers, onEnd } = this.#parts;
     const outputs = [stdoutFile, stderrFile].map((path) =>

@@ -1,13 +1,9 @@
-/**
- * Runs the commands and sends the signals that follow changed files. They wait until the other templates of the same
- * change are written too, so that a program never loads a new certificate with the old key.
- */
+/** Runs the commands and sends the signals that follow changed files. Equal ones of one moment run once. */
 import { readFileSync } from "node:fs";
 import { Program } from "@strongroom/delivery/host";
 import { asError, type Cancel } from "@strongroom/runtime";
 import type { Reaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
-import type { SavedText } from "../host/persistent-cache.ts";
 import { exitOf } from "../host/program-exit.ts";
 import type { Parts } from "../parts.ts";
 
@@ -26,10 +22,7 @@ const KILL_MS = 2000;
 
 export class Reactions {
   readonly #parts: Parts;
-  readonly #saved: SavedText | undefined;
   readonly #signalProgram: (signal: NodeJS.Signals) => void;
-  /** The templates whose files have changed since their reaction last succeeded. */
-  readonly #owed: Set<string>;
   readonly #rendering = new Set<object>();
   readonly #queued = new Map<string, Queued>();
   /** The last run of each reaction. It never rejects. */
@@ -39,38 +32,25 @@ export class Reactions {
   #deadlineMs = 0;
   #closed = false;
 
-  /** With `saved`, a reaction that a crash has prevented runs after the restart. */
-  constructor(parts: Parts, saved: SavedText | undefined, signalProgram: (signal: NodeJS.Signals) => void) {
+  constructor(parts: Parts, signalProgram: (signal: NodeJS.Signals) => void) {
     this.#parts = parts;
-    this.#saved = saved;
     this.#signalProgram = signalProgram;
-    this.#owed = new Set(JSON.parse(saved?.restored ?? "[]") as string[]);
   }
 
-  /** Notes whether a template is between the start of its rendering and the writing of its files. */
+  /** Notes whether a template is rendering, and so may be about to ask for the same reaction. */
   setRendering(template: object, isRendering: boolean): void {
     if (isRendering) this.#rendering.add(template);
     else this.#rendering.delete(template);
   }
 
-  /** Notes that the files of a template are about to change. */
-  owe(name: string): void {
-    if (this.#owed.has(name)) return;
-    this.#owed.add(name);
-    this.#save();
-  }
-
-  /** Runs the template's reaction if it is owed. One batch runs in the order of the templates. Throws `AgentError`. */
-  async settle(name: string, reaction: Reaction, order: number): Promise<void> {
-    if (!this.#owed.has(name)) return;
+  /** One batch runs in the order of the templates. Throws `AgentError`. */
+  async run(reaction: Reaction, order: number): Promise<void> {
     const key = JSON.stringify(reaction);
     const queued = this.#queued.get(key) ?? { reaction, order, done: Promise.withResolvers<void>() };
     if (this.#queued.size === 0) this.#deadlineMs = this.#parts.clock.monotonicMs() + SIBLINGS_MS_MAX;
     this.#queued.set(key, queued);
     this.#cancelTimer ??= this.#parts.timers.after(SETTLE_MS, () => this.#startWhenQuiet());
     await queued.done.promise;
-    this.#owed.delete(name);
-    this.#save();
   }
 
   /** Gives running commands a moment to finish, and then ends them. */
@@ -124,14 +104,6 @@ export class Reactions {
     if (stops.length > 0) throw new AgentError(`the command timed out after ${timeoutMs / 1000} s`);
     if (ended instanceof Error) throw ended;
     if (ended !== 0) throw new AgentError(`the command exited with ${ended}`);
-  }
-
-  #save(): void {
-    try {
-      this.#saved?.save(JSON.stringify([...this.#owed]));
-    } catch (error) {
-      this.#parts.logger.warn("the cache was not saved", { error: asError(error) });
-    }
   }
 }
 

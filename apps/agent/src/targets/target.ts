@@ -1,49 +1,135 @@
-/** What files and variables have in common: a subscription whose renderings they write. */
-import type { Delivery, Reader, Subscription } from "@strongroom/delivery";
-import type { Timers } from "@strongroom/runtime";
+/** What files and variables have in common: a subscription whose renderings they write, and a state for health. */
+import { type Delivery, isRetryable, type Origin, type Reader, type Subscription } from "@strongroom/delivery";
+import type { TemplateSource } from "../config/template-config.ts";
+import { AgentError } from "../errors.ts";
+import type { OutputStatus } from "../health.ts";
+import { digestOf, type KeptFiles } from "../host/kept-files.ts";
+import type { Parts } from "../parts.ts";
 import { InputWatch } from "../templates/index.ts";
+import type { TemplateSet } from "./template-set.ts";
+import type { Member, Plan, Units } from "./units.ts";
 
-export interface TargetStatus {
+export interface TargetParts extends Parts {
+  readonly templates: TemplateSet;
+  readonly units: Units;
+  readonly kept: KeptFiles;
+  /** Called when the target's progress may have changed. */
+  readonly onChange: () => void;
+  /** Called when it fails because the cluster is unavailable. */
+  readonly onOutage: () => void;
+}
+
+export interface Progress {
   readonly name: string;
-  /** True once the target has been written, and its command has succeeded, for the first time. */
+  /** True once an application can start with the target. Its command may have failed. */
   readonly written: boolean;
+  /** True once it has been written and its command has succeeded. */
+  readonly delivered: boolean;
   /** The failure of the last attempt. */
-  readonly error: Error | undefined;
+  readonly failure: Error | undefined;
   readonly failures: number;
 }
 
-export abstract class Target<Value> {
-  readonly #name: string;
+export abstract class Target<Value> implements Member {
+  readonly name: string;
+  readonly key: string;
   protected readonly inputs: InputWatch;
+  readonly #sources: readonly TemplateSource[];
+  readonly #parts: TargetParts;
   #subscription: Subscription | undefined;
+  #hasRendered = false;
+  #isWritten = false;
 
-  constructor(name: string, timers: Timers) {
-    this.#name = name;
-    this.inputs = new InputWatch(timers, () => this.refresh());
+  constructor(name: string, sources: readonly TemplateSource[], parts: TargetParts) {
+    const texts = sources.map((source) => [source.name, parts.templates.textOf(source)]);
+    this.name = name;
+    this.key = `${name} ${digestOf(JSON.stringify(texts))}`;
+    this.inputs = new InputWatch(parts.timers, () => this.refresh());
+    this.#sources = sources;
+    this.#parts = parts;
   }
 
-  get status(): TargetStatus {
-    const { deliveredAtMs, error, failures = 0 } = this.#subscription?.status ?? {};
-    return { name: this.#name, written: deliveredAtMs !== undefined, error, failures };
+  get isFailing(): boolean {
+    return this.#subscription?.status.error !== undefined;
   }
 
-  /** `onOutcome` is called after each attempt, with its error if it failed. */
-  start(delivery: Delivery, onOutcome: (error: Error | undefined) => void): void {
+  get isStarting(): boolean {
+    return !this.#hasRendered && !this.isFailing;
+  }
+
+  /** True before the first delivery, unless the target or one that it waits for is failing. */
+  get isBusy(): boolean {
+    return !this.progress.delivered && !this.isFailing && this.#hindrance() === undefined;
+  }
+
+  get validForMs(): number {
+    return this.#subscription?.validForMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  get progress(): Progress {
+    const { deliveredAtMs, error: failure, failures = 0 } = this.#subscription?.status ?? {};
+    const delivered = deliveredAtMs !== undefined;
+    return { name: this.name, written: delivered || this.#isWritten, delivered, failure, failures };
+  }
+
+  /** Looks at the files as they are now. */
+  get status(): OutputStatus {
+    const { units, kept } = this.#parts;
+    const { name, written, delivered, failure } = this.progress;
+    const phase = units.phaseOf(this);
+    // A rendering that waits has overcome the failure of an earlier one, unless that was the command's.
+    const error =
+      this.#hindrance() ??
+      (phase === "waiting" && !this.isOwed ? undefined : failure) ??
+      (phase === "updating" ? undefined : kept.damageOf(this.key));
+    if (error !== undefined) return { name, written, state: "failing", error };
+    if (!written) return { name, written, state: "pending", error };
+    const doubt = phase === undefined || phase === "waiting" ? this.#subscription?.status.doubt : undefined;
+    if (doubt !== undefined) return { name, written, state: "stale", error: doubt };
+    const resting = this.isOwed ? "updating" : "current";
+    return { name, written, state: phase ?? (delivered ? resting : "pending"), error };
+  }
+
+  /** A template that has never been rendered to its end may not have reached the secrets that it names. */
+  follows(origin: Origin): boolean {
+    const origins = this.#subscription?.origins ?? new Set();
+    if (origins.has(origin)) return true;
+    if (this.#hasRendered || [...origins].some(({ path }) => path === origin.path)) return false;
+    const endings = [origin.path, origin.path.replace("/data/", "/")].flatMap((path) => [`${path}"`, `${path}\``]);
+    return this.#sources.some((source) => endings.some((end) => this.#parts.templates.textOf(source).includes(end)));
+  }
+
+  start(delivery: Delivery): void {
+    const { units, metrics, logger, onChange, onOutage } = this.#parts;
     this.#subscription = delivery.subscribe<Value>({
       render: (reader) => this.render(reader),
-      deliver: async (value) => {
-        await this.deliver(value);
-        this.#subscription?.settled().then(
-          () => onOutcome(undefined),
-          () => {},
-        );
+      deliver: async (value, handover) => {
+        this.#hasRendered = true;
+        await units.deliver(this, this.plan(value), handover);
+        this.#subscription?.settled().then(onChange, () => {});
       },
-      failed: onOutcome,
+      failed: (error) => {
+        metrics.failures.add();
+        logger.error("the template failed", { template: this.name, attempt: this.progress.failures, error });
+        units.review();
+        onChange();
+        if (isRetryable(error)) onOutage();
+      },
     });
   }
 
-  refresh(options?: { readonly reread: boolean }): void {
+  refresh(options?: Parameters<Subscription["refresh"]>[0]): void {
     this.#subscription?.refresh(options);
+  }
+
+  /** Writes the files again that were removed or changed. */
+  repair(): void {
+    this.#parts.kept.repair(this.key);
+  }
+
+  /** Takes the files of an earlier run, if they are unchanged. */
+  resume(): void {
+    if (!this.progress.written) this.#isWritten = this.#parts.kept.resume(this.key);
   }
 
   /** Stops the target's own timers. The subscription ends with its delivery, which keeps the leases. */
@@ -51,6 +137,22 @@ export abstract class Target<Value> {
     this.inputs.close();
   }
 
+  /** True if the files have changed, and the reaction has not yet succeeded. */
+  protected get isOwed(): boolean {
+    return false;
+  }
+
+  protected markWritten(): void {
+    if (this.#isWritten) return;
+    this.#isWritten = true;
+    this.#parts.onChange();
+  }
+
   protected abstract render(reader: Reader): Promise<Value>;
-  protected abstract deliver(value: Value): Promise<void>;
+  protected abstract plan(value: Value): Plan;
+
+  #hindrance(): Error | undefined {
+    const failing = this.#parts.units.awaitedBy(this).find((other) => other.isFailing);
+    return failing && new AgentError(`it shares a secret with the template for ${failing.name}, which fails`);
+  }
 }

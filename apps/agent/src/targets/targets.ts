@@ -2,17 +2,25 @@
 import type { Delivery } from "@strongroom/delivery";
 import type { AgentConfig } from "../config/agent-config.ts";
 import { AgentError } from "../errors.ts";
-import type { SavedText } from "../host/persistent-cache.ts";
+import type { OutputStatus } from "../health.ts";
+import type { KeptFiles } from "../host/kept-files.ts";
+import type { PersistentCache } from "../host/persistent-cache.ts";
 import type { Parts } from "../parts.ts";
 import { FileTarget } from "./file-target.ts";
+import { OwedReactions } from "./owed-reactions.ts";
 import { ProgramTarget } from "./program-target.ts";
 import { Reactions } from "./reactions.ts";
-import type { TargetStatus } from "./target.ts";
+import type { Progress } from "./target.ts";
 import { TemplateMistake, TemplateSet } from "./template-set.ts";
+import { type Gate, Units } from "./units.ts";
 
 interface TargetsParts extends Parts {
-  readonly saved: SavedText | undefined;
-  /** Called after each successful attempt of a target. */
+  readonly cache: PersistentCache | undefined;
+  readonly kept: KeptFiles;
+  /** Called when a template fails because the cluster is unavailable. */
+  readonly onOutage: () => void;
+  readonly gate?: Gate | undefined;
+  /** Called when the status of a target may have changed. */
   readonly onProgress: () => void;
   /** Ends the agent with an exit code or an error. */
   readonly end: (ended: number | Error) => void;
@@ -23,6 +31,7 @@ export class Targets {
   readonly #parts: TargetsParts;
   readonly #templates: TemplateSet;
   readonly #reactions: Reactions;
+  readonly #units: Units;
   readonly #files: readonly FileTarget[];
   readonly #program: ProgramTarget | undefined;
   readonly #filesWritten = Promise.withResolvers<void>();
@@ -30,32 +39,54 @@ export class Targets {
   /** Parses the templates. Throws `AgentError`. */
   constructor(config: AgentConfig, parts: TargetsParts) {
     const templates = new TemplateSet([...config.templates, ...config.envTemplates], parts);
-    const reactions = new Reactions(parts, parts.saved, (signal) => this.#program?.signal(signal));
-    const forProgram = { ...parts, templates, filesWritten: this.#filesWritten.promise, onEnd: parts.end };
+    const reactions = new Reactions(parts, (signal) => this.#program?.signal(signal));
+    const owed = new OwedReactions(parts, parts.cache?.part("reactions"));
+    const onChange = (): void => this.#review();
+    const units = new Units({ ...parts, members: () => this.#all, onChange });
+    const shared = { ...parts, templates, units, onChange };
+    const forProgram = {
+      saved: parts.cache?.part("variables"),
+      filesWritten: this.#filesWritten.promise,
+      onEnd: parts.end,
+    };
     this.#config = config;
     this.#parts = parts;
     this.#templates = templates;
     this.#reactions = reactions;
-    this.#files = config.templates.map((one, order) => new FileTarget(one, order, { ...parts, templates, reactions }));
-    this.#program = config.exec && new ProgramTarget(config.exec, config.envTemplates, forProgram);
+    this.#units = units;
+    this.#files = config.templates.map((one, order) => new FileTarget(one, order, { ...shared, reactions, owed }));
+    this.#program = config.exec && new ProgramTarget(config.exec, config.envTemplates, { ...shared, ...forProgram });
   }
 
-  get status(): readonly TargetStatus[] {
+  get status(): readonly OutputStatus[] {
     return this.#all.map((target) => target.status);
   }
 
+  /** The part of `status` that needs no look at the disk. */
+  get progress(): readonly Progress[] {
+    return this.#all.map((target) => target.progress);
+  }
+
   start(delivery: Delivery): void {
-    const { logger, metrics } = this.#parts;
-    for (const target of this.#all) {
-      target.start(delivery, (error) => {
-        if (error !== undefined) {
-          metrics.failures.add();
-          logger.error("the template failed", { template: target.status.name, attempt: target.status.failures, error });
-        }
-        this.#review();
-      });
-    }
+    for (const target of this.#all) target.start(delivery);
     this.#review();
+  }
+
+  /** Writes the files again that were removed or changed. */
+  repair(): void {
+    for (const target of this.#all) target.repair();
+  }
+
+  /** Takes the files and variables of an earlier run, because the cluster is unavailable. */
+  resume(): void {
+    for (const file of this.#files) file.resume();
+    if (this.#files.every((file) => file.progress.written)) this.#program?.resume();
+    this.#review();
+  }
+
+  /** Replaces all certificates and leased credentials. */
+  reissue(): void {
+    for (const target of this.#all) target.refresh({ reissue: true });
   }
 
   /** Reads the `source` files and the secrets again. Leased credentials stay. */
@@ -71,6 +102,7 @@ export class Targets {
 
   async close(): Promise<void> {
     for (const target of this.#all) target.close();
+    this.#units.close();
     await this.#reactions.close();
   }
 
@@ -79,18 +111,16 @@ export class Targets {
   }
 
   #review(): void {
-    const { status } = this;
-    if (this.#files.every((file) => file.status.written)) this.#filesWritten.resolve();
-    const hopeless = status.find((target) => this.#isHopeless(target));
-    // The other files are still written, and their commands finish.
-    const othersAreBusy = this.#files.some(({ status: { written, error } }) => !written && error === undefined);
+    if (this.#files.every((file) => file.progress.written)) this.#filesWritten.resolve();
+    const hopeless = this.progress.find((target) => this.#isHopeless(target));
     if (hopeless === undefined) this.#parts.onProgress();
-    else if (!othersAreBusy)
-      this.#parts.end(new AgentError(`the template for ${hopeless.name} failed: ${hopeless.error?.message}`));
+    // The other files are still written, and their commands finish.
+    else if (!this.#files.some((file) => file.isBusy))
+      this.#parts.end(new AgentError(`the template for ${hopeless.name} failed: ${hopeless.failure?.message}`));
   }
 
   /** A refusal by the cluster may pass. A mistake in a template or a command does not. */
-  #isHopeless({ name, error, failures }: TargetStatus): boolean {
+  #isHopeless({ name, failure: error, failures }: Progress): boolean {
     const { exitAfterAuth, cluster, templates, templateSettings } = this.#config;
     if (error === undefined) return false;
     if (exitAfterAuth && error instanceof AgentError) return true;

@@ -33,10 +33,14 @@ export class TemplateSet {
     }
   }
 
+  textOf(source: TemplateSource): string {
+    return this.#templateOf(source).settings.source;
+  }
+
   /** Throws `TemplateMistake`, or an error that a later attempt may not meet. */
   async render(source: TemplateSource, reader: Reader): Promise<Rendered> {
     const { clock, entropy, environment: env } = this.#parts;
-    const template = present(this.#compiled.get(source), "every template is compiled at the start");
+    const template = this.#templateOf(source);
     let missesSecret = false;
     const noting: Reader = {
       list: (path) => reader.list(path),
@@ -58,6 +62,10 @@ export class TemplateSet {
     } catch (cause) {
       throw cause instanceof TemplateError && !missesSecret ? new TemplateMistake(cause.message, { cause }) : cause;
     }
+  }
+
+  #templateOf(source: TemplateSource): AgentTemplate {
+    return present(this.#compiled.get(source), "every template is compiled at the start");
   }
 }
 

@@ -91,7 +91,7 @@ export function completeFiles({ files }: Rendering): Promise<RenderedFile[]> {
         throw error;
       });
       const isThere = present.subarray(Math.max(0, present.length - file.bytes.length)).equals(file.bytes);
-      return { ...file, bytes: isThere ? present : concatBytes([present, file.bytes]) };
+      return { ...file, appended: file.bytes, bytes: isThere ? present : concatBytes([present, file.bytes]) };
     }),
   );
 }

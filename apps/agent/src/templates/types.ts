@@ -56,6 +56,8 @@ export interface Rendered {
 export interface RenderedFile {
   readonly path: string;
   readonly bytes: Uint8Array;
+  /** The part of `bytes` that the template has appended to a file. */
+  readonly appended?: Uint8Array | undefined;
   readonly mode: number;
   /** A name or a number. */
   readonly user?: string | undefined;
