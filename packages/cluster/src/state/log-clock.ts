@@ -55,7 +55,7 @@ export class LogClock {
     this.#voters = options.voters;
     this.#timeMs = options.logTimeMs;
     this.#seen = copy(now);
-    this.#reference = copy(now);
+    this.#reference = this.#seen;
   }
 
   get voters(): readonly number[] {
@@ -132,7 +132,7 @@ export class LogClock {
     if (now.wallMs - wallMs - (now.monotonicMs - monotonicMs) > SKEW_LIMIT_MS) {
       this.#samples.clear();
       this.#isKnown = false;
-      this.#reference = copy(now);
+      this.#reference = this.#seen;
     }
     const agreedMs = this.#agreedMs(now);
     if (agreedMs === undefined) {
@@ -142,7 +142,7 @@ export class LogClock {
     this.#timeMs = Math.max(agreedMs, this.#timeMs + passedMs * CATCH_UP_PACE);
     const waitedMs = now.monotonicMs - this.#reference.monotonicMs;
     this.#isKnown ||= waitedMs >= DOUBT_MS || this.#doMostAgree(agreedMs, now);
-    if (this.#isKnown) this.#reference = copy(now);
+    if (this.#isKnown) this.#reference = this.#seen;
   }
 
   /** The latest time that most voters' clocks have reached; undefined if fewer are known. */
@@ -167,7 +167,12 @@ export class LogClock {
   }
 
   #clocksOf(voters: readonly number[], now: Instant): number[] {
-    return voters.map((voter) => this.#clockOf(voter, now)).filter((clockMs) => clockMs !== undefined);
+    const clocks: number[] = [];
+    for (const voter of voters) {
+      const clockMs = this.#clockOf(voter, now);
+      if (clockMs !== undefined) clocks.push(clockMs);
+    }
+    return clocks;
   }
 
   #clockOf(node: number, now: Instant): number | undefined {

@@ -34,6 +34,11 @@ export class LogTail {
     return (this.#base + this.#entries.length) as Index;
   }
 
+  /** True if the storage has the whole log. */
+  get isEmpty(): boolean {
+    return this.#entries.length === 0 && this.#snapshot === undefined;
+  }
+
   /** A snapshot that replaces the storage's log, until the disk has installed it. */
   get snapshot(): Snapshot | undefined {
     return this.#snapshot;

@@ -39,9 +39,7 @@ export class RaftLog {
   }
 
   lastIndex(): Index {
-    const { tail } = this;
-    // Without a tail, the storage has the end of the log.
-    return tail.lastIndex > tail.base || tail.snapshot !== undefined ? tail.lastIndex : this.#storage.lastIndex();
+    return this.tail.isEmpty ? this.#storage.lastIndex() : this.tail.lastIndex;
   }
 
   lastId(): EntryId {
