@@ -6,16 +6,16 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@strongroom/runtime/testing";
 import { findBao } from "./bao-binary.ts";
+import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
-import { benchOptions, UsageError } from "./options.ts";
+import { benchOptions } from "./options.ts";
 import { processMemory } from "./process-memory.ts";
 
-const PACKAGE = resolve(import.meta.dirname, "../../lib/bin/strongroom.js");
 const FILE_TIMEOUT_MS = 60_000;
 
 interface Run {
@@ -42,15 +42,14 @@ export async function agentBench(args: readonly string[]): Promise<void> {
     port: [18_260, "port of the server"],
     json: ["bench/results/agent.json", "where the figures are written"],
   });
-  if (!existsSync(PACKAGE)) throw new UsageError("Build the package first: npm run package -- bundle");
-  const commands = { strongroom: [process.execPath, PACKAGE], bao: [findBao()] };
+  const commands = { strongroom: [process.execPath, builtPackage()], bao: [findBao()] };
   const run = {
     ...values,
     folder: mkdtempSync(join(tmpdir(), "strongroom-bench-")),
     address: `http://127.0.0.1:${values.port}`,
   };
   const flags = ["-dev", "-dev-root-token-id=root", `-dev-listen-address=127.0.0.1:${values.port}`];
-  const server = spawn(process.execPath, [PACKAGE, "server", ...flags], { stdio: "ignore" });
+  const server = spawn(process.execPath, [builtPackage(), "server", ...flags], { stdio: "ignore" });
   const figures: Figure[] = [];
   try {
     await eventually(() => post(run, "secret/data/started", { data: {} }));

@@ -12,6 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import type { LoadOrder } from "./budgets/load-process.ts";
 import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./budgets/loads.ts";
+import { builtPackage } from "./built-package.ts";
 import { HttpsPool } from "./https-pool.ts";
 import { machine } from "./machine.ts";
 import { nodeMetric } from "./node-metric.ts";
@@ -55,7 +56,7 @@ export async function budgetsBench(args: readonly string[]): Promise<void> {
   const scenarios = (Object.keys(LOADS) as Scenario[]).filter((name) => scenario === "all" || scenario === name);
   if (scenarios.length === 0) throw new UsageError(`there is no scenario "${scenario}"\n--help lists them.`);
   const directory = mkdtempSync(join(tmpdir(), "strongroom-budgets-bench-"));
-  const options = { workers: CHART.workers, config: { audit_stream: AUDIT_STREAM } };
+  const options = { launcher: builtPackage(), workers: CHART.workers, config: { audit_stream: AUDIT_STREAM } };
   const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 3, basePort: port, ...options });
   const watchdog = setInterval(() => killAboveLimit(cluster), 100);
   try {
@@ -128,11 +129,12 @@ async function measure(bench: Bench, scenario: Scenario, size: number) {
   const exited = once(load, "exit");
   try {
     await once(load, "message");
+    const pools = await connectOther(bench, apiAddress);
     const termBefore = await nodeMetric(cluster, leader, "strongroom_raft_term");
     // Resets the peak; see proc(5).
     for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, "5");
     load.send({ scenario, size, apiAddress, grpcAddress, ca, token: tokens.greedy } satisfies LoadOrder);
-    const served = await serveOther(bench, apiAddress);
+    const served = await serveOther(bench, apiAddress, pools);
     if (load.connected) load.disconnect();
     await exited;
     if (load.exitCode !== 0) throw new Error(`the load ${scenario} has failed`);
@@ -144,9 +146,15 @@ async function measure(bench: Bench, scenario: Scenario, size: number) {
   }
 }
 
-/** Of ten requests, one writes a secret, one opens a stream on a new connection, and the others read. */
-async function serveOther({ ca, tokens, seconds, rate }: Bench, address: string) {
+/** The other tenant's application is running when a flood begins. */
+async function connectOther({ ca, tokens }: Bench, address: string): Promise<readonly HttpsPool[]> {
   const pools = Array.from({ length: CONNECTIONS }, () => new HttpsPool({ ca, token: tokens.other }));
+  for (const pool of pools) await pool.send(address, `${OTHER}/secret/data/first`);
+  return pools;
+}
+
+/** Of ten requests, one writes a secret, one opens a stream on a new connection, and the others read. */
+async function serveOther({ ca, tokens, seconds, rate }: Bench, address: string, pools: readonly HttpsPool[]) {
   const send = (number: number): Promise<unknown> | undefined => {
     const pool = pools[number % CONNECTIONS];
     if (number % 10 === 0) return pool?.send(address, `${OTHER}/secret/data/written`, `{"data":{"n":${number}}}`);

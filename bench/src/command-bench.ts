@@ -3,17 +3,17 @@
  * HTTPS, with one development server.
  */
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { findBao } from "./bao-binary.ts";
+import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
-import { benchOptions, UsageError } from "./options.ts";
+import { benchOptions } from "./options.ts";
 import { childrenCpuUs } from "./process-cpu.ts";
 
 const root = resolve(import.meta.dirname, "../..");
-const PACKAGE = join(root, "lib/bin/strongroom.js");
 const SOURCES = join(root, "apps/cli/bin/strongroom.js");
 const START_MS = 60_000;
 
@@ -25,9 +25,8 @@ export async function commandBench(args: readonly string[]): Promise<void> {
     port: [18_200, "first of the servers' ports"],
     json: ["bench/results/command.json", "where the figures are written"],
   });
-  if (!existsSync(PACKAGE)) throw new UsageError("Build the package first: npm run package -- bundle");
   const commands: Readonly<Record<string, Command>> = {
-    package: [process.execPath, PACKAGE],
+    package: [process.execPath, builtPackage()],
     sources: [process.execPath, "--conditions=source", SOURCES],
     bao: [findBao()],
   };
@@ -61,7 +60,7 @@ async function measure(options: {
   const tls = scheme === "https" ? ["-dev-tls", `-dev-cluster-json=${join(directory, "cluster.json")}`] : [];
   const server = spawn(
     process.execPath,
-    [PACKAGE, "server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=127.0.0.1:${port}`, ...tls],
+    [builtPackage(), "server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=127.0.0.1:${port}`, ...tls],
     { stdio: "ignore" },
   );
   const env = {

@@ -5,6 +5,7 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { createSecureContext, type SecureContext } from "node:tls";
 import {
   BatchService,
   create,
@@ -129,6 +130,14 @@ function requireSuccess(status: number): void {
   if (status < 200 || status > 299) throw new Error(`a request of the load has the status ${status}`);
 }
 
+let secureContext: SecureContext | undefined;
+
+/** Shares one TLS context, since the load runs on the same cores as the nodes. */
+function trusting(ca: string): { readonly secureContext: SecureContext; readonly agent: false } {
+  secureContext ??= createSecureContext({ ca });
+  return { secureContext, agent: false };
+}
+
 /** Resolves with the status when the connection closes; with 0 if there was no response. */
 function post(
   { apiAddress, ca, token }: Target,
@@ -142,7 +151,7 @@ function post(
   return new Promise((resolve) => {
     let status = 0;
     const headers = { "X-Vault-Token": token, "X-Vault-Namespace": NAMESPACE };
-    const sent = request(`${apiAddress}/v1/${path}`, { method: "POST", ca, headers, agent: false, ...options });
+    const sent = request(`${apiAddress}/v1/${path}`, { method: "POST", headers, ...trusting(ca), ...options });
     sent.on("response", (response) => {
       status = response.on("error", () => {}).statusCode ?? 0;
       if (reads) response.resume();
