@@ -2,14 +2,16 @@
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Batch, CoreRequest, CoreResult } from "@strongroom/core/request";
-import { encodeJson, invalid, type JsonValue, LogicalError } from "@strongroom/logical";
+import { invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
+import { encodedLength } from "@strongroom/runtime/json";
 import type { SnapshotReader } from "@strongroom/storage";
 
 type Services = Pick<CoreServices, "budgets" | "handle">;
 
 const MAX_READS = 1000;
 const MAX_DATA_MIB = 8;
+const MAX_DATA_BYTES = MAX_DATA_MIB * 1024 * 1024;
 /** A record has an HMAC for each value, so it can be several times as large as its secret. */
 const MAX_AUDIT_MIB = 16;
 /** The reads of a group share a write of the audit stream. The worker serves other requests while they wait for it. */
@@ -68,10 +70,9 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
           const reads = readsOf(fields.get("paths") ?? [], fields.get("versions"));
           const snapshot = await services.dependencies.store.linearizableSnapshot(request);
           try {
-            return {
-              kind: "data",
-              data: { results: await new BatchRead(services, request, snapshot).of(reads, account) },
-            };
+            const read = (): Promise<JsonValue[]> => new BatchRead(services, request, snapshot).of(reads, account);
+            const results = await services.budgets.fanOut(account, MAX_DATA_BYTES, request.signal, read);
+            return { kind: "data", data: { results } };
           } finally {
             snapshot.release();
           }
@@ -98,7 +99,7 @@ class BatchRead implements Batch {
   readonly path: string;
   readonly #services: Services;
   readonly #request: CoreRequest;
-  #freeBytes = MAX_DATA_MIB * 1024 * 1024;
+  #freeBytes = MAX_DATA_BYTES;
   #freeAuditBytes = MAX_AUDIT_MIB * 1024 * 1024;
 
   constructor(services: Services, request: CoreRequest, snapshot: SnapshotReader) {
@@ -125,7 +126,7 @@ class BatchRead implements Batch {
   }
 
   accept(result: CoreResult): void {
-    if (result.kind === "data" && this.#freeBytes >= 0) this.#freeBytes -= encodeJson(result.data).length;
+    if (result.kind === "data" && this.#freeBytes >= 0) this.#freeBytes -= encodedLength(result.data);
     this.requireRoom();
   }
 

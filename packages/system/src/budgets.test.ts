@@ -126,6 +126,18 @@ describe("a batch of reads", () => {
     expect(await Promise.all(batches)).toEqual(Array(12).fill(4));
     expect(budgets.responses.used).toBe(0);
   });
+
+  it("is refused before its first read while its client leaves earlier results unread", async () => {
+    const { world, a, b } = await tenants({ limits: { responses: 32 * MIB } });
+    await world.write("a/secret/large", { value: "x".repeat(900_000) });
+    const body = { paths: ["secret/large"] };
+    const { results, error } = await exhaust(() =>
+      world.node.call("update", "a/sys/batch-read", { ...a, body, holds: [] }),
+    );
+    expect(error).toMatchObject(overloaded("limits.response_memory"));
+    expect(results.at(-1)).toMatchObject({ data: { results: [{ data: expect.anything() }] } });
+    await world.write("b/sys/batch-read", { paths: ["secret/x"] }, b);
+  });
 });
 
 describe("the audit bytes of a second", () => {

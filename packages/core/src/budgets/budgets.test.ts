@@ -15,6 +15,7 @@ function ledger() {
   const metrics = new MetricsRegistry();
   const immediates: (() => void)[] = [];
   const timers = {
+    after: (delayMs: number, callback: () => void) => time.after(delayMs, callback),
     immediate: (callback: () => void) => {
       immediates.push(callback);
       return () => {};
@@ -108,6 +109,55 @@ describe("a pool", () => {
       }),
       { seed: 1, numRuns: 50 },
     );
+  });
+});
+
+describe("the turns", () => {
+  /** Returns how many of a tenant's ten steps of `stepMs` have run after ten turns. */
+  async function stepsInTenTurns(stepMs: number, { hasCompany }: { hasCompany: boolean }): Promise<number> {
+    const { budgets, time, turn } = ledger();
+    let steps = 0;
+    const step = (): void => {
+      steps++;
+      time.advance(stepMs);
+    };
+    for (let count = 0; count < 10; count++) void budgets.turns.wait(accountIn(TENANT, "one"), step);
+    for (let count = 0; count < 10; count++) {
+      if (hasCompany) expect(budgets.turns.take(accountIn(ROOT_NAMESPACE, "other"), 0.1)).toBeUndefined();
+      await turn();
+    }
+    const early = steps;
+    for (let count = 0; count < 20; count++) {
+      time.advance(2 * stepMs);
+      await turn();
+    }
+    expect(steps).toBe(10);
+    return early;
+  }
+
+  it("make a tenant rest after a long step while another one is served", async () => {
+    expect(await stepsInTenTurns(40, { hasCompany: true })).toBe(1);
+  });
+
+  it("lose no time if the tenant is alone, or its steps are short", async () => {
+    expect(await stepsInTenTurns(40, { hasCompany: false })).toBe(10);
+    expect(await stepsInTenTurns(5, { hasCompany: true })).toBe(10);
+  });
+});
+
+describe("a request that starts many others", () => {
+  it("runs beside three of its client and seven of its tenant, and leaves the queue when it is cancelled", async () => {
+    const { budgets, turn } = ledger();
+    const running: string[] = [];
+    const abort = new AbortController();
+    const start = (namespace: Namespace, client: string) =>
+      budgets.fanOut(accountIn(namespace, client), 1, abort.signal, () => new Promise(() => running.push(client)));
+    const all = ["a1", "a2", "a3"].flatMap((client) => Array.from({ length: 6 }, () => start(TENANT, client)));
+    void start(child(ROOT_NAMESPACE, "b"), "b1");
+    await turn();
+    expect(running.sort().join(" ")).toBe("a1 a1 a1 a1 a2 a2 a2 a2 b1");
+    abort.abort(new Error("gone"));
+    await expect(Promise.all(all)).rejects.toThrow("gone");
   });
 });
 

@@ -12,7 +12,7 @@ import { SLICE_MS, Turns } from "./turns.ts";
 
 interface BudgetsParts {
   readonly clock: Clock;
-  readonly timers: Pick<Timers, "immediate">;
+  readonly timers: Pick<Timers, "after" | "immediate">;
   readonly metrics: Metrics;
 }
 
@@ -33,6 +33,9 @@ interface Computation {
 
 /** The least charge for a step of a computation, whatever the clock says. */
 const STEP_MS = 0.0001;
+const FAN_OUT_MS = 0.1;
+
+export const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 
 export class Budgets {
   readonly responses: Pool;
@@ -45,6 +48,9 @@ export class Budgets {
   readonly passwordSlots: Slots = new Slots(2);
   readonly turns: Turns;
   readonly clock: Clock;
+  readonly #fanOutsOfClient = new Slots(4);
+  readonly #fanOutsOfTenant = new Slots(8);
+  readonly #fanOutBytesMax: number;
 
   constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}) {
     const limits = { ...defaultBudgetLimits(1), ...given };
@@ -56,6 +62,21 @@ export class Budgets {
     this.searches = new Pool("searches", limits.searches, metrics);
     this.turns = new Turns(clock, timers, metrics);
     this.clock = clock;
+    this.#fanOutBytesMax = limits.responses / 16;
+  }
+
+  /**
+   * Runs a request that starts many others, when few such requests of its client and its tenant run. Rejects with
+   * `BudgetError` before any work if the client has no room for `bytes` of results.
+   */
+  fanOut<T>(account: Account, bytes: number, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+    const [{ tenant, client }, ended] = [account, signal ?? NEVER_ABORTED];
+    const run = async (): Promise<T> => {
+      await this.turns.take(account, FAN_OUT_MS);
+      this.responses.require(account, Math.min(bytes, this.#fanOutBytesMax));
+      return work();
+    };
+    return this.#fanOutsOfClient.use(ended, () => this.#fanOutsOfTenant.use(ended, run, tenant), tenant + client);
   }
 
   /** Returns the pacer for one long computation of a request. A `SystemContext` is such a computation. */

@@ -2,7 +2,7 @@
 import type { PasswordHasher } from "@strongroom/logical";
 import type { Cancel } from "@strongroom/runtime";
 import { deadlinePassed } from "./budget-error.ts";
-import type { Budgets } from "./budgets.ts";
+import { type Budgets, NEVER_ABORTED } from "./budgets.ts";
 import type { Account } from "./pool.ts";
 import { type Progress, SLICE_MS } from "./turns.ts";
 
@@ -29,9 +29,9 @@ const REQUEST_BYTES = 4096;
 const SMALL_BODY_BYTES = 64 * 1024;
 /** Estimates for the work that the meter does not time: the checks of a request, its body, and sending its result. */
 const REQUEST_MS = 0.015;
+const REFUSAL_MS = 0.15;
 const BODY_BYTES_A_MS = 20_000;
 const RESULT_BYTES_A_MS = 500_000;
-const NEVER_ABORTED = new AbortController().signal;
 
 export class Meter implements ResponseHold {
   readonly #budgets: Budgets;
@@ -93,11 +93,30 @@ export class Meter implements ResponseHold {
     this.#resultBytes = bytes;
     const more = bytes - this.#heldBytes;
     if (more <= 0) return;
-    const { responses, turns } = this.#budgets;
+    const { responses } = this.#budgets;
     if (isFinal) responses.add(this.#account, more);
     else responses.draw(this.#account, more);
     this.#heldBytes = bytes;
-    turns.spend(this.#account, more / RESULT_BYTES_A_MS);
+  }
+
+  /** Notes the size of a result whose parts are held by the reads of its batch. */
+  noteResult(bytes: number): void {
+    this.#resultBytes = bytes;
+  }
+
+  /** Charges the encoding of the result, which must follow at once. Returns a promise if that needs a turn of its own. */
+  send(): Promise<void> | undefined {
+    if (this.#resultBytes <= REQUEST_BYTES) return undefined;
+    const { turns } = this.#budgets;
+    const costMs = this.#resultBytes / RESULT_BYTES_A_MS;
+    if (costMs < SLICE_MS) return turns.take(this.#account, costMs, "response");
+    return turns.wait(this.#account, () => turns.spend(this.#account, costMs), "response");
+  }
+
+  /** Returns the memory and charges the refusal, since thousands of requests end at once when their connection closes. */
+  refuse(): Promise<void> | undefined {
+    this.release();
+    return this.#budgets.turns.take(this.#account, REFUSAL_MS, "response");
   }
 
   /** Returns all memory but that of the result, which waits for the other reads of its batch. */

@@ -12,6 +12,11 @@ const TURN_MS = 4;
 export const SLICE_MS = 1;
 /** The charge for resuming work, which bounds how much is resumed in one turn. */
 const RESUME_MS = 0.02;
+/** A longer turn had a step that cannot pause, such as the encoding of a large response. */
+const LONG_TURN_MS = 3 * TURN_MS;
+const REST_MS_MAX = 150;
+/** The time for which a tenant counts as present after its last work. */
+const PRESENT_MS = 1000;
 
 /** How far the work has come. A client's work that is further goes first, so that few of its results exist at a time. */
 export type Progress = "new" | "handler" | "response";
@@ -21,7 +26,7 @@ type Queues = Map<string, Record<Progress, (() => void)[]>>;
 
 export class Turns {
   readonly #clock: Clock;
-  readonly #timers: Pick<Timers, "immediate">;
+  readonly #timers: Pick<Timers, "after" | "immediate">;
   readonly #waits: Counter;
   /** The time that each tenant has worked since the last turn began. */
   readonly #spentMs = new Map<string, number>();
@@ -29,8 +34,13 @@ export class Turns {
   /** The work that waits, by tenant and client. Both maps are in the order of service. */
   readonly #waiting = new Map<string, Queues>();
   #isScheduled = false;
+  /** When the last turn began, if it served work that waited. */
+  #servedAtMs: number | undefined;
+  /** When a tenant last worked beside a busy one. */
+  #lightAtMs = Number.NEGATIVE_INFINITY;
+  #isResting = false;
 
-  constructor(clock: Clock, timers: Pick<Timers, "immediate">, metrics: Metrics) {
+  constructor(clock: Clock, timers: Pick<Timers, "after" | "immediate">, metrics: Metrics) {
     this.#clock = clock;
     this.#timers = timers;
     this.#waits = budgetWaits(metrics);
@@ -63,8 +73,8 @@ export class Turns {
   }
 
   /** Charges work whose time is known in advance. Returns a promise if it must wait. */
-  take(account: Account, ms: number): Promise<void> | undefined {
-    if (this.isBusy(account)) return this.wait(account, () => this.spend(account, ms));
+  take(account: Account, ms: number, progress?: Progress): Promise<void> | undefined {
+    if (this.isBusy(account)) return this.wait(account, () => this.spend(account, ms), progress);
     this.spend(account, ms);
     return undefined;
   }
@@ -86,8 +96,14 @@ export class Turns {
   /** The tenants that wait share one `TURN_MS`, so a turn does not grow with their number. */
   async #turn(): Promise<void> {
     this.#isScheduled = false;
+    const startMs = this.#clock.monotonicMs();
+    const lastTurnMs = startMs - (this.#servedAtMs ?? startMs);
+    if (this.#hasLightTenant()) this.#lightAtMs = startMs;
     this.#spentMs.clear();
     this.#totalMs = 0;
+    this.#servedAtMs = undefined;
+    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs);
+    if (this.#isResting || this.#waiting.size === 0) return;
     // An entry that is set again moves to the end of its map, and the loop meets it again.
     for (const [tenant, clients] of this.#waiting) {
       if (this.#totalMs >= TURN_MS) break;
@@ -95,7 +111,22 @@ export class Turns {
       this.#waiting.delete(tenant);
       if (clients.size > 0) this.#waiting.set(tenant, clients);
     }
-    if (this.#waiting.size > 0) this.#schedule();
+    this.#servedAtMs = startMs;
+    this.#schedule();
+  }
+
+  #hasLightTenant(): boolean {
+    if (this.#spentMs.size < 2 && this.#waiting.size === 0) return false;
+    return [...this.#spentMs].some(([tenant, ms]) => ms < TURN_MS && !this.#waiting.has(tenant));
+  }
+
+  /** Leaves the worker to the tenants that do not wait. Their requests would otherwise meet a long turn at each stage. */
+  #rest(turnMs: number): void {
+    this.#isResting = true;
+    this.#timers.after(Math.min(2 * turnMs, REST_MS_MAX), () => {
+      this.#isResting = false;
+      this.#schedule();
+    });
   }
 
   async #slice(clients: Queues): Promise<void> {

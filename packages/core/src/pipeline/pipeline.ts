@@ -64,7 +64,7 @@ export class Pipeline {
       if (turn !== undefined) await turn;
       state.request.batch?.accept(result);
     } catch (error) {
-      state.meter?.release();
+      await state.meter?.refuse();
       if (error instanceof QuotaError) {
         quotaViolations(this.#services.dependencies.metrics, error.violation).add();
         if (!error.violation.isAudited) throw error;
@@ -89,7 +89,8 @@ export class Pipeline {
       if (result.kind === "stream") await result.body[Symbol.asyncIterator]().return?.();
       throw error;
     }
-    if (request.batch !== undefined) meter?.keepResultOnly();
+    const sending = request.batch === undefined ? meter?.send() : meter?.keepResultOnly();
+    if (sending !== undefined) await sending;
     if (request.holds === undefined) meter?.release();
     else if (meter !== undefined) request.holds.push(meter);
     return result;
@@ -175,8 +176,8 @@ export class Pipeline {
         if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
         if (end.kind !== "restart") {
           const result = await this.#settle(state, end);
-          // The reads of a batch hold their own results.
-          if (state.system?.declared?.batch !== true) state.meter?.holdResult(resultBytes(result), state.tookEffect);
+          if (state.system?.declared?.batch === true) state.meter?.noteResult(resultBytes(result));
+          else state.meter?.holdResult(resultBytes(result), state.tookEffect);
           return result;
         }
       } catch (error) {

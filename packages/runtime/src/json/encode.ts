@@ -18,6 +18,13 @@ export function encodeJson(
   return writer.finish(around.tail);
 }
 
+/** Returns the length of `encodeJson(value)`, without a copy of its raw parts. */
+export function encodedLength(value: JsonValue): number {
+  const writer = new Writer("");
+  writer.write(value, 0);
+  return writer.end("");
+}
+
 const BARE = { head: "", tail: "" } as const;
 
 class Writer {
@@ -39,12 +46,17 @@ class Writer {
     else this.#members(value instanceof Map ? value : Object.entries(value), depth);
   }
 
-  /** One buffer, one copy of each part. */
-  finish(tail: string): Uint8Array {
+  /** Adds the last part, and returns the length of all. */
+  end(tail: string): number {
     this.#parts.push(this.#text + tail);
     let length = 0;
     for (const part of this.#parts) length += typeof part === "string" ? Buffer.byteLength(part) : part.length;
-    const bytes = new Uint8Array(length);
+    return length;
+  }
+
+  /** Returns one buffer, with one copy of each part. */
+  finish(tail: string): Uint8Array {
+    const bytes = new Uint8Array(this.end(tail));
     const target = Buffer.from(bytes.buffer);
     let at = 0;
     for (const part of this.#parts) {

@@ -1,7 +1,7 @@
 /** Reads JSON as slices of its own bytes, so that numbers and the order of keys stay as they were written. */
 export type { JsonKind, JsonMember } from "./document.ts";
 export { JsonDocument, JsonNode } from "./document.ts";
-export { encodeJson } from "./encode.ts";
+export { encodedLength, encodeJson } from "./encode.ts";
 export { JsonError } from "./errors.ts";
 export type { JsonLimits } from "./limits.ts";
 export { DEFAULT_JSON_LIMITS, UNAUTHENTICATED_JSON_LIMITS } from "./limits.ts";

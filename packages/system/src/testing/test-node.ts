@@ -150,6 +150,8 @@ export interface CallOptions {
   readonly clientCertificates?: CoreRequest["clientCertificates"];
   readonly wrapTtlSeconds?: number;
   readonly idempotencyKey?: string;
+  /** Keeps the result on the client's account, as if it were unread. */
+  readonly holds?: CoreRequest["holds"];
   readonly engine?: CoreRequest["engine"];
   /** By lower-case name. */
   readonly headers?: Readonly<Record<string, readonly string[]>>;
@@ -298,6 +300,7 @@ export class TestNode {
       ...(options.upload === undefined ? undefined : { upload: options.upload }),
       ...(options.engine === undefined ? undefined : { engine: options.engine }),
       ...(options.wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds: options.wrapTtlSeconds }),
+      ...(options.holds && { holds: options.holds }),
       ...(options.idempotencyKey === undefined ? undefined : { idempotencyKey: options.idempotencyKey }),
       ...(options.contentType === undefined ? undefined : { contentType: options.contentType }),
       ...(options.body === undefined ? undefined : { body: utf8(JSON.stringify(options.body)) }),
