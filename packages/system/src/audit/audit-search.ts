@@ -11,25 +11,10 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
-import { type Review, reviewOf } from "../policies/review.ts";
+import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { requireAuditAccess } from "./audit-access.ts";
 import { withPeople } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
-
-type Services = Pick<
-  CoreServices,
-  | "budgets"
-  | "dependencies"
-  | "identities"
-  | "leases"
-  | "mounts"
-  | "namespaceKeys"
-  | "namespaces"
-  | "policies"
-  | "roles"
-  | "standing"
-  | "tokens"
->;
 
 type Context = Omit<SystemContext, "transaction">;
 
@@ -37,23 +22,7 @@ const LIMIT_MAX = 10_000;
 const NAMING_MS = 10_000;
 const TIME = "a duration before now such as 24h, a date, or a time in RFC 3339";
 
-export function auditSearchPath(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "streams"
-    | "tokens"
-  >,
-): SystemPath {
+export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "streams">): SystemPath {
   return defineSystemPath({
     pattern: "audit-search",
     access: "authenticated",
@@ -110,7 +79,7 @@ export function auditSearchPath(
   });
 }
 
-async function search(services: Services, context: Context, given: SearchQuery): Promise<LogicalResponse> {
+async function search(services: ReviewServices, context: Context, given: SearchQuery): Promise<LogicalResponse> {
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const asked = parseSearchQuery(given, nowMs);
@@ -149,7 +118,11 @@ async function isRecorded(
 }
 
 /** Holds a state only while `read` runs. The search before it may have used up the request's time, so it gets its own. */
-async function reviewed<T>(services: Services, context: Context, read: (review: Review) => Promise<T>): Promise<T> {
+async function reviewed<T>(
+  services: ReviewServices,
+  context: Context,
+  read: (review: Review) => Promise<T>,
+): Promise<T> {
   const { store, clock } = services.dependencies;
   const { namespace, token, nowMs } = context;
   const request = {

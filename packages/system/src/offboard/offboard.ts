@@ -1,27 +1,14 @@
 /** `sys/offboard/CLIENT`: a read is the plan, and a write ends the client's access. `sys/expiring/dismiss` withdraws a mark. */
+
 import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { refused } from "@strongroom/logical";
+import type { ReviewServices } from "../policies/review.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
-type Services = Pick<
-  CoreServices,
-  | "budgets"
-  | "dependencies"
-  | "handle"
-  | "identities"
-  | "leases"
-  | "mounts"
-  | "namespaceKeys"
-  | "namespaces"
-  | "policies"
-  | "roles"
-  | "standing"
-  | "streams"
-  | "tokens"
->;
+type Services = ReviewServices & Pick<CoreServices, "handle" | "streams">;
 
 export function offboardPaths(services: Services): readonly SystemPath[] {
   return [offboardPath(services), dismissPath(services)];

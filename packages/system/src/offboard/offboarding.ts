@@ -5,25 +5,10 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
-import { type Review, reviewOf } from "../policies/review.ts";
+import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { Report } from "./report.ts";
 
-type Services = Pick<
-  CoreServices,
-  | "budgets"
-  | "dependencies"
-  | "handle"
-  | "identities"
-  | "leases"
-  | "mounts"
-  | "namespaceKeys"
-  | "namespaces"
-  | "policies"
-  | "roles"
-  | "standing"
-  | "streams"
-  | "tokens"
->;
+type Services = ReviewServices & Pick<CoreServices, "handle" | "streams">;
 
 type Context = Omit<SystemContext, "transaction">;
 

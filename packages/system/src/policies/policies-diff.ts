@@ -1,13 +1,7 @@
 /** `sys/policies/diff`: shows which holders would gain and lose access if a policy had another text. */
 
 import { isBehindSeal } from "@strongroom/core/common";
-import {
-  type CoreServices,
-  defineSystemPath,
-  type SystemBackend,
-  type SystemContext,
-  type SystemPath,
-} from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemBackend, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
 import { type LogicalResponse, refused } from "@strongroom/logical";
 import {
@@ -24,29 +18,13 @@ import {
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import type { Holder } from "./holders.ts";
 import { locatePath, policyTextOf } from "./policy-body.ts";
-import { pacerOfAcl, queuedReview, type Review, STEPS_OF_A_ROW } from "./review.ts";
+import { pacerOfAcl, queuedReview, type Review, type ReviewServices, STEPS_OF_A_ROW } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 import { usedChanges } from "./standing-holders.ts";
 
 type Templates = Pick<Holder, "templates" | "isShared">;
 
-export function policiesDiffPath(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >,
-  systems: () => readonly SystemBackend[],
-): SystemPath {
+export function policiesDiffPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/diff",
     access: "sudo",

@@ -2,7 +2,6 @@
 
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import {
-  type CoreServices,
   defineSystemPath,
   type SystemBackend,
   type SystemContext,
@@ -19,26 +18,10 @@ import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import { PathQuestion } from "./path-question.ts";
 import { PatternQuestion } from "./pattern-question.ts";
 import { locatePath } from "./policy-body.ts";
-import { queuedReview, type Review } from "./review.ts";
+import { queuedReview, type Review, type ReviewServices } from "./review.ts";
 import { hasWildcards, reachedParts } from "./standing-holders.ts";
 
-export function policiesWhoCanPath(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >,
-  systems: () => readonly SystemBackend[],
-): SystemPath {
+export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/who-can",
     access: "sudo",

@@ -7,7 +7,8 @@ import { LogicalError, type Pacer, refused } from "@strongroom/logical";
 import { Budget } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
-type Services = Pick<
+/** A review reads everything that holds or grants access. */
+export type ReviewServices = Pick<
   CoreServices,
   | "budgets"
   | "dependencies"
@@ -23,19 +24,7 @@ type Services = Pick<
 >;
 
 export interface Review {
-  readonly services: Pick<
-    CoreServices,
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >;
+  readonly services: Omit<ReviewServices, "budgets">;
   readonly tx: Transaction;
   readonly nowMs: number;
   readonly pacer: Pacer;
@@ -52,7 +41,7 @@ const REVIEWS_OF_A_TENANT_MAX = 64;
 /** The reviews of each tenant that run or wait, by worker. */
 const queues = new WeakMap<CoreServices["budgets"], Map<string, { last: Promise<unknown>; length: number }>>();
 
-export function reviewOf(services: Services, context: Context): Review {
+export function reviewOf(services: ReviewServices, context: Context): Review {
   return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
 }
 
@@ -61,7 +50,7 @@ export function reviewOf(services: Services, context: Context): Review {
  * policies in memory. Throws `LogicalError` if too many wait.
  */
 export async function queuedReview<T>(
-  services: Services,
+  services: ReviewServices,
   context: Context,
   run: (review: Review) => Promise<T>,
 ): Promise<T> {

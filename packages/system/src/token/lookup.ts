@@ -9,6 +9,7 @@ import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
 import { type DataResponse, encodeJson, formatTimestamp, type JsonValue, RawJson, refused } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
@@ -77,22 +78,7 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
   });
 }
 
-export function tokenLookupAccessorPath(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >,
-): SystemPath {
+export function tokenLookupAccessorPath(services: ReviewServices): SystemPath {
   const { tokens } = services;
   return defineSystemPath({
     pattern: "lookup-accessor",

@@ -7,7 +7,7 @@ import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import { invalid, PreparedStaleError } from "@strongroom/logical";
 import { resolveClient } from "../clients/resolve-client.ts";
-import { reviewOf } from "../policies/review.ts";
+import { type ReviewServices, reviewOf } from "../policies/review.ts";
 
 const LIST_ACCESSORS = { path: "auth/token/accessors/", operation: "list", sudo: true } as const;
 const ACCESSOR = /^[0-9A-Za-z]{24}$/;
@@ -17,24 +17,7 @@ interface Prepared {
 }
 
 /** The preparation for `tokenOfName`. Throws `LogicalError` for the name of a client that is not one token. */
-export async function prepareName(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >,
-  context: SystemContext,
-  name: string,
-): Promise<Prepared> {
+export async function prepareName(services: ReviewServices, context: SystemContext, name: string): Promise<Prepared> {
   if (!mayListAccessors(services, context)) return { accessor: name };
   const client = await resolveClient(reviewOf(services, context), context.namespace, name);
   if (client.kind === "unknown") return { accessor: name };

@@ -9,6 +9,7 @@ import { type Closing, isBatchId } from "@strongroom/core/token";
 import { LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
+import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
 import { namespaceOfNamed } from "./named-token.ts";
 
@@ -49,22 +50,7 @@ export function tokenRevokeOrphanPath(services: Services): SystemPath {
   return byId(services, "revoke-orphan", "orphan");
 }
 
-export function tokenRevokeAccessorPath(
-  services: Pick<
-    CoreServices,
-    | "budgets"
-    | "dependencies"
-    | "identities"
-    | "leases"
-    | "mounts"
-    | "namespaceKeys"
-    | "namespaces"
-    | "policies"
-    | "roles"
-    | "standing"
-    | "tokens"
-  >,
-): SystemPath {
+export function tokenRevokeAccessorPath(services: ReviewServices): SystemPath {
   return defineSystemPath({
     pattern: "revoke-accessor",
     access: "policy",
