@@ -58,7 +58,7 @@ export interface FieldSchema {
   readonly meaningVaries?: true;
   /** The list holds names of policies. They are compared in canonical form, and an impossible one causes a warning. */
   readonly namesPolicies?: true;
-  /** For an object, the members that its handler converts. */
+  /** The handler converts these members of an object. */
   readonly members?: FieldSchemas;
   /** The value is a list of objects, each of which takes the place of the request's other fields. */
   readonly isBatch?: true;

@@ -8,7 +8,7 @@ import { type PathPattern, parsePattern } from "./path-pattern.ts";
 import type { PathRule } from "./policy.ts";
 
 interface Segment {
-  /** As a common path has it. */
+  /** A common path has the segment in this form. */
   readonly text: string;
   /** The start of all names that it matches. */
   readonly start: string;
@@ -115,7 +115,7 @@ function stepsOfDecision(path: string): number {
   return 100 + 2 * path.length;
 }
 
-/** Undefined if no name matches both. */
+/** Returns undefined if no name matches both. */
 function narrower(one: Segment, other: Segment): Segment | undefined {
   if (one.isExact && other.isExact) return one.text === other.text ? one : undefined;
   const isOne =

@@ -18,7 +18,7 @@ export interface Incoming extends IncomingRequest {
   /** True once the core has received the request; from then on the core records it. */
   forwarded: boolean;
   readonly holds: ResponseHold[];
-  /** From the core, for whatever response the request gets. */
+  /** The core sets these for whatever response the request gets. */
   answerHeaders?: ReadonlyMap<string, string>;
 }
 

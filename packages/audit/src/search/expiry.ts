@@ -12,7 +12,7 @@ export interface Segment extends SegmentName {
 
 export class Expiry {
   readonly #owners: ReadonlyMap<string, string>;
-  /** By owner; undefined stands for the shared streams. */
+  /** The key is the owner, and undefined stands for the shared streams. */
   readonly #untilMs = new Map<string | undefined, number>();
 
   /** `streams` has the segments of each stream among `files`. Streams and segments are numbered from 1. */

@@ -24,7 +24,7 @@ export function parsePrincipal(arn: string): Principal | undefined {
 
 interface KnownPrincipal {
   readonly uniqueId: string;
-  /** With its path. */
+  /** The ARN includes the path. */
   readonly fullArn: string;
 }
 
@@ -40,7 +40,7 @@ export async function lookUpPrincipal(
   return found;
 }
 
-/** Undefined if IAM has no such principal. Throws `LogicalError`. */
+/** Returns undefined if IAM has no such principal. Throws `LogicalError`. */
 export async function findPrincipal(
   { storage, mount }: PrepareContext,
   { accountId, type, name }: Principal,

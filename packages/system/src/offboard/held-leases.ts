@@ -25,7 +25,7 @@ const RETRIES_WITHIN_MS = 600_000;
 const PAGE = 256;
 
 export interface HeldLease {
-  /** With the path of its namespace below the request's. */
+  /** The id begins with the path of its namespace below the request's. */
   readonly id: string;
   readonly ref: LeaseRef;
   readonly entry: LeaseEntry;
