@@ -18,6 +18,7 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
       "if (false) {",
     ],
     ["client-key-unchecked", "a store uses another namespace's client key", "    tls?.keySecretRef,\n"],
+    ["password-unchecked", "a store logs in with another namespace's password", "    userPass?.secretRef,\n"],
     [
       "login-shared-too-widely",
       "namespaces share a login that each has its own Secret for",
@@ -55,6 +56,9 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
       "{ ...definition, namespace }",
       "definition",
     ],
+  ]),
+  ...mutantsOf(beside("external-secrets/store-cas"), [
+    ["store-ca-for-all", "the CA of one server is trusted for all", "origin === wanted", "true"],
   ]),
   ...mutantsOf(beside("external-secrets/paths"), [
     ["key-leaves-mount", "a key with .. leaves the store's mount", ' || segment === ".."'],
@@ -99,7 +103,7 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
     [
       "login-inherited",
       "a store inherits the token of a deleted one",
-      "[object.metadata.uid, ",
+      "[owner, ",
       "[object.metadata.name, ",
     ],
   ]),

@@ -1,8 +1,8 @@
+import { randomBelow } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { generatePassword, PasswordPolicyError, parsePasswordPolicy } from "./password-policy.ts";
-import { randomBelow } from "./random-below.ts";
 
 const LOWER = "abcdefghijklmnopqrstuvwxyz";
 const rule = (charset: string, minChars?: number): string =>

@@ -8,8 +8,7 @@
 
 import { type HclEntry, HclError, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
 import type { Entropy } from "@strongroom/runtime";
-import { StrongroomError } from "@strongroom/runtime";
-import { randomBelow } from "./random-below.ts";
+import { randomBelow, StrongroomError } from "@strongroom/runtime";
 
 const LENGTHS = { min: 4, max: 100 } as const;
 const MAX_CHARSET = 4_096;

@@ -48,6 +48,7 @@ export { Networks } from "./networks.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
 export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
+export { randomBelow } from "./random-below.ts";
 export { SecretBytes } from "./redacted.ts";
 export { shellQuoted } from "./shell-quote.ts";
 export { slabBytes, slabCopy } from "./slab.ts";

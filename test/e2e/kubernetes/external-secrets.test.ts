@@ -5,6 +5,7 @@
 import { describe } from "vitest";
 import { testFaults } from "./external-secrets/faults.ts";
 import { testGenerators } from "./external-secrets/generators.ts";
+import { testOptions } from "./external-secrets/options.ts";
 import { testPolicies } from "./external-secrets/policies.ts";
 import { openShop } from "./external-secrets/shop.ts";
 import { testStores } from "./external-secrets/stores.ts";
@@ -17,3 +18,4 @@ describe("an ExternalSecret with policies", testPolicies);
 describe("a store", testStores);
 describe("a generator", testGenerators);
 describe("the controller", testFaults);
+describe("a controller with further sources", testOptions);

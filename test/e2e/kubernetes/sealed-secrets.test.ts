@@ -189,6 +189,16 @@ describe("a SealedSecret", () => {
     await state("template").toMatch(/^False ErrUpdateFailed: .* is immutable/);
   });
 
+  it("is applied on the server's side with the nulls that older releases of kubeseal write", async () => {
+    const object = await sealed("nulls");
+    const template = { metadata: { name: "nulls", creationTimestamp: null }, data: null };
+    await plane.kubectl(
+      ["apply", "--server-side", "-nshop", "-f-"],
+      JSON.stringify({ ...object, spec: { ...object.spec, template } }),
+    );
+    await state("nulls").toMatch(/^True/);
+  });
+
   it.each([
     ["field", { template: { stringData: {} } }, /spec\.template\.stringData is not supported/],
     ["old", { data: "AAAA" }, /spec\.data is not supported/],

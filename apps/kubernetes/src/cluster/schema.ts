@@ -16,6 +16,8 @@ export interface Schema {
   readonly items?: Schema;
   readonly enum?: readonly string[];
   readonly default?: unknown;
+  /** Lets the API server accept null, which server-side apply otherwise refuses. `conform` takes null for absent. */
+  readonly nullable?: true;
   readonly "x-kubernetes-preserve-unknown-fields"?: true;
   readonly "x-kubernetes-int-or-string"?: true;
 }
@@ -85,6 +87,8 @@ export interface Definition {
   readonly olderApiVersions?: readonly string[];
   readonly scope: "Namespaced" | "Cluster";
   readonly shortNames?: readonly string[];
+  /** Names under which `kubectl get` lists several kinds at once. */
+  readonly categories?: readonly string[];
   readonly description: string;
   readonly spec: Schema;
   /** The JSON paths of the columns of `kubectl get`, by their titles. */
@@ -93,7 +97,16 @@ export interface Definition {
 
 /** Returns the CustomResourceDefinition. */
 export function customResourceDefinition(definition: Definition): object {
-  const { resource, olderApiVersions = [], scope, shortNames, description, spec, columns = {} } = definition;
+  const {
+    resource,
+    olderApiVersions = [],
+    scope,
+    shortNames,
+    categories,
+    description,
+    spec,
+    columns = {},
+  } = definition;
   const { apiVersion, kind, plural } = resource;
   const [group] = apiVersion.split("/");
   const versions = [apiVersion, ...olderApiVersions].map((version) => ({
@@ -111,6 +124,6 @@ export function customResourceDefinition(definition: Definition): object {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
     metadata: { name: `${plural}.${group}` },
-    spec: { group, scope, names: { kind, plural, singular: kind.toLowerCase(), shortNames }, versions },
+    spec: { group, scope, names: { kind, plural, singular: kind.toLowerCase(), shortNames, categories }, versions },
   };
 }

@@ -5,6 +5,7 @@ import type { KubeObject } from "../cluster/objects.ts";
 import type { Term } from "../cluster/reconciler.ts";
 import { MemoryApi, objectOf } from "../testing/memory-api.ts";
 import { Catalog, NoAccessError } from "./catalog.ts";
+import type { OptionalSources } from "./options.ts";
 
 const provider = { vault: { server: "https://strongroom.test", auth: { tokenSecretRef: { name: "a", key: "b" } } } };
 const SHARED = { kind: "ClusterSecretStore", name: "shared" };
@@ -13,7 +14,11 @@ const NAMESPACES = [
   objectOf("Namespace", { name: "bank", labels: { tier: "core" } }),
 ];
 
-async function catalogOf(objects: readonly KubeObject[], watchNamespace?: string): Promise<Catalog> {
+async function catalogOf(
+  objects: readonly KubeObject[],
+  watchNamespace?: string,
+  { controllerClass = "", ...options }: OptionalSources & { controllerClass?: string } = {},
+): Promise<Catalog> {
   const api = new MemoryApi([...NAMESPACES, ...objects]);
   const term: Partial<Term> = {
     api,
@@ -22,7 +27,7 @@ async function catalogOf(objects: readonly KubeObject[], watchNamespace?: string
     random: new SeededRandom(1),
     watchNamespace,
   };
-  const catalog = new Catalog(term as Term, "");
+  const catalog = new Catalog(term as Term, controllerClass, options);
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   await catalog.start(stop.signal);
@@ -75,7 +80,48 @@ describe("a SecretStore", () => {
     expect(usersOf(await catalogOf([storeOf({ provider })], "bank"), { name: "own" })).toEqual([]);
   });
 
+  it("ignores conditions", async () => {
+    const store = storeOf({ provider, conditions: [{ namespaces: ["bank"] }] });
+    expect(usersOf(await catalogOf([store]), { name: "own" })).toEqual(["shop"]);
+  });
+
+  it("with the provider openBao is served only on request, with the defaults of that provider", async () => {
+    const auth = { jwt: { kubernetesServiceAccountToken: { serviceAccountRef: { name: "app" } } } };
+    const store = storeOf({ provider: { openBao: { server: "https://strongroom.test", auth } } });
+    expect(usersOf(await catalogOf([store]), { name: "own" })).toEqual([]);
+    const catalog = await catalogOf([store], undefined, { openBaoProvider: true });
+    expect(catalog.resolve({ name: "own" }, "shop").provider).toMatchObject({
+      path: "kv",
+      auth: { jwt: { path: "jwt", kubernetesServiceAccountToken: { audiences: ["openbao"] } } },
+    });
+  });
+
   it("is left to the controller of its class", async () => {
     expect(usersOf(await catalogOf([storeOf({ provider, controller: "other" })]), { name: "own" })).toEqual([]);
+  });
+});
+
+describe("a Password", () => {
+  const reference = { kind: "Password", name: "p" };
+  const storeOf = (name: string, spec: object) => objectOf("SecretStore", { name, namespace: "shop" }, { spec });
+  const objects = [
+    objectOf("Password", { name: "p", namespace: "shop" }),
+    storeOf("aws", { provider: { aws: {} } }),
+    storeOf("moved", { provider, controller: "ours" }),
+  ];
+
+  it("is served only on request, and only in its namespace", async () => {
+    expect(usersOf(await catalogOf(objects), reference)).toEqual([]);
+    expect(usersOf(await catalogOf(objects, undefined, { passwordGenerator: true }), reference)).toEqual(["shop"]);
+  });
+
+  it.each([
+    ["", [], ["ours"]],
+    ["", [{ name: "aws" }], ["other"]],
+    ["ours", [], ["other"]],
+    ["ours", [{ name: "moved" }], ["ours"]],
+  ])("follows its stores: the class %j with %j finds %j", async (controllerClass, stores, owners) => {
+    const catalog = await catalogOf(objects, undefined, { passwordGenerator: true, controllerClass });
+    expect(catalog.ownersOf([reference, ...stores], "shop")).toEqual(owners);
   });
 });

@@ -7,8 +7,11 @@ import { Informer } from "../cluster/informer.ts";
 import { type KubeObject, keyOf } from "../cluster/objects.ts";
 import type { Term } from "../cluster/reconciler.ts";
 import { conform, type Definition } from "../cluster/schema.ts";
-import { CLUSTER_SECRET_STORES, GENERATORS, SECRET_STORES } from "./definitions.ts";
+import { CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS, SECRET_STORES } from "./definitions.ts";
 import { at, newBudget } from "./limits.ts";
+import type { OptionalSources } from "./options.ts";
+import { passwordGeneratorOf } from "./password/password-source.ts";
+import { providerOf } from "./provider.ts";
 import type { Custom, GeneratorSpec, Provider, SourceReference, StoreSpec } from "./specs.ts";
 
 /** A store or a generator whose spec has been checked. */
@@ -19,6 +22,8 @@ export interface Source {
   readonly checkIntervalMs: number;
   readonly store?: StoreSpec;
   readonly generator?: GeneratorSpec;
+  /** True for a `Password`, which has no server and no login. */
+  readonly isLocal?: true;
 }
 
 /** The source is gone, or the namespace may not use it. Credentials that came from it are no longer renewed. */
@@ -33,27 +38,31 @@ export class Catalog {
   /** Undefined if only one namespace is served. */
   readonly namespaces: Informer<KubeObject> | undefined;
   readonly #controllerClass: string;
+  readonly #providers: readonly string[];
   readonly #checked = new WeakMap<Custom, Source>();
 
-  constructor(term: Term, controllerClass: string) {
+  constructor(term: Term, controllerClass: string, { passwordGenerator, openBaoProvider }: OptionalSources = {}) {
     const { watchNamespace: namespace } = term;
     const kinds = [SECRET_STORES, GENERATORS, ...(namespace === undefined ? [CLUSTER_SECRET_STORES] : [])];
+    if (passwordGenerator) kinds.push(PASSWORDS);
     const informerOf = (definition: Definition) => new Informer<Custom>(term, { ...definition, namespace });
     this.informers = new Map(kinds.map((definition) => [definition.resource.kind, informerOf(definition)]));
     this.namespaces =
       namespace === undefined ? new Informer(term, { resource: NAMESPACES, metadataOnly: true }) : undefined;
     this.#controllerClass = controllerClass;
+    this.#providers = openBaoProvider ? ["vault", "openBao"] : ["vault"];
   }
 
   async start(signal: AbortSignal): Promise<void> {
     await Promise.all([...this.informers.values(), this.namespaces].map(async (informer) => informer?.start(signal)));
   }
 
-  /** True for an object with the vault provider and this controller's class. */
+  /** True for an object with a provider of this controller and with this controller's class. */
   serves({ kind, spec }: Custom): boolean {
     const { controller = "", provider } = isRecord(spec) ? spec : {};
-    const isVault = kind === GENERATORS.resource.kind || (isRecord(provider) && isRecord(provider["vault"]));
-    return isVault && controller === this.#controllerClass;
+    if (kind === PASSWORDS.resource.kind) return this.informers.has(kind);
+    const hasProvider = isRecord(provider) && this.#providers.some((name) => isRecord(provider[name]));
+    return (hasProvider || kind === GENERATORS.resource.kind) && controller === this.#controllerClass;
   }
 
   /** Says whose source a reference names. That of a source that does not exist is unknown. */
@@ -63,12 +72,26 @@ export class Catalog {
     return object === undefined ? "unknown" : this.serves(object) ? "ours" : "other";
   }
 
+  /**
+   * Says whose sources the references of one ExternalSecret name. A `Password` has no class, so it follows the stores
+   * beside it, and alone it belongs to the controller without a class.
+   */
+  ownersOf(references: readonly SourceReference[], namespace: string): ReturnType<Catalog["ownerOf"]>[] {
+    const others = references.filter(({ kind }) => kind !== PASSWORDS.resource.kind);
+    if (others.length === 0 && references.length > 0 && this.#controllerClass !== "") return ["other"];
+    const owners = others.map((reference) => this.ownerOf(reference, namespace));
+    const isDecided = owners.some((owner) => owner !== "unknown") || this.#controllerClass !== "";
+    return isDecided ? owners : references.map((reference) => this.ownerOf(reference, namespace));
+  }
+
   /** Returns the source for an ExternalSecret in `namespace`. Throws `NoAccessError`, or `SetupError` if it is invalid. */
   resolve(reference: SourceReference, namespace: string): Source {
     const title = `the ${reference.kind || "SecretStore"} "${reference.name}"`;
     const object = this.#find(reference, namespace);
     if (this.ownerOf(reference, namespace) === "other") {
-      throw new NoAccessError(`${title} is not supported: this controller does not serve its kind, provider or class`);
+      const isPassword = reference.kind === PASSWORDS.resource.kind;
+      const reason = isPassword ? "runs without -password-generator" : "does not serve its kind, provider or class";
+      throw new NoAccessError(`${title} is not supported: this controller ${reason}`);
     }
     if (object === undefined) throw new NoAccessError(`${title} does not exist`);
     const source = at(title, () => this.check(object));
@@ -105,15 +128,18 @@ export class Catalog {
 }
 
 function sourceOf(object: Custom): Source {
+  if (object.kind === PASSWORDS.resource.kind) {
+    const generator = passwordGeneratorOf(object.spec);
+    return { object, provider: generator.provider, checkIntervalMs: CHECK_MS, generator, isLocal: true };
+  }
   if (object.kind === GENERATORS.resource.kind) {
     const generator = conform<GeneratorSpec>(GENERATORS.spec, object.spec, "spec");
     return { object, provider: generator.provider, checkIntervalMs: CHECK_MS, generator };
   }
-  const store = conform<StoreSpec>(SECRET_STORES.spec, object.spec, "spec");
+  const spec = conform<StoreSpec>(SECRET_STORES.spec, object.spec, "spec");
+  // A SecretStore serves its own namespace whatever its conditions say, as in external-secrets.
+  const store = object.metadata.namespace === undefined ? spec : { ...spec, conditions: [] };
   const { conditions = [] } = store;
-  if (conditions.length > 0 && object.metadata.namespace !== undefined) {
-    throw new SetupError("spec.conditions is supported only in a ClusterSecretStore");
-  }
   const budget = newBudget();
   for (const [i, { namespaceRegexes = [] }] of conditions.entries()) {
     for (const source of namespaceRegexes) at(`spec.conditions[${i}]`, () => new Pattern(source, budget));
@@ -121,5 +147,5 @@ function sourceOf(object: Custom): Source {
   const { refreshInterval: interval = 0 } = store;
   const intervalMs = typeof interval === "number" ? 1000 * interval : parseDurationMs(interval || "0");
   if (intervalMs === undefined) throw new SetupError("spec.refreshInterval must be seconds, or a duration such as 5m");
-  return { object, provider: store.provider.vault, checkIntervalMs: intervalMs > 0 ? intervalMs : CHECK_MS, store };
+  return { object, provider: providerOf(store), checkIntervalMs: intervalMs > 0 ? intervalMs : CHECK_MS, store };
 }

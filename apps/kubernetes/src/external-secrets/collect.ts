@@ -26,6 +26,9 @@ export function collect({ entries, target }: Plan, fetched: ReadonlyMap<string, 
       throw new SetupError(`the secret "${"remote" in entry ? entry.remote.key : ""}" does not exist`);
     }),
   );
+  if (all.length === 0 && target.deletionPolicy === "Delete" && target.creationPolicy === "Orphan") {
+    throw new SetupError("no value is left, but the Secret is kept: only the creationPolicy Owner allows its deletion");
+  }
   return new Map(all);
 }
 

@@ -9,17 +9,20 @@ import type { Term } from "../cluster/reconciler.ts";
 import type { Source } from "./catalog.ts";
 import type { SyncMetrics } from "./external-secrets-metrics.ts";
 import { loginOf } from "./login.ts";
+import { passwordClient } from "./password/password-source.ts";
 import { MAX_INTERVAL_MS } from "./plan.ts";
 import { Probe } from "./probe.ts";
 import { References } from "./references.ts";
 import type { SavedState } from "./saved-state.ts";
 import type { Provider } from "./specs.ts";
+import type { StoreCas } from "./store-cas.ts";
 
 export interface ConnectionParts {
   readonly term: Term;
   readonly state: SavedState;
   readonly metrics: SyncMetrics;
   readonly overlapMs: number;
+  readonly storeCas: StoreCas;
   /** Receives the store or generator whose login has succeeded or failed. */
   readonly onLogin: (source: Source) => void;
   /** Receives the store or generator whose `fault` has changed. */
@@ -37,7 +40,7 @@ export class Connection {
   readonly #source: Source;
   readonly #provider: Provider;
   readonly #references: References;
-  readonly #login: LoginMethod;
+  readonly #login: LoginMethod | undefined;
   readonly #logger: Logger;
   #tls = { ca: "", cert: "", key: "" };
   #opening: Promise<Delivery> | undefined;
@@ -58,7 +61,7 @@ export class Connection {
     this.#source = source;
     this.#provider = source.provider;
     this.#references = new References(parts.term.api, home);
-    this.#login = loginOf(source.provider, this.#references);
+    this.#login = source.isLocal ? undefined : loginOf(source.provider, this.#references);
     this.#logger = parts.term.logger.child({ kind, namespace: home || undefined, name: metadata.name });
   }
 
@@ -120,6 +123,7 @@ export class Connection {
     const { term, state, metrics, overlapMs, onLogin } = this.#parts;
     const { server, namespace, headers, auth } = this.#provider;
     this.#checkedAtMs = term.clock.monotonicMs();
+    const { isLocal } = this.#source;
     const isSecure = /^https:/i.test(server);
     this.#delivery = new Delivery(
       {
@@ -147,8 +151,9 @@ export class Connection {
         },
       },
       // The author of a store must not reach the cloud's metadata service through the controller.
-      { ...term, http: () => new HttpClient({ forbids: isLinkLocal }) },
+      { ...term, http: () => (isLocal ? passwordClient(term.entropy) : new HttpClient({ forbids: isLinkLocal })) },
     );
+    if (isLocal) return this.#delivery;
     const onPermissions = (): void => {
       for (const reread of this.rereaders) reread();
     };
@@ -157,12 +162,15 @@ export class Connection {
   }
 
   async #readTls(): Promise<void> {
-    const { caBundle = "", caProvider, tls: { certSecretRef: cert, keySecretRef: key } = {} } = this.#provider;
+    const { server, caBundle = "", caProvider, tls, auth } = this.#provider;
+    const [cert, key] = auth?.cert
+      ? [auth.cert.clientCert, auth.cert.secretRef]
+      : [tls?.certSecretRef, tls?.keySecretRef];
     const references = this.#references;
     if ((cert === undefined) !== (key === undefined)) throw new SetupError("tls needs certSecretRef and keySecretRef");
     const texts = [caBundle, caProvider === undefined ? "" : await references.text(caProvider.type, caProvider)];
     this.#tls = {
-      ca: texts.flatMap((text) => (text === "" ? [] : pemOf(text))).join("\n"),
+      ca: texts.flatMap((text) => (text === "" ? [] : pemOf(text))).join("\n") || this.#parts.storeCas(server),
       cert: cert === undefined ? "" : await references.text("Secret", { ...cert, key: cert.key || "tls.crt" }),
       key: key === undefined ? "" : await references.text("Secret", { ...key, key: key.key || "tls.key" }),
     };

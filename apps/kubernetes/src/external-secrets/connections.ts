@@ -28,13 +28,14 @@ export class Connections {
     const { object, provider } = source;
     const url = parseHttpUrl(provider.server);
     if (url === undefined || url.username !== "") throw new SetupError("server must be an http or https URL");
-    if (this.#allowedOrigins.length > 0 && !this.#allowedOrigins.includes(url.origin)) {
+    if (!source.isLocal && this.#allowedOrigins.length > 0 && !this.#allowedOrigins.includes(url.origin)) {
       throw new SetupError(`the server ${url.origin} is not among the controller's -allowed-address`);
     }
     const home = homeOf(source, namespace);
     if (home === undefined) return undefined;
-    // With the uid in it, a later object of the same name inherits no token.
-    const identity = [object.metadata.uid, object.metadata.annotations?.[FORCE_ANNOTATION], home, provider];
+    // With the uid in it, a later object of the same name inherits no token. A `Password` has none.
+    const owner = source.isLocal ? object.metadata.name : object.metadata.uid;
+    const identity = [owner, object.metadata.annotations?.[FORCE_ANNOTATION], home, provider];
     const id = createHash("sha256").update(JSON.stringify(identity)).digest("hex").slice(0, 32);
     const connection = this.#byId.get(id) ?? new Connection(this.#parts, { id, source, home });
     connection.checkIntervalMs = source.checkIntervalMs;

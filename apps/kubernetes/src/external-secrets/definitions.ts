@@ -20,14 +20,14 @@ const described = (description: string, schema: Schema): Schema => ({ ...schema,
 const SECRET_KEY = object({ name: TEXT, namespace: TEXT, key: TEXT }, "name");
 const ACCOUNT = object({ name: TEXT, namespace: TEXT, audiences: list(TEXT) }, "name");
 
-const AUTH = object({
+const password = (path: string): Schema =>
+  object({ path: text(path), username: TEXT, secretRef: SECRET_KEY }, "username", "secretRef");
+
+const LOGINS = {
   namespace: described("The namespace of the login, if it is not that of the secrets.", TEXT),
   tokenSecretRef: SECRET_KEY,
   appRole: object({ path: text("approle"), roleId: TEXT, roleRef: SECRET_KEY, secretRef: SECRET_KEY }, "secretRef"),
-  kubernetes: object(
-    { mountPath: text("kubernetes"), role: TEXT, serviceAccountRef: ACCOUNT, secretRef: SECRET_KEY },
-    "role",
-  ),
+  userPass: password("userpass"),
   jwt: object({
     path: text("jwt"),
     role: TEXT,
@@ -37,26 +37,55 @@ const AUTH = object({
       "serviceAccountRef",
     ),
   }),
-});
+};
+const ACCOUNT_LOGIN = { role: TEXT, serviceAccountRef: ACCOUNT, secretRef: SECRET_KEY };
+
+const SERVER = {
+  server: described("The address of Strongroom, such as https://strongroom.strongroom.svc:8200.", TEXT),
+  version: described("The version of the KV engine.", choice("v2", "v1")),
+  namespace: described("A namespace of Strongroom.", TEXT),
+  caBundle: described("The server's authorities: PEM, in base64.", TEXT),
+  caProvider: object(
+    { type: { ...TEXT, enum: ["Secret", "ConfigMap"] }, name: TEXT, namespace: TEXT, key: TEXT },
+    "type",
+    "name",
+  ),
+  headers: TEXT_MAP,
+};
+
+const OPEN_BAO = object(
+  {
+    ...SERVER,
+    path: described("The mount of the KV engine, by default kv.", TEXT),
+    auth: described(
+      "The way to log in.",
+      object({ ...LOGINS, kubernetes: object({ path: text("kubernetes"), ...ACCOUNT_LOGIN }, "role") }),
+    ),
+  },
+  "server",
+);
 
 const VAULT = object(
   {
-    server: described("The address of Strongroom, such as https://strongroom.strongroom.svc:8200.", TEXT),
+    ...SERVER,
     path: described("The mount of the KV engine. Without it, each key begins with its mount.", TEXT),
-    version: described("The version of the KV engine.", choice("v2", "v1")),
-    namespace: described("A namespace of Strongroom.", TEXT),
-    caBundle: described("The server's authorities: PEM, in base64.", TEXT),
-    caProvider: object(
-      { type: { ...TEXT, enum: ["Secret", "ConfigMap"] }, name: TEXT, namespace: TEXT, key: TEXT },
-      "type",
-      "name",
-    ),
     tls: described("A client certificate.", object({ certSecretRef: SECRET_KEY, keySecretRef: SECRET_KEY })),
-    headers: TEXT_MAP,
     readYourWrites: described("Always holds, because reads are linearizable.", BOOLEAN),
     forwardInconsistent: described("Always holds, because reads are linearizable.", BOOLEAN),
     checkAndSet: described("Always holds, because the controller writes no secret.", object({ required: BOOLEAN })),
-    auth: described("Exactly one way to log in.", AUTH),
+    auth: described(
+      "The way to log in.",
+      object({
+        ...LOGINS,
+        kubernetes: object({ mountPath: text("kubernetes"), ...ACCOUNT_LOGIN }, "role"),
+        ldap: password("ldap"),
+        cert: object(
+          { path: text("cert"), vaultRole: TEXT, clientCert: SECRET_KEY, secretRef: SECRET_KEY },
+          "clientCert",
+          "secretRef",
+        ),
+      }),
+    ),
   },
   "server",
 );
@@ -70,7 +99,7 @@ const RETRIES = described(
 const STORE = object(
   {
     controller: CLASS,
-    provider: described("Stores of other providers are left alone.", object({ vault: VAULT })),
+    provider: described("Stores of other providers are left alone.", object({ vault: VAULT, openBao: OPEN_BAO })),
     retrySettings: RETRIES,
     refreshInterval: described(
       "The time between checks of the login and of the objects that it uses: seconds, or a duration.",
@@ -119,6 +148,20 @@ const GENERATOR = object(
   "path",
 );
 
+const PASSWORD = object({
+  length: { ...INTEGER, default: 24 },
+  digits: described("The number of digits, by default a quarter of the length.", INTEGER),
+  symbols: described("The number of symbols, by default a quarter of the length.", INTEGER),
+  symbolCharacters: TEXT,
+  noUpper: { ...BOOLEAN, default: false },
+  allowRepeat: { ...BOOLEAN, default: false },
+  encoding: choice("raw", "base64", "base64url", "base32", "hex"),
+  prefix: TEXT,
+  suffix: TEXT,
+  secretKeys: described("The keys, each of which gets its own password. Default: password.", list(TEXT)),
+});
+
+const GENERATOR_REFERENCE = object({ apiVersion: TEXT, kind: TEXT, name: TEXT }, "kind", "name");
 const STORE_REFERENCE = object({ name: TEXT, kind: { ...TEXT, enum: ["SecretStore", "ClusterSecretStore"] } });
 const DECODING = choice("None", "Auto", "Base64", "Base64URL");
 const STRATEGIES = {
@@ -160,7 +203,7 @@ const TEMPLATE = object({
       configMap: TEMPLATE_SOURCE,
       secret: TEMPLATE_SOURCE,
       literal: TEXT,
-      target: choice("Data", "Annotations", "Labels"),
+      target: described("Data, Annotations or Labels, in any case.", text("Data")),
       valuesDecodingStrategy: DECODING,
     }),
   ),
@@ -184,7 +227,14 @@ const EXTERNAL_SECRET = object({
     "Single keys.",
     list(
       object(
-        { secretKey: TEXT, remoteRef: REMOTE, sourceRef: object({ storeRef: STORE_REFERENCE }) },
+        {
+          secretKey: TEXT,
+          remoteRef: REMOTE,
+          sourceRef: object({
+            storeRef: STORE_REFERENCE,
+            generatorRef: described("Has no effect here.", GENERATOR_REFERENCE),
+          }),
+        },
         "secretKey",
         "remoteRef",
       ),
@@ -199,7 +249,7 @@ const EXTERNAL_SECRET = object({
         rewrite: list(REWRITE),
         sourceRef: object({
           storeRef: STORE_REFERENCE,
-          generatorRef: object({ apiVersion: TEXT, kind: TEXT, name: TEXT }, "kind", "name"),
+          generatorRef: GENERATOR_REFERENCE,
         }),
       }),
     ),
@@ -212,6 +262,7 @@ const resource = (kind: string): Resource => ({
   plural: `${kind.toLowerCase()}s`,
 });
 const OLDER = ["external-secrets.io/v1beta1"];
+const CATEGORIES = ["external-secrets"];
 const READY = {
   Status: '.status.conditions[?(@.type=="Ready")].reason',
   Ready: '.status.conditions[?(@.type=="Ready")].status',
@@ -222,6 +273,7 @@ export const EXTERNAL_SECRETS: Definition = {
   olderApiVersions: OLDER,
   scope: "Namespaced",
   shortNames: ["es"],
+  categories: CATEGORIES,
   description: "Keeps a Secret equal to secrets in Strongroom.",
   spec: EXTERNAL_SECRET,
   columns: { Store: ".spec.secretStoreRef.name", ...READY },
@@ -232,6 +284,7 @@ export const SECRET_STORES: Definition = {
   olderApiVersions: OLDER,
   scope: "Namespaced",
   shortNames: ["ss"],
+  categories: CATEGORIES,
   description: "A server and a login, for the ExternalSecrets of one namespace.",
   spec: STORE,
   columns: READY,
@@ -248,8 +301,16 @@ export const CLUSTER_SECRET_STORES: Definition = {
 export const GENERATORS: Definition = {
   resource: { ...resource("VaultDynamicSecret"), apiVersion: "generators.external-secrets.io/v1alpha1" },
   scope: "Namespaced",
+  categories: [...CATEGORIES, "external-secrets-generators"],
   description: "A request that issues a leased credential or a certificate for an ExternalSecret.",
   spec: GENERATOR,
+};
+
+export const PASSWORDS: Definition = {
+  ...GENERATORS,
+  resource: { ...GENERATORS.resource, kind: "Password", plural: "passwords" },
+  description: "The rules for a random password, which the controller makes for an ExternalSecret.",
+  spec: PASSWORD,
 };
 
 export const EXTERNAL_SECRETS_DEFINITIONS: readonly Definition[] = [
@@ -257,4 +318,5 @@ export const EXTERNAL_SECRETS_DEFINITIONS: readonly Definition[] = [
   SECRET_STORES,
   CLUSTER_SECRET_STORES,
   GENERATORS,
+  PASSWORDS,
 ];

@@ -10,8 +10,14 @@ import { Connections } from "./connections.ts";
 import { syncMetrics } from "./external-secrets-metrics.ts";
 import type { SyncOptions } from "./options.ts";
 import { SavedState } from "./saved-state.ts";
+import { type StoreCas, storeCasOf } from "./store-cas.ts";
 import { StoreStatus } from "./store-status.ts";
 import { Sync, versionOf } from "./sync.ts";
+
+interface Servers {
+  readonly origins: readonly string[];
+  readonly storeCas: StoreCas;
+}
 
 const CHORES_MS = 1000;
 
@@ -22,15 +28,16 @@ export function externalSecrets(options: SyncOptions): Reconciler {
     if (url === undefined) throw new SetupError(`the allowed address "${address}" is not an http or https URL`);
     return url.origin;
   });
-  return (term) => reconcile(term, options, origins);
+  const storeCas = storeCasOf(options.storeCas ?? []);
+  return (term) => reconcile(term, options, { origins, storeCas });
 }
 
-async function reconcile(term: Term, options: SyncOptions, origins: readonly string[]): Promise<void> {
+async function reconcile(term: Term, options: SyncOptions, { origins, storeCas }: Servers): Promise<void> {
   const { name, controllerClass, overlapMs } = options;
   const { signal, timers } = term;
   const metrics = syncMetrics(term.metrics);
   const state = new SavedState(term, name);
-  const catalog = new Catalog(term, controllerClass);
+  const catalog = new Catalog(term, controllerClass, options);
   const revisit = (source: KubeObject): void => {
     stores.add(source);
     sync.addDependents(source);
@@ -41,6 +48,7 @@ async function reconcile(term: Term, options: SyncOptions, origins: readonly str
       state,
       metrics,
       overlapMs,
+      storeCas,
       onLogin: ({ object }) => stores.add(object),
       onFault: ({ object }) => revisit(object),
     },

@@ -74,7 +74,7 @@ async function findAll(reader: Reader, store: Provider, { path = "", name, tags 
   const isFolder = (found: string): boolean => found === "" || found.endsWith("/");
   // The loop also visits the folders that it appends.
   for (const folder of names) {
-    if (!isFolder(folder)) continue;
+    if (!isFolder(folder) || (store.isOpenBao && folder !== names[0])) continue;
     const listed = pathIn(store, folder, "metadata");
     for (const child of await needing("list", `${listed}/`, reader.list(listed))) names.push(folder + child);
     if (names.length > MAX_FOUND_NAMES) throw new SetupError(`find meets over ${MAX_FOUND_NAMES} names: set its path`);

@@ -21,6 +21,10 @@ const PLACES: Readonly<Record<string, (named: KeyReference) => Part>> = {
     auth: { kubernetes: { mountPath: "k", role: "r", serviceAccountRef } },
   }),
   "kubernetes.secretRef": (secretRef) => ({ auth: { kubernetes: { mountPath: "k", role: "r", secretRef } } }),
+  "ldap.secretRef": (secretRef) => ({ auth: { ldap: { path: "ldap", username: "u", secretRef } } }),
+  "userPass.secretRef": (secretRef) => ({ auth: { userPass: { path: "userpass", username: "u", secretRef } } }),
+  "cert.clientCert": (clientCert) => ({ auth: { cert: { path: "cert", clientCert, secretRef: OWN } } }),
+  "cert.secretRef": (secretRef) => ({ auth: { cert: { path: "cert", clientCert: OWN, secretRef } } }),
   "jwt.secretRef": (secretRef) => ({ auth: { jwt: { path: "jwt", secretRef } } }),
   "jwt.kubernetesServiceAccountToken": (serviceAccountRef) => ({
     auth: { jwt: { path: "jwt", kubernetesServiceAccountToken: { serviceAccountRef } } },
@@ -55,13 +59,16 @@ describe("loginOf", () => {
 
   it("never falls back to the controller's own account", () => {
     expect(loginWith({ auth: { kubernetes: { mountPath: "k", role: "r" } } })).toThrow("sends no token of its own");
-    expect(loginWith({})).toThrow("exactly one of");
+    expect(loginWith({})).toThrow("must have one of");
   });
 
   it.each<Part>([
     { auth: { appRole: { path: "../sys", roleId: "r", secretRef: OWN } } },
     { auth: { kubernetes: { mountPath: "../sys", role: "r", secretRef: OWN } } },
     { auth: { jwt: { path: "../sys", secretRef: OWN } } },
+    { auth: { ldap: { path: "../sys", username: "u", secretRef: OWN } } },
+    { auth: { userPass: { path: "userpass", username: "../../../sys", secretRef: OWN } } },
+    { auth: { cert: { path: "../sys", clientCert: OWN, secretRef: OWN } } },
   ])("sends credentials only to a path below auth/: %j", (part) => {
     expect(loginWith(part)).toThrow('must not have the segment "." or ".."');
   });

@@ -1,10 +1,10 @@
-/** The four ways in which a store logs in, and the border around the objects that it may name. */
+/** The ways in which a store logs in, and the border around the objects that it may name. */
 import { auth, type LoginMethod } from "@strongroom/delivery";
 import { SetupError } from "../cluster/errors.ts";
 import type { Source } from "./catalog.ts";
 import { checkedPath } from "./paths.ts";
 import type { References } from "./references.ts";
-import type { Auth, KeyReference, Provider } from "./specs.ts";
+import type { Auth, KeyReference, PasswordLogin, Provider } from "./specs.ts";
 
 /**
  * Returns the namespace in which references without one are looked up: the source's own, or for a ClusterSecretStore
@@ -24,16 +24,22 @@ export function homeOf({ object, provider }: Source, userNamespace: string | und
   return own;
 }
 
-/** Each login reads its credentials anew. Throws `SetupError`. */
+/** Each login reads its credentials anew. Of several ways the first counts, in the order of external-secrets. Throws `SetupError`. */
 export function loginOf({ auth: given = {} }: Provider, references: References): LoginMethod {
-  const { tokenSecretRef, appRole, kubernetes, jwt } = given;
-  if ([tokenSecretRef, appRole, kubernetes, jwt].filter((method) => method !== undefined).length === 1) {
-    if (tokenSecretRef) return auth.token(() => references.credential(tokenSecretRef));
-    if (appRole) return appRoleLogin(appRole, references);
-    if (kubernetes) return kubernetesLogin(kubernetes, references);
-    if (jwt) return jwtLogin(jwt, references);
-  }
-  throw new SetupError("auth must have exactly one of kubernetes, tokenSecretRef, appRole and jwt");
+  const { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert } = given;
+  if (tokenSecretRef) return auth.token(() => references.credential(tokenSecretRef));
+  if (appRole) return appRoleLogin(appRole, references);
+  if (kubernetes) return kubernetesLogin(kubernetes, references);
+  if (ldap) return passwordLogin(ldap, references);
+  if (userPass) return passwordLogin(userPass, references);
+  if (jwt) return jwtLogin(jwt, references);
+  if (cert) return auth.cert({ mount: checkedPath(cert.path), name: cert.vaultRole ?? "" });
+  throw new SetupError("auth must have one of kubernetes, tokenSecretRef, appRole, jwt, userPass, ldap and cert");
+}
+
+function passwordLogin({ path, username, secretRef }: PasswordLogin, from: References): LoginMethod {
+  const password = (): Promise<string> => from.credential(secretRef);
+  return auth.userpass({ mount: checkedPath(path), username: checkedPath(username.trim()), password });
 }
 
 function appRoleLogin({ path, roleId, roleRef, secretRef }: Required<Auth>["appRole"], from: References): LoginMethod {
@@ -68,7 +74,7 @@ function jwtLogin(given: Required<Auth>["jwt"], from: References): LoginMethod {
 function referencesIn({
   caProvider,
   tls,
-  auth: { tokenSecretRef, appRole, kubernetes, jwt } = {},
+  auth: { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert } = {},
 }: Provider): KeyReference[] {
   return [
     caProvider,
@@ -79,6 +85,10 @@ function referencesIn({
     appRole?.secretRef,
     kubernetes?.serviceAccountRef,
     kubernetes?.secretRef,
+    ldap?.secretRef,
+    userPass?.secretRef,
+    cert?.clientCert,
+    cert?.secretRef,
     jwt?.secretRef,
     jwt?.kubernetesServiceAccountToken?.serviceAccountRef,
   ].filter((reference) => reference !== undefined);

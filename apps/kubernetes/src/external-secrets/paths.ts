@@ -14,8 +14,12 @@ export function checkedPath(path: string): string {
 }
 
 /** A key may repeat the store's mount, with or without `data/`. Without a mount in the store, it must begin with one. */
-export function kvPath(store: Pick<Provider, "path" | "version">, key: string, part: "data" | "metadata"): string {
-  const [mount, rest] = split(store, checkedPath(key));
+export function kvPath(
+  store: Pick<Provider, "path" | "version" | "isOpenBao">,
+  key: string,
+  part: "data" | "metadata",
+): string {
+  const [mount, rest] = store.isOpenBao ? [mountOf(store), key] : split(store, checkedPath(key));
   const path = pathIn({ ...store, path: mount }, rest, part);
   // A store without a mount reads any path, and the namespaces of a ClusterSecretStore may share its token.
   if (store.version === "v1" && OWN_TOKEN.test(path)) throw new SetupError("a key must not name the store's token");

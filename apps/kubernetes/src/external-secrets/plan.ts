@@ -5,6 +5,7 @@ import { SetupError } from "../cluster/errors.ts";
 import { conform } from "../cluster/schema.ts";
 import { EXTERNAL_SECRETS } from "./definitions.ts";
 import type { Custom, ExternalSecretSpec, Find, Remote, Rewrite, SourceReference } from "./specs.ts";
+import { partOf } from "./template.ts";
 import { parseWorkloads, RESTART_ANNOTATION, type Workload } from "./workloads.ts";
 
 /** One item of `data` or `dataFrom`. */
@@ -63,18 +64,26 @@ export function planOf({ metadata, spec: given = {} }: Custom): Plan {
 /** Lists the stores and generators that an ExternalSecret names, even if it is invalid. */
 export function referencesOf({ spec }: Custom): SourceReference[] {
   const { secretStoreRef, data, dataFrom } = isRecord(spec) ? spec : {};
-  const choices = [data, dataFrom].flat().map((entry) => isRecord(entry) && entry["sourceRef"]);
-  const named = choices.filter(isRecord).flatMap((choice) => [choice["storeRef"], choice["generatorRef"]]);
+  const choicesOf = (entries: unknown) =>
+    [entries]
+      .flat()
+      .map((entry) => isRecord(entry) && entry["sourceRef"])
+      .filter(isRecord);
+  const named = [
+    ...choicesOf(data).map((choice) => choice["storeRef"]),
+    ...choicesOf(dataFrom).flatMap((choice) => [choice["storeRef"], choice["generatorRef"]]),
+  ];
   return [secretStoreRef, ...named].filter(isRecord).filter(({ name }) => typeof name === "string" && name !== "");
 }
 
 function checkTarget({ creationPolicy, deletionPolicy, template }: ExternalSecretSpec["target"]): void {
-  if (deletionPolicy === "Delete" && creationPolicy !== "Owner") {
+  if (deletionPolicy === "Delete" && creationPolicy !== "Owner" && creationPolicy !== "Orphan") {
     throw new SetupError("spec.target.deletionPolicy Delete needs the creationPolicy Owner");
   }
   if (deletionPolicy === "Merge" && creationPolicy === "None") {
     throw new SetupError("spec.target.deletionPolicy Merge needs a creationPolicy other than None");
   }
+  for (const [i, { target }] of (template?.templateFrom ?? []).entries()) partOf(target, i);
   if (FORBIDDEN_TYPES.includes(template?.type ?? "")) {
     throw new SetupError(`spec.target.template.type ${template?.type} is not allowed`);
   }

@@ -20,6 +20,12 @@ export interface AccountReference {
   readonly audiences?: readonly string[];
 }
 
+export interface PasswordLogin {
+  readonly path: string;
+  readonly username: string;
+  readonly secretRef: KeyReference;
+}
+
 export interface Auth {
   readonly namespace?: string;
   readonly tokenSecretRef?: KeyReference;
@@ -34,6 +40,14 @@ export interface Auth {
     readonly role: string;
     readonly serviceAccountRef?: AccountReference;
     readonly secretRef?: KeyReference;
+  };
+  readonly ldap?: PasswordLogin;
+  readonly userPass?: PasswordLogin;
+  readonly cert?: {
+    readonly path: string;
+    readonly vaultRole?: string;
+    readonly clientCert: KeyReference;
+    readonly secretRef: KeyReference;
   };
   readonly jwt?: {
     readonly path: string;
@@ -57,10 +71,18 @@ export interface Provider {
   readonly tls?: { readonly certSecretRef?: KeyReference; readonly keySecretRef?: KeyReference };
   readonly headers?: TextMap;
   readonly auth?: Auth;
+  /** True for the provider `openBao`. Its keys never repeat the mount, and its `find` searches one folder. */
+  readonly isOpenBao?: true;
+}
+
+export interface OpenBaoProvider extends Omit<Provider, "auth"> {
+  readonly auth?: Omit<Auth, "kubernetes"> & {
+    readonly kubernetes?: Omit<Required<Auth>["kubernetes"], "mountPath"> & { readonly path: string };
+  };
 }
 
 export interface StoreSpec {
-  readonly provider: { readonly vault: Provider };
+  readonly provider: { readonly vault?: Provider; readonly openBao?: OpenBaoProvider };
   readonly refreshInterval?: number | string;
   readonly conditions?: readonly {
     readonly namespaces?: readonly string[];
@@ -139,7 +161,7 @@ export interface TemplateSpec {
     readonly configMap?: TemplateSource;
     readonly secret?: TemplateSource;
     readonly literal?: string;
-    readonly target: "Data" | "Annotations" | "Labels";
+    readonly target: string;
     readonly valuesDecodingStrategy: Decoding;
   }[];
 }

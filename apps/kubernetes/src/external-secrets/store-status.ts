@@ -7,7 +7,7 @@ import { WorkQueue } from "../cluster/work-queue.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
 import type { Connections } from "./connections.ts";
-import { GENERATORS } from "./definitions.ts";
+import { GENERATORS, PASSWORDS } from "./definitions.ts";
 import type { Custom } from "./specs.ts";
 
 interface StoreParts {
@@ -44,7 +44,8 @@ export class StoreStatus {
 
   /** Generators have no status. Their faults appear in that of their ExternalSecrets. */
   add({ kind, metadata }: KubeObject): void {
-    if (kind !== GENERATORS.resource.kind) this.queue.add(`${kind} ${keyOf(metadata)}`);
+    if (kind !== GENERATORS.resource.kind && kind !== PASSWORDS.resource.kind)
+      this.queue.add(`${kind} ${keyOf(metadata)}`);
   }
 
   async #reconcile(id: string): Promise<void> {

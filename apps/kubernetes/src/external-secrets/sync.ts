@@ -122,7 +122,7 @@ export class Sync {
   #serves(object: Custom): boolean {
     const { catalog, controllerClass } = this.#parts;
     const { namespace = "" } = object.metadata;
-    const owners = referencesOf(object).map((reference) => catalog.ownerOf(reference, namespace));
+    const owners = catalog.ownersOf(referencesOf(object), namespace);
     if (owners.includes("ours")) return true;
     return !owners.includes("other") && (controllerClass === "" || this.#served.has(keyOf(object.metadata)));
   }

@@ -28,7 +28,14 @@ export interface Piece {
   readonly isSecret?: boolean;
 }
 
-const PARTS = { Data: "data", Labels: "labels", Annotations: "annotations" } as const;
+const PARTS = ["data", "labels", "annotations"] as const;
+
+/** Returns the part of the Secret that an item of `templateFrom` names. Throws `SetupError`. */
+export function partOf(target: string, index: number): keyof Content {
+  const part = PARTS.find((one) => one === (target.toLowerCase() || "data"));
+  if (part !== undefined) return part;
+  throw new SetupError(`spec.target.template.templateFrom[${index}].target must be one of Data, Annotations, Labels`);
+}
 
 /** Returns the function that renders a template within the budget. Both throw `TemplateError`. */
 export function compile(
@@ -46,7 +53,7 @@ export async function piecesOf(template: TemplateSpec, references: References): 
   const pieces: Piece[] = [];
   for (const [i, from] of (template.templateFrom ?? []).entries()) {
     const field = `spec.target.template.templateFrom[${i}]`;
-    const common = { field, part: PARTS[from.target], decoding: from.valuesDecodingStrategy };
+    const common = { field, part: partOf(from.target, i), decoding: from.valuesDecodingStrategy };
     for (const kind of ["ConfigMap", "Secret"] as const) {
       const { name = "", items = [] } = (kind === "Secret" ? from.secret : from.configMap) ?? {};
       for (const { key, templateAs } of items) {
@@ -58,7 +65,7 @@ export async function piecesOf(template: TemplateSpec, references: References): 
     }
     if (from.literal !== undefined) pieces.push({ ...common, text: from.literal, key: undefined });
   }
-  for (const part of Object.values(PARTS)) {
+  for (const part of PARTS) {
     const field = `spec.target.template.${part === "data" ? part : `metadata.${part}`}`;
     const texts = part === "data" ? template.data : template.metadata?.[part];
     for (const [key, text] of Object.entries(texts ?? {})) pieces.push({ field, text, part, key });

@@ -1,5 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { scopeOf } from "./definition.ts";
+import { scopeOf, specOf } from "./definition.ts";
+
+describe("specOf", () => {
+  it("ignores the metadata that kubeseal has copied and that has no effect", () => {
+    const metadata = { labels: { a: "b" }, creationTimestamp: null, name: "db", ownerReferences: [], clusterName: "x" };
+    expect(specOf({ spec: { template: { metadata, data: null } } })).toEqual({
+      template: { metadata: { labels: { a: "b" } } },
+    });
+  });
+});
 
 describe("scopeOf", () => {
   it.each([

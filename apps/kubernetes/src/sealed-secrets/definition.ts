@@ -3,17 +3,7 @@ import { isRecord } from "@strongroom/cloud/kubernetes";
 import type { WithStatus } from "../cluster/conditions.ts";
 import { SetupError } from "../cluster/errors.ts";
 import { type Metadata, memberOf, type Resource, type TextMap } from "../cluster/objects.ts";
-import {
-  ANY_OBJECT,
-  BOOLEAN,
-  conform,
-  type Definition,
-  INTEGER,
-  list,
-  object,
-  TEXT,
-  TEXT_MAP,
-} from "../cluster/schema.ts";
+import { ANY_OBJECT, BOOLEAN, conform, type Definition, list, object, TEXT, TEXT_MAP } from "../cluster/schema.ts";
 
 export interface SealedSecret extends WithStatus {
   readonly spec?: unknown;
@@ -43,27 +33,16 @@ export const SEALED_SECRETS: Resource = {
   plural: "sealedsecrets",
 };
 
-/** kubeseal copies these from the Secret that it seals. They have no effect. */
-const COPIED_METADATA = {
-  name: TEXT,
-  namespace: TEXT,
-  generateName: TEXT,
-  creationTimestamp: TEXT,
-  resourceVersion: TEXT,
-  selfLink: TEXT,
-  uid: TEXT,
-  generation: INTEGER,
-  managedFields: list(ANY_OBJECT),
-};
+const METADATA = { labels: TEXT_MAP, annotations: TEXT_MAP, finalizers: list(TEXT) };
 
 const SPEC = object({
   encryptedData: TEXT_MAP,
   template: object({
-    metadata: object({ labels: TEXT_MAP, annotations: TEXT_MAP, finalizers: list(TEXT), ...COPIED_METADATA }),
+    metadata: { ...object(METADATA), nullable: true },
     type: TEXT,
     immutable: BOOLEAN,
     // The API server would drop a null from a map of strings.
-    data: ANY_OBJECT,
+    data: { ...ANY_OBJECT, nullable: true },
   }),
 });
 
@@ -83,11 +62,18 @@ export function specOf({ spec }: { readonly spec?: unknown }): Spec {
   if (isRecord(spec) && (spec["data"] ?? undefined) !== undefined) {
     throw new SetupError("spec.data is not supported: seal the Secret again, which writes spec.encryptedData");
   }
-  const checked = conform<Spec>(SPEC, spec ?? {}, "spec");
+  const checked = conform<Spec>(SPEC, withoutCopiedMetadata(spec ?? {}), "spec");
   for (const [key, text] of Object.entries(checked.template?.data ?? {})) {
     if (text !== null && typeof text !== "string") throw new SetupError(`spec.template.data.${key} must be a string`);
   }
   return checked;
+}
+
+/** kubeseal copies the metadata of the Secret that it seals, such as `creationTimestamp: null`. Most of it has no effect. */
+function withoutCopiedMetadata(spec: unknown): unknown {
+  if (!isRecord(spec) || !isRecord(spec["template"]) || !isRecord(spec["template"]["metadata"])) return spec;
+  const used = Object.entries(spec["template"]["metadata"]).filter(([name]) => Object.hasOwn(METADATA, name));
+  return { ...spec, template: { ...spec["template"], metadata: Object.fromEntries(used) } };
 }
 
 /** True if an annotation of Sealed Secrets, such as `managed`, is set. */

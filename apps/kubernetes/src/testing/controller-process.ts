@@ -21,7 +21,7 @@ const CONTROLLER_RULES = {
     rule("external-secrets.io", "externalsecrets secretstores clustersecretstores", "list watch"),
     rule("external-secrets.io", "externalsecrets", "patch"),
     rule("external-secrets.io", "externalsecrets/status secretstores/status clustersecretstores/status", "patch"),
-    rule("generators.external-secrets.io", "vaultdynamicsecrets", "list watch"),
+    rule("generators.external-secrets.io", "vaultdynamicsecrets passwords", "list watch"),
     rule("bitnami.com", "sealedsecrets", "list watch"),
     rule("bitnami.com", "sealedsecrets/status", "patch"),
     rule("", "secrets", "get list watch create update delete"),

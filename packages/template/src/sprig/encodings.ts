@@ -12,10 +12,7 @@ export const ENCODING_FUNCTIONS: Functions = {
   b64dec: fn(["string"], (_call, text) => decodeBase64(text)),
   b32enc: fn(["bytes"], ({ budget }, bytes) => {
     budget.spend(bytes.length / 8);
-    const text = regroup(bytes, 8, 5)
-      .map((group) => BASE32[group])
-      .join("");
-    return text.padEnd(Math.ceil(text.length / 8) * 8, "=");
+    return encodeBase32(bytes);
   }),
   b32dec: fn(["string"], ({ budget }, text) => {
     budget.spend(text.length / 8);
@@ -51,6 +48,14 @@ function fromJson({ budget }: Call, text: string): Value {
 }
 
 const BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+
+/** Encodes bytes as base32 with padding (RFC 4648 §6). */
+export function encodeBase32(bytes: Uint8Array): string {
+  const text = regroup(bytes, 8, 5)
+    .map((group) => BASE32[group])
+    .join("");
+  return text.padEnd(Math.ceil(text.length / 8) * 8, "=");
+}
 
 /** Cuts a stream of bits into groups of another size. Zeros fill the last one. */
 function regroup(groups: Iterable<number>, fromBits: number, toBits: number): number[] {

@@ -12,6 +12,8 @@ spec:
     singular: externalsecret
     shortNames:
       - es
+    categories:
+      - external-secrets
   versions:
     - name: v1
       served: true
@@ -185,11 +187,8 @@ spec:
                                 type: string
                               target:
                                 type: string
-                                enum:
-                                  - Data
-                                  - Annotations
-                                  - Labels
                                 default: Data
+                                description: Data, Annotations or Labels, in any case.
                               valuesDecodingStrategy:
                                 type: string
                                 enum:
@@ -259,6 +258,20 @@ spec:
                                 enum:
                                   - SecretStore
                                   - ClusterSecretStore
+                          generatorRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              apiVersion:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                              - kind
+                              - name
+                            description: Has no effect here.
                     required:
                       - secretKey
                       - remoteRef
@@ -598,11 +611,8 @@ spec:
                                 type: string
                               target:
                                 type: string
-                                enum:
-                                  - Data
-                                  - Annotations
-                                  - Labels
                                 default: Data
+                                description: Data, Annotations or Labels, in any case.
                               valuesDecodingStrategy:
                                 type: string
                                 enum:
@@ -672,6 +682,20 @@ spec:
                                 enum:
                                   - SecretStore
                                   - ClusterSecretStore
+                          generatorRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              apiVersion:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                              - kind
+                              - name
+                            description: Has no effect here.
                     required:
                       - secretKey
                       - remoteRef
@@ -853,6 +877,8 @@ spec:
     singular: secretstore
     shortNames:
       - ss
+    categories:
+      - external-secrets
   versions:
     - name: v1
       served: true
@@ -892,9 +918,6 @@ spec:
                         server:
                           type: string
                           description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
-                        path:
-                          type: string
-                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         version:
                           type: string
                           enum:
@@ -926,6 +949,13 @@ spec:
                           required:
                             - type
                             - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         tls:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -955,10 +985,6 @@ spec:
                               required:
                                 - name
                           description: A client certificate.
-                        headers:
-                          type: object
-                          additionalProperties:
-                            type: string
                         readYourWrites:
                           type: boolean
                           description: Always holds, because reads are linearizable.
@@ -1026,29 +1052,15 @@ spec:
                                     - name
                               required:
                                 - secretRef
-                            kubernetes:
+                            userPass:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               properties:
-                                mountPath:
+                                path:
                                   type: string
-                                  default: kubernetes
-                                role:
+                                  default: userpass
+                                username:
                                   type: string
-                                serviceAccountRef:
-                                  type: object
-                                  x-kubernetes-preserve-unknown-fields: true
-                                  properties:
-                                    name:
-                                      type: string
-                                    namespace:
-                                      type: string
-                                    audiences:
-                                      type: array
-                                      items:
-                                        type: string
-                                  required:
-                                    - name
                                 secretRef:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -1062,7 +1074,8 @@ spec:
                                   required:
                                     - name
                               required:
-                                - role
+                                - username
+                                - secretRef
                             jwt:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -1110,7 +1123,314 @@ spec:
                                       type: integer
                                   required:
                                     - serviceAccountRef
-                          description: Exactly one way to log in.
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            ldap:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: ldap
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            cert:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: cert
+                                vaultRole:
+                                  type: string
+                                clientCert:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - clientCert
+                                - secretRef
+                          description: The way to log in.
+                      required:
+                        - server
+                    openBao:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine, by default kv.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            userPass:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: userpass
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                          description: The way to log in.
                       required:
                         - server
                   description: Stores of other providers are left alone.
@@ -1214,9 +1534,6 @@ spec:
                         server:
                           type: string
                           description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
-                        path:
-                          type: string
-                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         version:
                           type: string
                           enum:
@@ -1248,6 +1565,13 @@ spec:
                           required:
                             - type
                             - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         tls:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1277,10 +1601,6 @@ spec:
                               required:
                                 - name
                           description: A client certificate.
-                        headers:
-                          type: object
-                          additionalProperties:
-                            type: string
                         readYourWrites:
                           type: boolean
                           description: Always holds, because reads are linearizable.
@@ -1348,29 +1668,15 @@ spec:
                                     - name
                               required:
                                 - secretRef
-                            kubernetes:
+                            userPass:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               properties:
-                                mountPath:
+                                path:
                                   type: string
-                                  default: kubernetes
-                                role:
+                                  default: userpass
+                                username:
                                   type: string
-                                serviceAccountRef:
-                                  type: object
-                                  x-kubernetes-preserve-unknown-fields: true
-                                  properties:
-                                    name:
-                                      type: string
-                                    namespace:
-                                      type: string
-                                    audiences:
-                                      type: array
-                                      items:
-                                        type: string
-                                  required:
-                                    - name
                                 secretRef:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -1384,7 +1690,8 @@ spec:
                                   required:
                                     - name
                               required:
-                                - role
+                                - username
+                                - secretRef
                             jwt:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -1432,7 +1739,314 @@ spec:
                                       type: integer
                                   required:
                                     - serviceAccountRef
-                          description: Exactly one way to log in.
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            ldap:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: ldap
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            cert:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: cert
+                                vaultRole:
+                                  type: string
+                                clientCert:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - clientCert
+                                - secretRef
+                          description: The way to log in.
+                      required:
+                        - server
+                    openBao:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine, by default kv.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            userPass:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: userpass
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                          description: The way to log in.
                       required:
                         - server
                   description: Stores of other providers are left alone.
@@ -1512,6 +2126,8 @@ spec:
     singular: clustersecretstore
     shortNames:
       - css
+    categories:
+      - external-secrets
   versions:
     - name: v1
       served: true
@@ -1551,9 +2167,6 @@ spec:
                         server:
                           type: string
                           description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
-                        path:
-                          type: string
-                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         version:
                           type: string
                           enum:
@@ -1585,6 +2198,13 @@ spec:
                           required:
                             - type
                             - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         tls:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1614,10 +2234,6 @@ spec:
                               required:
                                 - name
                           description: A client certificate.
-                        headers:
-                          type: object
-                          additionalProperties:
-                            type: string
                         readYourWrites:
                           type: boolean
                           description: Always holds, because reads are linearizable.
@@ -1685,29 +2301,15 @@ spec:
                                     - name
                               required:
                                 - secretRef
-                            kubernetes:
+                            userPass:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               properties:
-                                mountPath:
+                                path:
                                   type: string
-                                  default: kubernetes
-                                role:
+                                  default: userpass
+                                username:
                                   type: string
-                                serviceAccountRef:
-                                  type: object
-                                  x-kubernetes-preserve-unknown-fields: true
-                                  properties:
-                                    name:
-                                      type: string
-                                    namespace:
-                                      type: string
-                                    audiences:
-                                      type: array
-                                      items:
-                                        type: string
-                                  required:
-                                    - name
                                 secretRef:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -1721,7 +2323,8 @@ spec:
                                   required:
                                     - name
                               required:
-                                - role
+                                - username
+                                - secretRef
                             jwt:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -1769,7 +2372,314 @@ spec:
                                       type: integer
                                   required:
                                     - serviceAccountRef
-                          description: Exactly one way to log in.
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            ldap:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: ldap
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            cert:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: cert
+                                vaultRole:
+                                  type: string
+                                clientCert:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - clientCert
+                                - secretRef
+                          description: The way to log in.
+                      required:
+                        - server
+                    openBao:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine, by default kv.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            userPass:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: userpass
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                          description: The way to log in.
                       required:
                         - server
                   description: Stores of other providers are left alone.
@@ -1873,9 +2783,6 @@ spec:
                         server:
                           type: string
                           description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
-                        path:
-                          type: string
-                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         version:
                           type: string
                           enum:
@@ -1907,6 +2814,13 @@ spec:
                           required:
                             - type
                             - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine. Without it, each key begins with its mount.
                         tls:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1936,10 +2850,6 @@ spec:
                               required:
                                 - name
                           description: A client certificate.
-                        headers:
-                          type: object
-                          additionalProperties:
-                            type: string
                         readYourWrites:
                           type: boolean
                           description: Always holds, because reads are linearizable.
@@ -2007,29 +2917,15 @@ spec:
                                     - name
                               required:
                                 - secretRef
-                            kubernetes:
+                            userPass:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               properties:
-                                mountPath:
+                                path:
                                   type: string
-                                  default: kubernetes
-                                role:
+                                  default: userpass
+                                username:
                                   type: string
-                                serviceAccountRef:
-                                  type: object
-                                  x-kubernetes-preserve-unknown-fields: true
-                                  properties:
-                                    name:
-                                      type: string
-                                    namespace:
-                                      type: string
-                                    audiences:
-                                      type: array
-                                      items:
-                                        type: string
-                                  required:
-                                    - name
                                 secretRef:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
@@ -2043,7 +2939,8 @@ spec:
                                   required:
                                     - name
                               required:
-                                - role
+                                - username
+                                - secretRef
                             jwt:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -2091,7 +2988,314 @@ spec:
                                       type: integer
                                   required:
                                     - serviceAccountRef
-                          description: Exactly one way to log in.
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                mountPath:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                            ldap:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: ldap
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            cert:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: cert
+                                vaultRole:
+                                  type: string
+                                clientCert:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - clientCert
+                                - secretRef
+                          description: The way to log in.
+                      required:
+                        - server
+                    openBao:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        server:
+                          type: string
+                          description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
+                        version:
+                          type: string
+                          enum:
+                            - v2
+                            - v1
+                          default: v2
+                          description: The version of the KV engine.
+                        namespace:
+                          type: string
+                          description: A namespace of Strongroom.
+                        caBundle:
+                          type: string
+                          description: "The server's authorities: PEM, in base64."
+                        caProvider:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - Secret
+                                - ConfigMap
+                            name:
+                              type: string
+                            namespace:
+                              type: string
+                            key:
+                              type: string
+                          required:
+                            - type
+                            - name
+                        headers:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        path:
+                          type: string
+                          description: The mount of the KV engine, by default kv.
+                        auth:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            namespace:
+                              type: string
+                              description: The namespace of the login, if it is not that of the secrets.
+                            tokenSecretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            appRole:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: approle
+                                roleId:
+                                  type: string
+                                roleRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretRef
+                            userPass:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: userpass
+                                username:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - username
+                                - secretRef
+                            jwt:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: jwt
+                                role:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                                kubernetesServiceAccountToken:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    serviceAccountRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        audiences:
+                                          type: array
+                                          items:
+                                            type: string
+                                      required:
+                                        - name
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                    expirationSeconds:
+                                      type: integer
+                                  required:
+                                    - serviceAccountRef
+                            kubernetes:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: kubernetes
+                                role:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - role
+                          description: The way to log in.
                       required:
                         - server
                   description: Stores of other providers are left alone.
@@ -2169,6 +3373,9 @@ spec:
     kind: VaultDynamicSecret
     plural: vaultdynamicsecrets
     singular: vaultdynamicsecret
+    categories:
+      - external-secrets
+      - external-secrets-generators
   versions:
     - name: v1alpha1
       served: true
@@ -2198,9 +3405,6 @@ spec:
                     server:
                       type: string
                       description: The address of Strongroom, such as https://strongroom.strongroom.svc:8200.
-                    path:
-                      type: string
-                      description: The mount of the KV engine. Without it, each key begins with its mount.
                     version:
                       type: string
                       enum:
@@ -2232,6 +3436,13 @@ spec:
                       required:
                         - type
                         - name
+                    headers:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    path:
+                      type: string
+                      description: The mount of the KV engine. Without it, each key begins with its mount.
                     tls:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
@@ -2261,10 +3472,6 @@ spec:
                           required:
                             - name
                       description: A client certificate.
-                    headers:
-                      type: object
-                      additionalProperties:
-                        type: string
                     readYourWrites:
                       type: boolean
                       description: Always holds, because reads are linearizable.
@@ -2332,29 +3539,15 @@ spec:
                                 - name
                           required:
                             - secretRef
-                        kubernetes:
+                        userPass:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
-                            mountPath:
+                            path:
                               type: string
-                              default: kubernetes
-                            role:
+                              default: userpass
+                            username:
                               type: string
-                            serviceAccountRef:
-                              type: object
-                              x-kubernetes-preserve-unknown-fields: true
-                              properties:
-                                name:
-                                  type: string
-                                namespace:
-                                  type: string
-                                audiences:
-                                  type: array
-                                  items:
-                                    type: string
-                              required:
-                                - name
                             secretRef:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -2368,7 +3561,8 @@ spec:
                               required:
                                 - name
                           required:
-                            - role
+                            - username
+                            - secretRef
                         jwt:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -2416,7 +3610,104 @@ spec:
                                   type: integer
                               required:
                                 - serviceAccountRef
-                      description: Exactly one way to log in.
+                        kubernetes:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            mountPath:
+                              type: string
+                              default: kubernetes
+                            role:
+                              type: string
+                            serviceAccountRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                audiences:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - name
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          required:
+                            - role
+                        ldap:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: ldap
+                            username:
+                              type: string
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          required:
+                            - username
+                            - secretRef
+                        cert:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: cert
+                            vaultRole:
+                              type: string
+                            clientCert:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                key:
+                                  type: string
+                              required:
+                                - name
+                          required:
+                            - clientCert
+                            - secretRef
+                      description: The way to log in.
                   required:
                     - server
                 path:
@@ -2458,6 +3749,78 @@ spec:
               required:
                 - provider
                 - path
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: passwords.generators.external-secrets.io
+spec:
+  group: generators.external-secrets.io
+  scope: Namespaced
+  names:
+    kind: Password
+    plural: passwords
+    singular: password
+    categories:
+      - external-secrets
+      - external-secrets-generators
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: The rules for a random password, which the controller makes for an ExternalSecret.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                length:
+                  type: integer
+                  default: 24
+                digits:
+                  type: integer
+                  description: The number of digits, by default a quarter of the length.
+                symbols:
+                  type: integer
+                  description: The number of symbols, by default a quarter of the length.
+                symbolCharacters:
+                  type: string
+                noUpper:
+                  type: boolean
+                  default: false
+                allowRepeat:
+                  type: boolean
+                  default: false
+                encoding:
+                  type: string
+                  enum:
+                    - raw
+                    - base64
+                    - base64url
+                    - base32
+                    - hex
+                  default: raw
+                prefix:
+                  type: string
+                suffix:
+                  type: string
+                secretKeys:
+                  type: array
+                  items:
+                    type: string
+                  description: "The keys, each of which gets its own password. Default: password."
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true
@@ -2522,27 +3885,7 @@ spec:
                           type: array
                           items:
                             type: string
-                        name:
-                          type: string
-                        namespace:
-                          type: string
-                        generateName:
-                          type: string
-                        creationTimestamp:
-                          type: string
-                        resourceVersion:
-                          type: string
-                        selfLink:
-                          type: string
-                        uid:
-                          type: string
-                        generation:
-                          type: integer
-                        managedFields:
-                          type: array
-                          items:
-                            type: object
-                            x-kubernetes-preserve-unknown-fields: true
+                      nullable: true
                     type:
                       type: string
                     immutable:
@@ -2550,6 +3893,7 @@ spec:
                     data:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                      nullable: true
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true

@@ -88,7 +88,7 @@ export function testStores(): void {
     ["may refer only to its own", { caProvider: { type: "ConfigMap", name: "a", namespace: "bank" } }],
     ["sends no token of its own", account()],
     ["cannot log in", account({ name: "app" }, "unknown")],
-    ["auth.ldap is not supported", { auth: { ldap: { username: "ann" } } }],
+    ["auth.iam is not supported", { auth: { iam: { vaultRole: "app" } } }],
     ["a character that HTTP does not allow", { headers: { "X-Team": "a\r\nb: c" } }],
     ["server must be an http or https URL", { server: "file:///" }],
   ])("is refused: %s", async (message, provider) => {

@@ -40,6 +40,13 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
       value: "URL",
       help: "Refuse stores that name another server than this. May be given more than once.",
     },
+    "store-ca": {
+      kind: "list",
+      value: "URL=FILE",
+      help: "Trust the CA in FILE for stores that name the server URL and no CA. May be given more than once.",
+    },
+    "password-generator": { kind: "switch", help: "Also serve Password generators." },
+    "openbao-provider": { kind: "switch", help: "Also serve stores with the provider openBao." },
     overlap: {
       kind: "string",
       value: "DURATION",
@@ -91,6 +98,9 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
       sealing: key === undefined ? undefined : { key, listenAddress, ...upstream },
       controllerClass: flags["controller-class"] ?? "",
       allowedAddresses: flags["allowed-address"],
+      storeCas: flags["store-ca"],
+      passwordGenerator: flags["password-generator"],
+      openBaoProvider: flags["openbao-provider"],
       overlapMs: durationFlagMs("overlap", flags.overlap ?? "2m", { minMs: 0, maxMs: 86_400_000 }),
     });
     return EXIT.ok;

@@ -1,5 +1,6 @@
 /** Uniformly random integers from entropy. */
-import { assert, type Entropy } from "@strongroom/runtime";
+import { assert } from "./assert.ts";
+import type { Entropy } from "./entropy.ts";
 
 /**
  * Draws a number from 0 to `bound` - 1; `bound` is at most 65,536. Draws at or above the greatest multiple of `bound`
