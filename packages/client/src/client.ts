@@ -68,7 +68,13 @@ export class StrongroomClient {
     this.#services.close();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** Reports that the `consumer` no longer uses its secrets, and closes the client. Waits two seconds at most. */
+  async shutDown(): Promise<void> {
+    await this.#services.withdraw();
     this.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.shutDown();
   }
 }

@@ -1,5 +1,7 @@
 /** Assembles a client: channels, session and services. */
+import { hostname } from "node:os";
 import { nodeBackgroundTimers, nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
+import { Consumer } from "./services/consumer.ts";
 import { Database } from "./services/database.ts";
 import { Kv } from "./services/kv.ts";
 import { Leases } from "./services/leases.ts";
@@ -8,7 +10,7 @@ import { Sys } from "./services/sys.ts";
 import { Tokens } from "./services/tokens.ts";
 import { Transit } from "./services/transit.ts";
 import { Session } from "./session/session.ts";
-import { type ClientParts, settingsFrom } from "./settings.ts";
+import { type ClientParts, checkConsumerName, settingsFrom } from "./settings.ts";
 import { Caller } from "./transport/caller.ts";
 import { Channel } from "./transport/channel.ts";
 import { trustFrom } from "./transport/credentials.ts";
@@ -22,6 +24,8 @@ export interface Services {
   kv(mount: string): Kv;
   transit(mount: string): Transit;
   database(mount: string): Database;
+  /** Resolves once the cluster knows that the consumer has stopped, or has not answered in time. */
+  withdraw(): Promise<void>;
   close(): void;
 }
 
@@ -29,6 +33,8 @@ export async function openServices(options: ConnectOptions, given: Partial<Clien
   const { clock = nodeClock, timers = nodeTimers, random = nodeRandom, entropy = nodeEntropy } = given;
   const { auth, signal, onError = (error) => process.emitWarning(error) } = options;
   const settings = settingsFrom(options, given.environment ?? process.env);
+  const name =
+    options.consumer && checkConsumerName({ ...options.consumer, host: options.consumer.host ?? hostname() });
   const trust = await trustFrom(settings, timers, signal);
   const backgroundTimers = given.timers ?? nodeBackgroundTimers;
   const channels = settings.addresses.map(
@@ -45,15 +51,17 @@ export async function openServices(options: ConnectOptions, given: Partial<Clien
     report: onError,
   });
   await session.open({ signal });
+  const consumer = name && new Consumer(session, name);
   const logical = new Logical(session);
   return {
     sys: new Sys(caller),
     logical,
     leases: new Leases(session, logical),
     tokens: new Tokens(session),
-    kv: (mount) => new Kv(session, mount, settings.cache),
+    kv: (mount) => new Kv(session, mount, settings.cache, consumer),
     transit: (mount) => new Transit(session, mount),
-    database: (mount) => new Database(session, mount),
+    database: (mount) => new Database(session, mount, consumer),
+    withdraw: async () => consumer?.close({ withdraw: true }),
     close: () => session.close(),
   };
 }

@@ -9,7 +9,7 @@ import { createSecureContext } from "node:tls";
 import { asError, type Clock, type Entropy, type Random, type Timers } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
-import type { CacheOptions, ConnectOptions, RetryOptions } from "./types.ts";
+import type { CacheOptions, ConnectOptions, ConsumerName, RetryOptions } from "./types.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -183,4 +183,10 @@ function readCertificate(path: string): string {
 function fromEnvironment(environment: Environment, name: string): string | undefined {
   const values = ["STRONGROOM_", "BAO_", "VAULT_"].map((prefix) => environment[`${prefix}${name}`]);
   return values.find((value) => value !== undefined && value !== "");
+}
+
+/** Throws `ClientOptionsError` for a name that the server would refuse. */
+export function checkConsumerName(name: ConsumerName): ConsumerName {
+  if ([name.host, name.instance].every((part) => /^[^\p{C}\p{Zl}\p{Zp}]{1,253}$/u.test(part ?? ""))) return name;
+  throw new ClientOptionsError("the host and the instance of a consumer must each have 1 to 253 printable characters");
 }

@@ -34,10 +34,22 @@ export interface ConnectOptions {
   readonly retry?: Partial<RetryOptions> | undefined;
   /** Caches the results of `kv.get`. Default: no cache. */
   readonly cache?: boolean | Partial<CacheOptions> | undefined;
+  /**
+   * Reports the version that the last `kv.get`, `kv.getMany` or `staticCredentials` of each path has returned, so that
+   * `strongroom consumers` lists the application. `instance` must differ between the processes of a host, and should stay
+   * the same over a restart. The default `host` is the host's name. Default: no reports.
+   */
+  readonly consumer?: { readonly host?: string | undefined; readonly instance: string } | undefined;
   /** Receives failures of background work, such as a renewal. Default: `process.emitWarning`. */
   readonly onError?: ((error: Error) => void) | undefined;
   /** Aborts `connect`. It has no effect on later calls. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** The name under which a consumer reports. Each part has 1 to 253 printable characters. */
+export interface ConsumerName {
+  readonly host: string;
+  readonly instance: string;
 }
 
 /** Called for each login. Returns the request that logs in, or an existing token. `auth` has the usual methods. */

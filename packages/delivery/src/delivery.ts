@@ -3,6 +3,7 @@ import {
   type ApiRequest,
   type CallOptions,
   ClientOptionsError,
+  type ConsumerName,
   HttpCaller,
   HttpSession,
   type JsonObject,
@@ -17,6 +18,7 @@ import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { Credentials } from "./credentials.ts";
 import { LeaseWatch } from "./lease-watch.ts";
+import { Reports } from "./reports.ts";
 import { parseState, SavedState } from "./saved-state.ts";
 import { Sources } from "./sources.ts";
 import { Subscriber } from "./subscription.ts";
@@ -76,7 +78,17 @@ export class Delivery {
     );
     this.#options = options;
     this.#sharesToken = options.onToken !== undefined;
-    this.#around = { session, context: session.context, stopped: this.#stop.signal, overlapMs, pollMs, follows, note };
+    const reports = new Reports(session, options);
+    this.#around = {
+      session,
+      reports,
+      context: session.context,
+      stopped: this.#stop.signal,
+      overlapMs,
+      pollMs,
+      follows,
+      note,
+    };
     this.#saved = new SavedState(this.#around, options, restored);
     this.#credentials = new Credentials(this.#around);
     this.#sources = new Sources(this.#around, this.#credentials, this.#saved);
@@ -85,6 +97,10 @@ export class Delivery {
 
   get token(): string | undefined {
     return this.#around.session.token;
+  }
+
+  get consumerName(): ConsumerName | undefined {
+    return this.#options.consumer;
   }
 
   get status(): DeliveryStatus {
@@ -150,19 +166,27 @@ export class Delivery {
 
   /**
    * Stops all work and saves the state. With `revoke` it also revokes its leases, and the token unless that was given to
-   * it. Idempotent.
+   * it. With `withdraw` it reports that the delivered values are no longer in use. Idempotent.
    */
-  close({ revoke = false }: { readonly revoke?: boolean } = {}): Promise<void> {
-    this.#closing ??= this.#close(revoke);
+  close({
+    revoke = false,
+    withdraw = false,
+  }: {
+    readonly revoke?: boolean;
+    readonly withdraw?: boolean;
+  } = {}): Promise<void> {
+    this.#closing ??= this.#close({ revoke, withdraw });
     return this.#closing;
   }
 
-  async #close(revoke: boolean): Promise<void> {
+  async #close({ revoke, withdraw }: { readonly revoke: boolean; readonly withdraw: boolean }): Promise<void> {
     const { session, context } = this.#around;
     this.#stop.abort();
+    const reported = this.#around.reports.close({ withdraw });
     const running = this.#sources.close();
     for (const subscriber of this.#subscribers) void subscriber.close();
     await waitFor(context, running, { deadlineMs: CLOSE_WAIT_MS }).catch(() => undefined);
+    await reported;
     if (revoke) {
       await this.#credentials.revokeAll();
       this.#saved.clear();
@@ -176,6 +200,7 @@ export class Delivery {
     this.#around.note("login", "auth/token");
     if (created) void this.#credentials.keepToken(token, this.#options.loginNamespace, () => this.#sharesToken);
     void this.#announce(token, this.#saved.setToken(created ? token : undefined));
+    this.#around.reports.repeat();
     for (const subscriber of this.#subscribers) subscriber.retry();
   }
 

@@ -3,6 +3,7 @@ export {
   auth,
   CallError,
   ClientOptionsError,
+  type ConsumerName,
   type HttpConnection,
   isRetryable,
   type JsonObject,

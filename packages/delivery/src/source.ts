@@ -6,6 +6,7 @@ import { isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel, present, type Slots } from "@strongroom/runtime";
 import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
 import type { MountWatch } from "./mount-watch.ts";
+import type { Wanted } from "./mounts.ts";
 import { isSameSecret, type Response, request, untilDeletionMs, untilRotationMs } from "./responses.ts";
 import type { Certificate } from "./types.ts";
 
@@ -52,6 +53,10 @@ export class Source {
     this.path = wanted.request.path;
     this.#parts = parts;
     this.#unlisten = wanted.watched && watch?.listen(wanted.watched.name, () => this.#reload());
+  }
+
+  get wanted(): Wanted {
+    return this.#parts.wanted;
   }
 
   /** Undefined while the source fails. */

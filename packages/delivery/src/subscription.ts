@@ -181,6 +181,8 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   #keepOnly(seen: Reading["seen"], overlapMs: number): void {
+    const delivered = [...seen].map(([{ wanted }, version]) => ({ wanted, secret: version?.secret }));
+    this.#around.reports.set(this, this.#consumer.reportAs, delivered);
     const used = new Set([...seen.values()].map((version) => version?.credential));
     for (const credential of this.#held) if (!used.has(credential)) this.#release(credential, overlapMs);
     for (const source of this.#joined) {

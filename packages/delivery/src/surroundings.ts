@@ -1,5 +1,6 @@
 /** What the parts of one delivery share. */
 import type { Context, HttpSession } from "@strongroom/client/http";
+import type { Reports } from "./reports.ts";
 import type { Activity } from "./types.ts";
 
 export interface Surroundings {
@@ -10,5 +11,6 @@ export interface Surroundings {
   readonly overlapMs: number;
   readonly pollMs: number;
   readonly follows: boolean;
+  readonly reports: Reports;
   readonly note: (kind: Activity["kind"], path: string) => void;
 }

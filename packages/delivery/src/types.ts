@@ -1,5 +1,5 @@
 /** What consumers of a delivery give and receive. */
-import type { HttpConnection, HttpParts, JsonObject, LoginMethod } from "@strongroom/client/http";
+import type { ConsumerName, HttpConnection, HttpParts, JsonObject, LoginMethod } from "@strongroom/client/http";
 import type { Clock, Entropy, Random, Timers } from "@strongroom/runtime";
 
 export interface DeliveryOptions {
@@ -28,6 +28,8 @@ export interface DeliveryOptions {
   readonly pollMs?: number | undefined;
   /** With false, each secret is read once and no stream is opened. Leases are renewed, but not replaced. */
   readonly follows?: boolean | undefined;
+  /** The name under which the delivered versions are reported. Nothing is reported without one, or without `follows`. */
+  readonly consumer?: ConsumerName | undefined;
   /** The bounds of the pause between failed logins. Default: 100 ms and 10 s. */
   readonly loginBackoff?: { readonly minMs: number; readonly maxMs: number } | undefined;
 }
@@ -59,6 +61,8 @@ export interface Consumer<Value> {
   failed?(error: Error): void;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
   readonly pollMs?: number | undefined;
+  /** Replaces the delivery's `consumer` in the reports of this one. */
+  readonly reportAs?: ConsumerName | undefined;
   /** Consumers with different scopes share no credential or certificate. */
   readonly scope?: string | undefined;
 }

@@ -3,7 +3,7 @@
  * each operation. Engines know this and storage, never the core.
  */
 import { assert } from "@strongroom/runtime";
-import type { Watchable } from "./change.ts";
+import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
 import type { Authority } from "./expiring.ts";
 import type { ExposureHooks } from "./exposure.ts";
@@ -188,6 +188,11 @@ export interface Backend {
   extend?(context: EngineTransactions, lease: HeldLease): Promise<void>;
   /** Set by an engine that calls `storage.announce`. */
   readonly watchable?: Watchable;
+  /**
+   * Returns the version that a read of a secret returns now, if any. A `watchable` engine with this hook takes the reports
+   * of consumers, and lists `REPORTS_JOB` among its jobs.
+   */
+  currentVersion?(storage: RowReader, name: string, nowMs: number): SecretVersion | undefined;
   /** Set by an engine whose secrets stay the same from one read to the next. */
   readonly exposures?: ExposureHooks;
   /** Work that is due at a time that follows from a row. */

@@ -26,3 +26,13 @@ export interface Watchable {
   /** The value in the response to a read, if it is not all of `data`. */
   valueIn?(data: { readonly [key: string]: JsonValue } | RawJson): JsonValue | undefined;
 }
+
+/** Identifies one value of a secret. A secret has a `version` or a `digest`. */
+export interface SecretVersion {
+  readonly version?: number | undefined;
+  /** The time at which the value was written. */
+  readonly timeMs?: number | undefined;
+  readonly username?: string | undefined;
+  /** The result of `valueDigest`. No response contains it. */
+  readonly digest?: string | undefined;
+}

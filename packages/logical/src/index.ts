@@ -33,9 +33,22 @@ export type {
 } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
 export type { JobMemory, Pacer } from "./budgets.ts";
-export type { ChangeKind, SecretChange, Watchable } from "./change.ts";
+export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
+export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
+export {
+  isSameVersion,
+  REPORT_REFRESH_MS,
+  REPORT_ROW,
+  REPORTS_FOLDER,
+  REPORTS_JOB,
+  REPORTS_VERSION,
+  ReportPlace,
+  reportsAbout,
+  shortHash,
+  stateOfReport,
+} from "./consumers.ts";
 export type {
   DelegatingToken,
   Delegation,

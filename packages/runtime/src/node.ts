@@ -58,3 +58,5 @@ export const nodeEntropy: Entropy = {
     return bytes;
   },
 };
+
+export { valueDigest } from "./value-digest.ts";

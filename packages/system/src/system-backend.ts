@@ -20,6 +20,9 @@ import { corsPath } from "./config/cors.ts";
 import { reloadPath } from "./config/reload.ts";
 import { sanitizedStatePath } from "./config/sanitized-state.ts";
 import { uiHeaderPath, uiHeadersPath } from "./config/ui-headers.ts";
+import { consumerReportsPath } from "./consumers/consumer-reports.ts";
+import { consumersPath } from "./consumers/consumers.ts";
+import { unreportedReadersPath } from "./consumers/unreported-readers.ts";
 import { custodianProofPath } from "./custodians/custodian-proof.ts";
 import { custodiansPath } from "./custodians/custodians.ts";
 import { expiringPath } from "./expiring.ts";
@@ -243,6 +246,7 @@ const NAMESPACE_PATHS = [
   rewrapPath,
   standingPaths,
   unlockUserPath,
+  unreportedReadersPath,
   unwrapPath,
   versionHistoryPath,
   wrapPath,
@@ -257,6 +261,8 @@ const PATHS_ABOUT_PATHS = [
   capabilitiesPath,
   capabilitiesAccessorPath,
   capabilitiesSelfPath,
+  consumerReportsPath,
+  consumersPath,
   expiringPath,
   openApiPath,
   policiesAclNamePath,

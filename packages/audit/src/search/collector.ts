@@ -40,7 +40,7 @@ export class Collector {
   readonly #openLater = new Set<string>();
   /** The ids of responses that came without their requests, as at the start of a file that is read out of order. */
   readonly #answered = new Set<string>();
-  /** For `only: "reads"`: the last read of each version of each path. */
+  /** For `only`: the last read of each path, by version or by reader. */
   readonly #lastReads = new Map<string, FoundRequest>();
   readonly #needles: readonly Buffer[];
   /** The times of the first records that may hide a selected request, by the reason. */
@@ -64,6 +64,10 @@ export class Collector {
   /** True while a request of the period waits for its response. */
   get isWaiting(): boolean {
     return this.#open.size > 0;
+  }
+
+  get #keepsLastReads(): boolean {
+    return this.#query.only === "reads" || this.#query.only === "readers";
   }
 
   /** Reads whole lines, each with its line break. Keeps no reference to them. */
@@ -91,7 +95,7 @@ export class Collector {
 
   page(): SearchPage {
     this.settle();
-    if (this.#query.only === "reads") this.#found = [...this.#lastReads.values()];
+    if (this.#keepsLastReads) this.#found = [...this.#lastReads.values()];
     this.#cut();
     const gaps = [...this.#hidden].flatMap(([reason, time]): SearchGap[] =>
       time > this.#until ? [] : [{ node: "", kind: "counted", message: `${reason}, and some of them may match` }],
@@ -150,7 +154,7 @@ export class Collector {
     const record = summaryOf(line) as SearchedRecord | undefined;
     const found = record && this.#selection.take(record);
     if (found === undefined) return;
-    if (this.#query.only === "reads") {
+    if (this.#keepsLastReads) {
       this.#addRead(found);
       return;
     }
@@ -163,7 +167,7 @@ export class Collector {
 
   /** Keeps one read more than a page holds, so that the page says that there are more. */
   #addRead(found: FoundRequest): void {
-    const key = `${found.version} ${found.path}`;
+    const key = `${this.#query.only === "reads" ? found.version : `${found.token} ${found.address}`} ${found.path}`;
     const known = this.#lastReads.get(key);
     if (known === undefined ? this.#lastReads.size <= this.#query.limit : known.time < found.time)
       this.#lastReads.set(key, found);

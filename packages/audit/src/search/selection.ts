@@ -78,7 +78,7 @@ export class Selection {
       this.#hasPath(found.path) &&
       this.#hasClient(record) &&
       (only !== "untraced" || (found.created !== "" && record.response?.auth?.lineage === undefined)) &&
-      (only !== "reads" || (found.error === "" && found.result !== "not found")) &&
+      (!only?.startsWith("read") || (found.error === "" && found.result !== "not found")) &&
       (operations.length === 0 || operations.includes(found.operation)) &&
       (requestId === "" || found.request_id === requestId || found.request_id.startsWith(`${requestId}.`)) &&
       (!errors || found.error !== "") &&

@@ -11,9 +11,9 @@ export interface SearchQuery {
   readonly names?: ClientNames | undefined;
   /**
    * `untraced`: only the creations of tokens without a lineage. `reads`: only the last read of each path and version that
-   * may have returned a value.
+   * may have returned a value. `readers`: only the last such read of each path by each token and address.
    */
-  readonly only?: "untraced" | "reads" | undefined;
+  readonly only?: "untraced" | "reads" | "readers" | undefined;
   /** Source addresses and networks. */
   readonly addresses: readonly string[];
   readonly operations: readonly string[];

@@ -3,6 +3,7 @@ import { DatabaseService, type DatabaseCredentials as WireCredentials } from "@s
 import { present } from "@strongroom/runtime";
 import type { Session } from "../session/session.ts";
 import type { CallOptions, Leased } from "../types.ts";
+import type { Consumer } from "./consumer.ts";
 import { leaseFrom } from "./convert.ts";
 
 /** Fields that the role's credential type does not use are empty. */
@@ -16,9 +17,11 @@ export interface DatabaseCredentials {
 export class Database {
   readonly #session: Session;
   readonly #mount: string;
+  readonly #consumer: Consumer | undefined;
 
   /** @internal */
-  constructor(session: Session, mount: string) {
+  constructor(session: Session, mount: string, consumer?: Consumer) {
+    this.#consumer = consumer;
     this.#session = session;
     this.#mount = mount;
   }
@@ -37,7 +40,10 @@ export class Database {
   ): Promise<{ data: DatabaseCredentials; ttlSeconds: number }> {
     const request = { mount: this.#mount, role };
     const response = await this.#session.call(DatabaseService.method.getStaticCredentials, request, options);
-    return { data: credentialsFrom(response.credentials), ttlSeconds: Number(response.ttlSeconds) };
+    const data = credentialsFrom(response.credentials);
+    const path = `${this.#mount.replace(/\/$/, "")}/static-creds/${role}`;
+    this.#consumer?.usesCredential(path, data.username, data.password || data.privateKey);
+    return { data, ttlSeconds: Number(response.ttlSeconds) };
   }
 }
 

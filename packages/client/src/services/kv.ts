@@ -17,6 +17,7 @@ import type {
   WatchOptions,
 } from "../types.ts";
 import { jsonBytes, wholeNumber } from "./arguments.ts";
+import type { Consumer } from "./consumer.ts";
 import { metadataFrom, resultFrom, secretFrom, versionFrom } from "./convert.ts";
 import { SecretCache } from "./secret-cache.ts";
 import { watchSecrets } from "./watch.ts";
@@ -25,9 +26,11 @@ export class Kv {
   readonly #session: Session;
   readonly #mount: string;
   readonly #cache: SecretCache | undefined;
+  readonly #consumer: Consumer | undefined;
 
   /** @internal */
-  constructor(session: Session, mount: string, cache: CacheOptions | undefined) {
+  constructor(session: Session, mount: string, cache: CacheOptions | undefined, consumer?: Consumer) {
+    this.#consumer = consumer;
     this.#session = session;
     this.#mount = mount;
     this.#cache =
@@ -50,7 +53,9 @@ export class Kv {
    */
   async get<Data = JsonObject>(path: string, options: GetOptions = {}): Promise<Secret<Data> | undefined> {
     const cache = options.cache === false || options.version !== undefined ? undefined : this.#cache;
-    return (await (cache?.get(path, options) ?? this.#read(path, options))) as Secret<Data> | undefined;
+    const secret = await (cache?.get(path, options) ?? this.#read(path, options));
+    this.#consumer?.usesSecret(`${this.#mount}/data/${path}`, secret);
+    return secret as Secret<Data> | undefined;
   }
 
   /**
@@ -70,7 +75,11 @@ export class Kv {
     if (paths.length === 0) return [];
     const request = { mount: this.#mount, paths: [...paths] };
     const { results } = await this.#session.call(KvService.method.getMany, request, options);
-    return results.map(resultFrom<Data>);
+    const read = results.map(resultFrom<Data>);
+    for (const { path, secret, error } of read) {
+      if (error === undefined) this.#consumer?.usesSecret(`${this.#mount}/data/${path}`, secret);
+    }
+    return read;
   }
 
   /**

@@ -23,8 +23,9 @@ export function httpTokenCalls(caller: HttpCaller, namespace: string | undefined
           { method: "GET", path: "auth/token/lookup-self", token, namespace },
           options,
         );
-        const { ttl, expire_time: expireTime, renewable } = (body as LoginBody).data ?? {};
-        return { ttlSeconds: expireTime ? Number(ttl) : Number.POSITIVE_INFINITY, renewable: renewable === true };
+        const { ttl, expire_time: expireTime, renewable, num_uses: uses } = (body as LoginBody).data ?? {};
+        const ttlSeconds = expireTime ? Number(ttl) : Number.POSITIVE_INFINITY;
+        return { ttlSeconds, renewable: renewable === true, hasLimitedUses: Boolean(uses) };
       } catch (error) {
         if (!(error instanceof PermissionDeniedError) || isInvalidToken(error)) throw error;
         // A token without the default policy is valid, but cannot know its end.

@@ -9,6 +9,8 @@ export interface Lifetime {
   /** Infinity for a credential that never expires. */
   readonly ttlSeconds: number;
   readonly renewable: boolean;
+  /** Set for a token that is known to allow only a number of requests. */
+  readonly hasLimitedUses?: boolean;
 }
 
 export interface Grant extends Lifetime {

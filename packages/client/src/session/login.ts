@@ -33,6 +33,7 @@ export interface LoginBody {
     readonly client_token: string;
     readonly lease_duration: number;
     readonly renewable: boolean;
+    readonly num_uses?: number;
   } | null;
 }
 
@@ -61,5 +62,11 @@ export async function logIn(calls: TokenCalls, method: LoginMethod, context: Con
     throw new ResponseError(`${given.path} returned no token: it is not a login, or it requires a second factor`);
   }
   const ttlSeconds = auth.lease_duration || Number.POSITIVE_INFINITY;
-  return { token: auth.client_token, ttlSeconds, renewable: auth.renewable, created: true };
+  return {
+    token: auth.client_token,
+    ttlSeconds,
+    renewable: auth.renewable,
+    hasLimitedUses: Boolean(auth.num_uses),
+    created: true,
+  };
 }

@@ -9,6 +9,7 @@ export abstract class TokenSession {
   readonly context: Context;
   readonly #closed = linkedController();
   #token: string | undefined;
+  #hasLimitedUses = false;
   #tokenReplaced = linkedController();
 
   constructor(token: string | undefined, context: Omit<Context, "closed">) {
@@ -18,6 +19,11 @@ export abstract class TokenSession {
 
   get token(): string | undefined {
     return this.#token;
+  }
+
+  /** True if each request is known to spend one of the token's uses. */
+  get hasLimitedUses(): boolean {
+    return this.#hasLimitedUses;
   }
 
   /** Aborts when a login replaces the current token. */
@@ -53,12 +59,13 @@ export abstract class TokenSession {
   }
 
   /** The previous token stays valid: running calls and its leases still depend on it. */
-  protected grantOf({ token, ttlSeconds, renewable }: Login, calls: TokenCalls): Grant {
+  protected grantOf({ token, ttlSeconds, renewable, hasLimitedUses = false }: Login, calls: TokenCalls): Grant {
     return {
       ttlSeconds,
       renewable,
       renew: (options) => calls.renew(token, options),
       adopt: () => {
+        this.#hasLimitedUses = hasLimitedUses;
         if (token === this.#token) return;
         const replaced = this.#tokenReplaced;
         this.#token = token;

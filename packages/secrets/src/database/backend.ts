@@ -2,12 +2,12 @@
  * Users of databases, made on demand and removed with their leases, and passwords of existing users, rotated on schedule.
  * The API is that of Vault's database engine.
  */
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
 import { driverOf } from "./drivers/index.ts";
-import { EXPOSED_PASSWORD } from "./exposed-password.ts";
+import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
 import { connectionOf, extendUser, renewGrant, revokeUser } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
@@ -53,7 +53,14 @@ function createBackend(connections: Connections): Backend {
     revoke: (context, lease) => revokeUser(context, lease, connections),
     laneOf: connectionOf,
     exposures: exposureHooks(EXPOSED_PASSWORD),
-    jobs: [staticRoleJob(connections), rootRotationJob(connections), RETIRED.job, exposureJob(EXPOSED_PASSWORD)],
+    jobs: [
+      staticRoleJob(connections),
+      rootRotationJob(connections),
+      RETIRED.job,
+      exposureJob(EXPOSED_PASSWORD),
+      REPORTS_JOB,
+    ],
+    currentVersion: currentPassword,
     release: () => connections.release(),
   });
 }

@@ -1,6 +1,8 @@
-/** Finds whether the password that a past read of a static role has returned is still valid. */
+/** Finds whether the password that a past read of a static role has returned is still valid, and which one is. */
+import type { RowReader, SecretVersion } from "@strongroom/logical";
+import { valueDigest } from "@strongroom/runtime/node";
 import { digestOf, type ExposedKind, type SecretValue, seenSince } from "../common/exposures.ts";
-import { rotatedUser, usersOf } from "./alternate-user.ts";
+import { activeUser, rotatedUser, usersOf } from "./alternate-user.ts";
 import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.ts";
 
 export const EXPOSED_PASSWORD: ExposedKind = {
@@ -18,6 +20,12 @@ export const EXPOSED_PASSWORD: ExposedKind = {
   },
   rotatePath: (_storage, name) => `rotate-role/${name}`,
 };
+
+export function currentPassword(storage: RowReader, name: string): SecretVersion | undefined {
+  const role = STATIC_ROLES.read(storage, name);
+  if (role === undefined || role.password === "") return undefined;
+  return { username: activeUser(role), timeMs: role.rotatedMs, digest: valueDigest(role.password) };
+}
 
 function valuesOf(role: StaticRoleRow): readonly SecretValue[] {
   if (role.alternate === undefined) return [{ key: "password", digest: digestOf(role.password) }];

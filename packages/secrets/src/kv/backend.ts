@@ -3,9 +3,10 @@
  * version 1 to 2 without rewriting rows. Every handler is a function of its transaction, the request and the log's
  * time. A write reads three rows (the mount's settings and links, the secret's metadata) and writes two.
  */
-import { type Backend, type BackendFactory, defineBackend, LogicalError } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, LogicalError, REPORTS_JOB } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
+import { currentPlain, currentVersioned } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
 import { UPGRADED } from "./kv-rows.ts";
 import { forgetClients, LINK_JOBS } from "./links/link-jobs.ts";
@@ -68,7 +69,8 @@ const versioned: Backend = defineBackend({
   ],
   watchable: WATCH_VERSIONED,
   exposures: exposureHooks(EXPOSED_VERSIONED),
-  jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED)],
+  jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED), REPORTS_JOB],
+  currentVersion: currentVersioned,
   standing: KV_STANDING,
   release: forgetClients,
 });
@@ -79,7 +81,8 @@ const plain: Backend = defineBackend({
   paths: [pathPlain],
   watchable: WATCH_PLAIN,
   exposures: exposureHooks(EXPOSED_PLAIN),
-  jobs: [exposureJob(EXPOSED_PLAIN)],
+  jobs: [exposureJob(EXPOSED_PLAIN), REPORTS_JOB],
+  currentVersion: currentPlain,
 });
 
 function versionOf(options: ReadonlyMap<string, string>): "1" | "2" {

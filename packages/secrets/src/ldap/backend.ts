@@ -1,5 +1,5 @@
 /** Accounts of an LDAP directory: created on demand, rotated on schedule, or lent. The API is that of Vault's LDAP engine. */
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { CONFIG } from "./config-row.ts";
 import { revokeUser, type UserLease, userGrant } from "./dynamic/leased-user.ts";
@@ -13,7 +13,7 @@ import { pathStatus } from "./library/path-status.ts";
 import { pathConfig, pathRotateRoot } from "./path-config.ts";
 import { RETIRED } from "./root-session.ts";
 import { accountJob } from "./rotation.ts";
-import { EXPOSED_PASSWORD } from "./static/exposed-password.ts";
+import { currentPassword, EXPOSED_PASSWORD } from "./static/exposed-password.ts";
 import { pathRotateRole, pathStaticCred } from "./static/path-cred.ts";
 import { pathStaticRole } from "./static/path-role.ts";
 
@@ -61,6 +61,7 @@ function createBackend(): Backend {
       if (!hasSettings) CONFIG.require(context.storage);
     },
     exposures: exposureHooks(EXPOSED_PASSWORD),
-    jobs: [accountJob, RETIRED.job, exposureJob(EXPOSED_PASSWORD)],
+    jobs: [accountJob, RETIRED.job, exposureJob(EXPOSED_PASSWORD), REPORTS_JOB],
+    currentVersion: currentPassword,
   });
 }

@@ -1,0 +1,43 @@
+/** Reports the secrets that an application uses, so that `strongroom consumers` lists it. */
+import { LogicalService, Operation } from "@strongroom/proto";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { valueDigest } from "@strongroom/runtime/node";
+import { Reporter } from "../session/reporter.ts";
+import type { Session } from "../session/session.ts";
+import { onAbort } from "../transport/signals.ts";
+import type { ConsumerName, JsonObject, Secret } from "../types.ts";
+
+/** Each read replaces what is reported for its path. */
+export class Consumer {
+  readonly #reporter: Reporter;
+
+  constructor(session: Session, name: ConsumerName) {
+    this.#reporter = new Reporter(session, name, async (path, data, options) => {
+      const request = { operation: Operation.WRITE, path, body: utf8(JSON.stringify(data)) };
+      const { body } = await session.call(LogicalService.method.execute, request, options);
+      return (JSON.parse(fromUtf8(body)) as { data?: JsonObject }).data ?? {};
+    });
+    const followLogins = (): void => {
+      onAbort(session.tokenReplaced, () => {
+        this.#reporter.repeat();
+        followLogins();
+      });
+    };
+    followLogins();
+  }
+
+  /** A secret without data is one that the application was told is gone. */
+  usesSecret(path: string, secret: Secret<unknown> | undefined): void {
+    const { number: version, createdTime } = secret?.version ?? {};
+    const held = secret?.data === undefined ? undefined : { path, version, time: createdTime?.toISOString() };
+    this.#reporter.hold(this, path, held);
+  }
+
+  usesCredential(path: string, username: string, password: string): void {
+    this.#reporter.hold(this, path, { path, username, digest: valueDigest(password) });
+  }
+
+  close(options: { readonly withdraw: boolean }): Promise<void> {
+    return this.#reporter.close(options);
+  }
+}

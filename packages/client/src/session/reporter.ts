@@ -1,0 +1,175 @@
+/** Tells the cluster which versions of its secrets one consumer has delivered, over either transport. */
+import { backoffMs, type Cancel } from "@strongroom/runtime";
+import { CallError } from "../errors.ts";
+import { isInvalidToken } from "../transport/failure.ts";
+import type { CallOptions, ConsumerName, JsonObject } from "../types.ts";
+import { TIMER_MS_MAX, waitFor } from "./context.ts";
+import type { TokenSession } from "./token-session.ts";
+
+/** One secret as `sys/consumer-reports` takes it. */
+export interface HeldSecret {
+  readonly path: string;
+  readonly version?: number | undefined;
+  readonly time?: string | undefined;
+  readonly username?: string | undefined;
+  readonly digest?: string | undefined;
+}
+
+/** Writes to a path, and returns the `data` of the response. */
+type Post = (path: string, body: JsonObject, options: CallOptions) => Promise<JsonObject>;
+
+const PATHS_PER_CALL = 256;
+const REFRESH_MS = 600_000;
+/** The changes of this time share a call. */
+const GATHER_MS = 100;
+const RETRY = { minMs: 1000, maxMs: 60_000 } as const;
+const CLOSE_WAIT_MS = 2000;
+
+/** No failure is passed on: a cluster that takes no reports serves its consumers all the same. */
+export class Reporter {
+  readonly #session: TokenSession;
+  readonly #name: ConsumerName;
+  readonly #post: Post;
+  /** The versions of each path by their holders, in the order in which they were taken. */
+  readonly #held = new Map<string, Map<unknown, HeldSecret>>();
+  /** The paths whose version the cluster may not know. */
+  readonly #due = new Set<string>();
+  #sending: Promise<void> = Promise.resolve();
+  #cancelSend: Cancel | undefined;
+  #cancelRefresh: Cancel | undefined;
+  #isPosting = false;
+  #failures = 0;
+  /** True after the cluster has refused a call, as one of an earlier release does. Only the refresh tries again. */
+  #isRefused = false;
+  /** A token whose uses a report would spend. */
+  #limitedToken: string | undefined;
+  #isClosed = false;
+
+  constructor(session: TokenSession, name: ConsumerName, post: Post) {
+    this.#session = session;
+    this.#name = name;
+    this.#post = post;
+  }
+
+  /** True if it has nothing to report, now or later. */
+  get isIdle(): boolean {
+    return this.#held.size === 0 && this.#due.size === 0 && !this.#isPosting;
+  }
+
+  /** Records the version that `holder` uses, or with undefined that it uses none. Of several, the oldest is reported. */
+  hold(holder: unknown, path: string, secret: HeldSecret | undefined): void {
+    const holders = this.#held.get(path) ?? new Map<unknown, HeldSecret>();
+    if (this.#isClosed || JSON.stringify(holders.get(holder)) === JSON.stringify(secret)) return;
+    holders.delete(holder);
+    if (secret !== undefined) holders.set(holder, secret);
+    if (holders.size > 0) this.#held.set(path, holders);
+    else this.#held.delete(path);
+    this.#due.add(path);
+    this.#sendIn(GATHER_MS);
+  }
+
+  /** Reports all secrets again. After a login, that tells the cluster that the new token's reads are this consumer's. */
+  repeat(): void {
+    for (const path of this.#held.keys()) this.#due.add(path);
+    this.#sendIn(GATHER_MS);
+  }
+
+  /** Sends what is due, waiting two seconds at most. With `withdraw`, it reports that no secret is in use any more. */
+  async close({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
+    this.#isClosed = true;
+    this.#cancelSend?.();
+    this.#cancelRefresh?.();
+    if (withdraw) {
+      for (const path of this.#held.keys()) this.#due.add(path);
+      this.#held.clear();
+    }
+    await waitFor(this.#session.context, this.#send(), { deadlineMs: CLOSE_WAIT_MS }).catch(() => undefined);
+  }
+
+  #sendIn(delayMs: number): void {
+    if (this.#isClosed || this.#isRefused || this.#due.size === 0) return;
+    this.#cancelSend ??= this.#session.context.backgroundTimers.after(delayMs, () => {
+      this.#cancelSend = undefined;
+      void this.#send();
+    });
+  }
+
+  /** Calls never overlap, so an older version cannot overtake a newer one. */
+  #send(): Promise<void> {
+    this.#sending = this.#sending.then(() => this.#sendDue());
+    return this.#sending;
+  }
+
+  async #sendDue(): Promise<void> {
+    const session = this.#session;
+    while (this.#due.size > 0 && !this.#isRefused && !session.context.closed.aborted) {
+      const { token } = session;
+      if (session.hasLimitedUses || (token !== undefined && token === this.#limitedToken)) return;
+      const paths = [...this.#due].slice(0, PATHS_PER_CALL);
+      for (const path of paths) this.#due.delete(path);
+      const secrets = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
+      const body = { ...this.#name, secrets, released: paths.filter((path) => !this.#held.has(path)) };
+      this.#isPosting = true;
+      try {
+        const data = await this.#post("sys/consumer-reports", body, { signal: session.context.closed });
+        const seconds = data["refresh_seconds"];
+        this.#failures = 0;
+        if (seconds === 0) this.#limitedToken = token;
+        this.#refreshIn(typeof seconds === "number" && seconds > 0 ? seconds * 1000 : REFRESH_MS);
+      } catch (error) {
+        this.#failed(error, paths);
+        return;
+      } finally {
+        this.#isPosting = false;
+      }
+    }
+  }
+
+  #failed(error: unknown, paths: readonly string[]): void {
+    const { context } = this.#session;
+    // A login repairs an invalid token.
+    if (!isRefusal(error) || isInvalidToken(error)) {
+      for (const path of paths) this.#due.add(path);
+      this.#sendIn(backoffMs(context, { ...RETRY, failures: this.#failures++ }));
+      return;
+    }
+    this.#isRefused = true;
+    this.#refreshIn(REFRESH_MS);
+  }
+
+  /** The random part spreads the refreshes of consumers that have started together. */
+  #refreshIn(ms: number): void {
+    const { backgroundTimers, random } = this.#session.context;
+    if (this.#isClosed) return;
+    const boundedMs = Math.min(ms, TIMER_MS_MAX / 2);
+    this.#cancelRefresh ??= backgroundTimers.after(
+      Math.ceil(boundedMs) + random.below(Math.ceil(boundedMs / 5)),
+      () => {
+        this.#cancelRefresh = undefined;
+        this.#isRefused = false;
+        this.repeat();
+      },
+    );
+  }
+}
+
+const REFUSALS: ReadonlySet<string> = new Set([
+  "permission_denied",
+  "unsupported_path",
+  "unsupported_operation",
+  "not_found",
+  "invalid_request",
+  "invalid_field",
+  "invalid_path",
+  "legacy_refusal",
+  "refused",
+]);
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof CallError && REFUSALS.has(error.code);
+}
+
+function oldest(holders: ReadonlyMap<unknown, HeldSecret> | undefined): HeldSecret | undefined {
+  const timeOf = ({ time }: HeldSecret): number => Date.parse(time ?? "") || 0;
+  return [...(holders?.values() ?? [])].sort((a, b) => timeOf(a) - timeOf(b))[0];
+}

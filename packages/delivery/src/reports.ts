@@ -1,0 +1,92 @@
+/** Reports the versions that subscriptions have delivered, under the name of each one's consumer. */
+import {
+  type ApiRequest,
+  type ConsumerName,
+  type HeldSecret,
+  type HttpSession,
+  type JsonObject,
+  Reporter,
+} from "@strongroom/client/http";
+import { valueDigest } from "@strongroom/runtime/node";
+import type { DeliveryOptions, Secret } from "./types.ts";
+
+interface Delivered {
+  readonly wanted: {
+    readonly request: Pick<ApiRequest, "path" | "query">;
+    readonly watched?: { readonly complete: boolean } | undefined;
+  };
+  readonly secret: Secret | undefined;
+}
+
+export class Reports {
+  readonly #session: HttpSession;
+  readonly #options: Pick<DeliveryOptions, "consumer" | "follows">;
+  readonly #byName = new Map<string, Reporter>();
+  /** The paths that each subscription has reported. */
+  readonly #paths = new Map<object, readonly string[]>();
+
+  constructor(session: HttpSession, options: Pick<DeliveryOptions, "consumer" | "follows">) {
+    this.#options = options;
+    this.#session = session;
+  }
+
+  /** Replaces all that `subscription` has reported. */
+  set(subscription: object, reportAs: ConsumerName | undefined, delivered: readonly Delivered[]): void {
+    const { consumer, follows = true } = this.#options;
+    const name = reportAs ?? consumer;
+    if (name === undefined || !follows) return;
+    // A subscription may read two versions of one secret. The older one comes last, and so counts.
+    const secrets = delivered.flatMap((each) => heldIn(each) ?? []).sort((a, b) => (b.version ?? 0) - (a.version ?? 0));
+    const held = new Map(secrets.map((secret) => [secret.path, secret]));
+    for (const path of new Set([...(this.#paths.get(subscription) ?? []), ...held.keys()])) {
+      this.#reporterOf(name).hold(subscription, path, held.get(path));
+    }
+    if (held.size > 0) this.#paths.set(subscription, [...held.keys()]);
+    else if (this.#paths.delete(subscription)) this.#dropIdle();
+  }
+
+  repeat(): void {
+    for (const reporter of this.#byName.values()) reporter.repeat();
+  }
+
+  async close(options: { readonly withdraw: boolean }): Promise<void> {
+    await Promise.all([...this.#byName.values()].map((reporter) => reporter.close(options)));
+  }
+
+  #reporterOf(name: ConsumerName): Reporter {
+    const key = JSON.stringify([name.host, name.instance]);
+    const reporter =
+      this.#byName.get(key) ??
+      new Reporter(this.#session, name, async (path, data, options) => {
+        const { body } = await this.#session.call({ method: "POST", path, data }, options);
+        return (body["data"] ?? {}) as JsonObject;
+      });
+    this.#byName.set(key, reporter);
+    return reporter;
+  }
+
+  #dropIdle(): void {
+    for (const [key, reporter] of this.#byName) {
+      if (!reporter.isIdle) continue;
+      this.#byName.delete(key);
+      void reporter.close({ withdraw: false });
+    }
+  }
+}
+
+/** Undefined unless the response has the value of a KV secret or a static role. */
+function heldIn({ wanted: { request, watched }, secret }: Delivered): HeldSecret | undefined {
+  if (secret === undefined || watched === undefined || request.query?.["list"] !== undefined) return undefined;
+  const [{ path }, { data, kvVersion }] = [request, secret];
+  if (kvVersion === 1) return { path, digest: valueDigest(data) };
+  if (kvVersion === 2) {
+    const { version, created_time: time } = (data["metadata"] ?? {}) as JsonObject;
+    return watched.complete && typeof version === "number" ? { path, version, time: textOf(time) } : undefined;
+  }
+  const digest = valueDigest(data["password"] ?? data["rsa_private_key"] ?? "");
+  return { path, username: textOf(data["username"]), time: textOf(data["last_vault_rotation"]), digest };
+}
+
+function textOf(value: unknown): string | undefined {
+  return typeof value === "string" && value !== "" ? value : undefined;
+}

@@ -1,0 +1,174 @@
+/**
+ * The reports of consumers: which version of a secret each of them has delivered. They are rows of the secret's mount, so
+ * they move and end with it, and its engine can read them. `docs/formats/consumers.md` describes the rows.
+ */
+import { createHash } from "node:crypto";
+import type { SecretVersion } from "./change.ts";
+import type { EngineTransactions } from "./effect.ts";
+import { refused } from "./errors.ts";
+import type { JobKind, RowReader } from "./job.ts";
+import { JsonRow } from "./rows/json-row.ts";
+import { NamedRows } from "./rows/named-rows.ts";
+import type { LogicalStorage } from "./storage.ts";
+
+export interface ConsumerName {
+  readonly host: string;
+  readonly instance: string;
+}
+
+export interface ConsumerReport extends ConsumerName {
+  /** The name of the identity, for display. */
+  readonly identity: string;
+  readonly held: SecretVersion;
+  readonly reportedMs: number;
+  /** The consumer has said that it no longer uses the secret. */
+  readonly stopped?: true;
+  /** The token's name in the audit trail, and the address that the report came from. */
+  readonly token: string;
+  readonly address: string;
+  readonly entityId: string;
+  /** The time at which the consumer first reported with this token, if it had another one before. */
+  readonly tokenSinceMs?: number;
+}
+
+/** `silent`: the report has expired. The consumer may be gone, or may still use the value. */
+export type ReportState = "live" | "silent" | "stopped";
+
+/** The cluster version from which all members know reports. */
+export const REPORTS_VERSION = 9;
+/** 10,000 consumers then write less than 17 times a second. */
+export const REPORT_REFRESH_MS = 600_000;
+export const REPORTS_FOLDER = "consumers/";
+
+const HOUR_MS = 3_600_000;
+const SILENT_AFTER_MS = 3 * REPORT_REFRESH_MS;
+const KEPT_MS = 24 * HOUR_MS;
+const SWEEP_MS = 6 * HOUR_MS;
+const ROWS_PER_TRANSACTION = 256;
+/** An identity's reports are counted in 256 rows, so that consumers that start together rarely conflict. */
+const REPORTS_OF_A_COUNTER_MAX = 256;
+
+export const REPORT_ROW: JsonRow<ConsumerReport> = new JsonRow("a consumer's report", { format: 1 });
+const COUNTERS = new NamedRows<{ readonly count: number }>({ folder: "consumer-counts/", noun: "count", format: 1 });
+/** One row for each secret that has reports. No report is more than an hour newer than its `touchedMs`. */
+const CONSUMED = new NamedRows<{ readonly touchedMs: number; readonly sweptMs: number }>({
+  folder: "consumed/",
+  noun: "consumed secret",
+  format: 1,
+});
+
+/** Returns 22 characters that are safe in a path. */
+export function shortHash(parts: readonly string[]): string {
+  return createHash("sha256").update(JSON.stringify(parts)).digest("base64url").slice(0, 22);
+}
+
+/** Returns undefined for a report that only awaits its deletion. */
+export function stateOfReport({ reportedMs, stopped }: ConsumerReport, nowMs: number): ReportState | undefined {
+  if (reportedMs + KEPT_MS <= nowMs) return undefined;
+  if (stopped) return "stopped";
+  return reportedMs + SILENT_AFTER_MS <= nowMs ? "silent" : "live";
+}
+
+export function isSameVersion(held: SecretVersion, current: SecretVersion | undefined): boolean {
+  if (current === undefined) return false;
+  if (current.digest !== undefined) return held.digest === current.digest && held.username === current.username;
+  // A secret that was deleted and created again has other values under the same numbers.
+  return held.version === current.version && (held.timeMs === undefined || held.timeMs === current.timeMs);
+}
+
+/** The place of one consumer's report about one secret. */
+export class ReportPlace {
+  readonly name: string;
+  readonly #leaf: string;
+
+  private constructor(name: string, leaf: string) {
+    this.name = name;
+    this.#leaf = leaf;
+  }
+
+  /** `identity` is a `shortHash`. It is a part of the place, so a client reaches only the rows of its own identity. */
+  static of(name: string, identity: string, { host, instance }: ConsumerName): ReportPlace {
+    return new ReportPlace(name, `${identity}.${shortHash([host, instance])}`);
+  }
+
+  /** `path` is that of a row in `REPORTS_FOLDER`. */
+  static at(path: string): ReportPlace {
+    const slash = path.lastIndexOf("/");
+    return new ReportPlace(path.slice(REPORTS_FOLDER.length, slash), path.slice(slash + 1));
+  }
+
+  read(storage: RowReader): ConsumerReport | undefined {
+    return REPORT_ROW.read(storage, this.#path);
+  }
+
+  /** Throws `LogicalError`, and writes nothing, if the identity has too many reports in the mount. */
+  write(storage: LogicalStorage, report: ConsumerReport): void {
+    if (storage.get(this.#path) === undefined) this.#count(storage, 1);
+    REPORT_ROW.write(storage, this.#path, report);
+    const { reportedMs } = report;
+    const consumed = CONSUMED.read(storage, this.name);
+    if (consumed !== undefined && reportedMs <= consumed.touchedMs + HOUR_MS) return;
+    CONSUMED.write(storage, this.name, { touchedMs: reportedMs, sweptMs: consumed?.sweptMs ?? reportedMs });
+  }
+
+  delete(storage: LogicalStorage): void {
+    if (storage.get(this.#path) === undefined) return;
+    storage.delete(this.#path);
+    this.#count(storage, -1);
+  }
+
+  get #path(): string {
+    return `${REPORTS_FOLDER}${this.name}/${this.#leaf}`;
+  }
+
+  #count(storage: LogicalStorage, change: 1 | -1): void {
+    const shard = createHash("sha256").update(this.#path).digest("hex").slice(0, 2);
+    const counter = `${this.#leaf.split(".")[0]}/${shard}`;
+    const count = (COUNTERS.read(storage, counter)?.count ?? 0) + change;
+    if (count > REPORTS_OF_A_COUNTER_MAX) throw refused("this identity has too many reports in the mount");
+    if (count > 0) COUNTERS.write(storage, counter, { count });
+    else COUNTERS.delete(storage, counter);
+  }
+}
+
+/** Returns the reports about one secret, which it reads in several transactions. */
+export async function reportsAbout(
+  work: Pick<EngineTransactions, "read">,
+  name: string,
+): Promise<readonly (readonly [ReportPlace, ConsumerReport])[]> {
+  const folder = `${REPORTS_FOLDER}${name}/`;
+  const leaves = (await work.read((storage) => storage.list(folder))).filter((leaf) => !leaf.endsWith("/"));
+  const found: (readonly [ReportPlace, ConsumerReport])[] = [];
+  for (let start = 0; start < leaves.length; start += ROWS_PER_TRANSACTION) {
+    const places = leaves.slice(start, start + ROWS_PER_TRANSACTION).map((leaf) => ReportPlace.at(folder + leaf));
+    const reports = await work.read((storage) => places.map((place) => [place, place.read(storage)] as const));
+    for (const [place, report] of reports) if (report !== undefined) found.push([place, report]);
+  }
+  return found;
+}
+
+/** Deletes the old reports of a secret. One job serves all of them, so a refresh writes a single row. */
+export const REPORTS_JOB: JobKind = {
+  rows: CONSUMED.folder,
+  plan(storage, name) {
+    const consumed = CONSUMED.read(storage, name);
+    return consumed && { dueMs: consumed.sweptMs + SWEEP_MS, lane: REPORTS_FOLDER };
+  },
+  async run(work, name) {
+    const nowMs = work.nowMs();
+    const isOld = (report: ConsumerReport | undefined): boolean =>
+      report !== undefined && stateOfReport(report, nowMs) === undefined;
+    const old = (await reportsAbout(work, name)).filter(([, report]) => isOld(report));
+    while (old.length > 0) {
+      const some = old.splice(0, ROWS_PER_TRANSACTION);
+      await work.write((storage) => {
+        for (const [place] of some) if (isOld(place.read(storage))) place.delete(storage);
+      });
+    }
+    await work.write((storage) => {
+      const consumed = CONSUMED.read(storage, name);
+      if (consumed === undefined || consumed.touchedMs + HOUR_MS + KEPT_MS <= nowMs) CONSUMED.delete(storage, name);
+      else CONSUMED.write(storage, name, { ...consumed, sweptMs: Math.floor(nowMs) });
+    });
+  },
+};

@@ -1,0 +1,150 @@
+/** `sys/consumers/<mount>/<name>`: the consumers of a secret or a folder, and the version that each has delivered. */
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
+import {
+  formatTimestamp,
+  isSameVersion,
+  type JsonValue,
+  REPORTS_VERSION,
+  refused,
+  type SecretVersion,
+  withWarnings,
+} from "@strongroom/logical";
+import { policyCheckOf } from "../policies/policy-body.ts";
+import { type Consumed, consumedAt, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
+
+type Services = Pick<CoreServices, "budgets" | "clusterVersion" | "mounts" | "namespaces" | "policies">;
+
+/** In the order of the response. A silent consumer counts as current if its last report was. */
+const STATES = ["outdated", "silent", "current", "stopped"] as const;
+type State = (typeof STATES)[number];
+
+const ITEMS_MAX = 20_000;
+const FORGOTTEN_MAX = 256;
+
+export function consumersPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
+  /** A folder leaves out the secrets for which the token could not make the same request. */
+  const visit = async (context: SystemContext, path: string, each: (found: FoundReport, of: Consumed) => void) => {
+    const { transaction: tx, token, nowMs, request } = context;
+    if (services.clusterVersion.of(tx) < REPORTS_VERSION) {
+      throw refused(`consumers report from cluster version ${REPORTS_VERSION} on: upgrade all members first`);
+    }
+    const consumed = consumedAt(services, tx, path.slice(context.followedPrefix.length), nowMs);
+    const operation = request.operation === "delete" ? "delete" : "read";
+    const allowed = new Map<string, boolean>();
+    const isAllowed = (name: string): boolean => {
+      const own = `sys/consumers/${consumed.mount.info.path}${name}`;
+      const { acl, asked } = policyCheckOf(services, systems(), tx, { token, path: own });
+      return acl.checkParameters({ ...asked, operation }, request.query).outcome === "allowed";
+    };
+    await visitReports(services, { tx, nowMs, pacer: services.budgets.pacer(context) }, consumed, (found) => {
+      const { name } = found.place;
+      if (!allowed.has(name)) allowed.set(name, isAllowed(name));
+      if (allowed.get(name)) each(found, consumed);
+    });
+    return { consumed, isComplete: ![...allowed.values()].includes(false) };
+  };
+  return defineSystemPath({
+    pattern: "consumers/*path",
+    access: "policy",
+    follows: "path",
+    run: "transaction",
+    reply: "envelope",
+    omitsAuditedData: true,
+    fields: {
+      path: { type: "string", description: "A mount with a secret, folder or static role, such as secret/app." },
+      pending: { type: "bool", description: "List only outdated and silent consumers.", default: false },
+      consumer: { type: "string", description: "The consumer to forget: HOST or HOST/INSTANCE.", default: "" },
+    },
+    operations: {
+      read: {
+        summary: "List the consumers and their versions.",
+        async handler(context, fields) {
+          const { transaction: tx, nowMs, followedPrefix } = context;
+          const currents = new Map<string, SecretVersion | undefined>();
+          const counts = { outdated: 0, silent: 0, current: 0, stopped: 0 };
+          const listed = new Map<State, JsonValue[]>(STATES.map((state) => [state, []]));
+          const { isComplete } = await visit(context, fields.get("path") ?? "", (found, consumed) => {
+            const { name } = found.place;
+            if (!currents.has(name)) currents.set(name, currentVersionOf(services, tx, { ...consumed, name }, nowMs));
+            const current = currents.get(name);
+            const state = stateOf(found, current);
+            const isWanted = !fields.get("pending") || state === "outdated" || state === "silent";
+            if (++counts[state] > ITEMS_MAX || !isWanted) return;
+            listed.get(state)?.push(itemOf(found, followedPrefix + consumed.mount.info.path, state, current));
+          });
+          const items = [...listed.values()].flat();
+          const isCut = items.length > ITEMS_MAX || Object.values(counts).some((count) => count > ITEMS_MAX);
+          const data = { consumers: items.slice(0, ITEMS_MAX), counts, complete: isComplete };
+          return withWarnings({ kind: "data", data }, [
+            ...(isCut ? [`At most ${ITEMS_MAX} consumers are listed; the counts include all.`] : []),
+            ...(isComplete ? [] : ["The token may not see the consumers of some secrets in the folder."]),
+          ]);
+        },
+      },
+      delete: {
+        summary: "Forget a consumer that is gone.",
+        async handler(context, fields) {
+          const name = fields.get("consumer");
+          if (name === "") throw refused("name the consumer to forget: HOST or HOST/INSTANCE");
+          const found: FoundReport[] = [];
+          const { consumed } = await visit(context, fields.get("path") ?? "", (each) => {
+            const { host, instance } = each.report;
+            if (each.state !== "stopped" && (name === host || name === `${host}/${instance}`)) found.push(each);
+          });
+          const storage = services.mounts.storage(context.transaction, consumed.mount);
+          for (const { place } of found.slice(0, FORGOTTEN_MAX)) {
+            const report = place.read(storage);
+            if (report) place.write(storage, { ...report, stopped: true, reportedMs: Math.floor(context.nowMs) });
+          }
+          const forgotten = Math.min(found.length, FORGOTTEN_MAX);
+          return { kind: "data", data: { forgotten, remaining: found.length - forgotten } };
+        },
+      },
+    },
+    synopsis: "The consumers of a secret, and the version that each has delivered.",
+    description:
+      "A consumer is current, outdated, silent if it had an old version and has stopped reporting, or stopped. " +
+      "Clients that only read are not listed: sys/unreported-readers finds them.",
+  });
+}
+
+function stateOf({ report, state }: FoundReport, current: SecretVersion | undefined): State {
+  if (state === "stopped") return state;
+  if (isSameVersion(report.held, current)) return "current";
+  return state === "silent" ? state : "outdated";
+}
+
+function itemOf(
+  { place, report, state }: FoundReport,
+  mount: string,
+  shown: State,
+  current?: SecretVersion,
+): JsonValue {
+  // A value without a version has a time only while it is the current one.
+  const held = isSameVersion(report.held, current) ? current : report.held;
+  return {
+    path: mount + place.name,
+    host: report.host,
+    instance: report.instance,
+    identity: report.identity,
+    entity_id: report.entityId,
+    address: report.address,
+    state: shown,
+    version: versionOf(held),
+    current_version: versionOf(current),
+    last_report: formatTimestamp(report.reportedMs),
+    expired: state === "silent",
+  };
+}
+
+/** The number of a KV version, or the user and the time of another value. */
+function versionOf({ version, username, timeMs = 0 }: SecretVersion = {}): string {
+  if (version !== undefined) return String(version);
+  return [username ?? "", timeMs > 0 ? formatTimestamp(timeMs - (timeMs % 1000)) : ""].join(" ").trim();
+}

@@ -1,0 +1,21 @@
+/** The identity that owns a consumer's reports. It stays the same from one login to the next. */
+import { ownerId } from "@strongroom/core/common";
+import type { TokenEntry } from "@strongroom/core/token";
+import { shortHash } from "@strongroom/logical";
+
+export interface ClientIdentity {
+  /** Is safe as a segment of a path. */
+  readonly key: string;
+  /** For display. Several identities may have the same name. */
+  readonly name: string;
+}
+
+/** Tokens without an entity are one client if they have the same policies, as for the `client_id` of audit records. */
+export function identityOf(token: TokenEntry): ClientIdentity {
+  const { entityId, displayName, policies, lineage } = token;
+  if (entityId === "") {
+    const sorted = policies.toSorted();
+    return { key: shortHash(["policies", ownerId(token), ...sorted]), name: `token(${sorted.join(",")})` };
+  }
+  return { key: shortHash(["entity", entityId]), name: lineage?.role || displayName };
+}

@@ -1,0 +1,125 @@
+/** Finds the reports about a secret or a folder. */
+import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { findMount, type Mount, resolveBelow } from "@strongroom/core/mounts";
+import {
+  type ConsumerName,
+  type ConsumerReport,
+  checkPath,
+  LogicalError,
+  type Pacer,
+  REPORT_ROW,
+  REPORTS_FOLDER,
+  ReportPlace,
+  type ReportState,
+  refused,
+  type SecretVersion,
+  stateOfReport,
+} from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { STEPS_OF_A_ROW } from "../policies/review.ts";
+
+type Services = Pick<CoreServices, "mounts" | "namespaces">;
+
+const ROWS_PER_PAGE = 512;
+
+/** A secret or a folder. */
+export interface Consumed {
+  readonly namespace: Namespace;
+  readonly mount: Mount;
+  /** The start of the paths that read the mount's secrets, below the mount. */
+  readonly dataPrefix: string;
+  readonly name: string;
+  /** False if the name may be that of a folder. */
+  readonly isSecret: boolean;
+}
+
+export interface FoundReport {
+  readonly place: ReportPlace;
+  readonly report: ConsumerReport;
+  readonly state: ReportState;
+}
+
+/** Returns the secret that a read of `path` returns, if consumers can report it. The path may lead into a namespace. */
+export function secretReadAt({ mounts, namespaces }: Services, tx: Transaction, given: string): Consumed | undefined {
+  const { namespace, path } = namespaces.tree(tx, "read").resolve(namespaceOf(tx), given);
+  if (!isOpen(namespace)) return undefined;
+  const mount = findMount(mounts.all(tx, "read").of(namespace.id), path);
+  const dataPrefix = mount && dataPrefixOf(mount);
+  if (mount === undefined || dataPrefix === undefined) return undefined;
+  const below = resolveBelow("", mount.backend, path.slice(mount.info.path.length)).path;
+  const name = below.slice(dataPrefix.length);
+  if (!below.startsWith(dataPrefix) || name.split("/").includes("")) return undefined;
+  return { namespace, mount, dataPrefix, name, isSecret: true };
+}
+
+/**
+ * Resolves a mount with the name of a secret or folder, such as `secret/app`. Without a trailing slash, the name is a
+ * folder's only if no secret has it. Throws `LogicalError` if the mount has no consumers.
+ */
+export function consumedAt(services: Services, tx: Transaction, path: string, nowMs: number): Consumed {
+  const mount = findMount(services.mounts.table(tx, "read"), path);
+  if (mount === undefined) throw new LogicalError("unsupported_path", `there is no mount at ${JSON.stringify(path)}`);
+  const dataPrefix = dataPrefixOf(mount);
+  if (dataPrefix === undefined) throw refused(`consumers do not report the secrets of a ${mount.info.type} mount`);
+  const written = path.slice(mount.info.path.length);
+  checkPath(written);
+  const name = resolveBelow("", mount.backend, dataPrefix + written).path.slice(dataPrefix.length);
+  const folder = { namespace: namespaceOf(tx), mount, dataPrefix, name, isSecret: false };
+  const isSecret = name !== "" && !name.endsWith("/") && currentVersionOf(services, tx, folder, nowMs) !== undefined;
+  return { ...folder, isSecret };
+}
+
+export function covers({ name, isSecret }: Consumed, secret: string): boolean {
+  return secret === name || (!isSecret && secret.startsWith(name === "" || name.endsWith("/") ? name : `${name}/`));
+}
+
+export function currentVersionOf(
+  { mounts }: Pick<Services, "mounts">,
+  tx: Transaction,
+  { namespace, mount, name }: Consumed,
+  nowMs: number,
+): SecretVersion | undefined {
+  return inNamespace(tx, namespace, () => mount.backend.currentVersion?.(mounts.storage(tx, mount), name, nowMs));
+}
+
+export async function visitReports(
+  { mounts }: Pick<Services, "mounts">,
+  { tx, nowMs, pacer }: { readonly tx: Transaction; readonly nowMs: number; readonly pacer: Pacer },
+  consumed: Consumed,
+  visit: (found: FoundReport) => void,
+): Promise<void> {
+  const view = mounts.storage(tx, consumed.mount);
+  for (let after: Uint8Array | undefined; ; ) {
+    const page = await view.walk(REPORTS_FOLDER + consumed.name, { after, limit: ROWS_PER_PAGE });
+    for (const row of page) {
+      const [place, report] = [ReportPlace.at(row.path), REPORT_ROW.decode(row.value())];
+      const state = stateOfReport(report, nowMs);
+      if (state !== undefined && covers(consumed, place.name)) visit({ place, report, state });
+    }
+    if (page.length < ROWS_PER_PAGE) return;
+    after = page.at(-1)?.storageKey;
+    await pacer.step(STEPS_OF_A_ROW * page.length);
+  }
+}
+
+/** Returns the state of one consumer's report. `path` reads the secret, and `identity` is the key of an identity. */
+export function reportStateOf(
+  services: Services,
+  tx: Transaction,
+  asked: { readonly path: string; readonly identity: string; readonly consumer: ConsumerName; readonly nowMs: number },
+): ReportState | undefined {
+  const secret = secretReadAt(services, tx, asked.path);
+  if (secret === undefined) return undefined;
+  const place = ReportPlace.of(secret.name, asked.identity, asked.consumer);
+  const report = inNamespace(tx, secret.namespace, () => place.read(services.mounts.storage(tx, secret.mount)));
+  return report && stateOfReport(report, asked.nowMs);
+}
+
+export function isOpen(namespace: Namespace): boolean {
+  return !(namespace.closing || isBehindSeal(namespace) || lockedBy(namespace));
+}
+
+function dataPrefixOf({ backend }: Mount): string | undefined {
+  return backend.currentVersion && backend.watchable?.dataPrefix;
+}
