@@ -153,6 +153,24 @@ describe("a mirror of AWS", () => {
     expect([await world.secret("app/203"), await world.secret("app/204")]).toEqual([undefined, { value: "204" }]);
   });
 
+  it("drops a slash after its prefix, takes the prefix of AWS's own secrets, and gives no key two sources", async () => {
+    for (const Name of ["usual/a", "usual/b", "usualb", "rds!db-1", "rdsother"])
+      await aws("CreateSecret", { Name, SecretString: Name });
+    const { accessKey, secretKey } = await moto.createUser("usual");
+    const access = { ...fields(), access_key: accessKey, secret_key: secretKey, overwrite: true };
+    const [world, other] = [await LinkWorld.start(), await LinkWorld.start()];
+    expect(await world.link({ ...access, prefix: "usual" })).toMatchObject({ secrets: { written: 2, failed: 1 } });
+    expect([await world.secret("app/a"), await world.secret("app/b")]).toEqual([
+      { value: "usual/a" },
+      { value: "usualb" },
+    ]);
+    await expect(other.link({ ...access, prefix: "rds!", direction: "push" })).rejects.toThrow(
+      "can begin with the prefix",
+    );
+    expect(await other.link({ ...access, prefix: "rds!" })).toMatchObject({ state: "synced", secrets: { written: 1 } });
+    expect(await other.secret("app/db-1")).toEqual({ value: "rds!db-1" });
+  });
+
   it("signs with the node's credentials only in the root namespace", async () => {
     const { accessKey, secretKey } = await moto.createUser("node");
     onTestFinished(() => void vi.unstubAllEnvs());

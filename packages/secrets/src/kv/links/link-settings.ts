@@ -129,7 +129,9 @@ export async function changedLink(context: RequestContext, before: Link | undefi
   const folder = fixed("folder", folderOf(given.get("folder")), before?.folder);
   const prefix = fixed("prefix", given.get("prefix") ?? before?.prefix ?? "", before?.prefix);
   const { forbidden, maxLength } = NAME_RULES[service];
-  if (prefix.search(forbidden) >= 0 || prefix.length >= maxLength)
+  // Only AWS itself creates names with "!", such as rds!db-1 for a password that it rotates.
+  const creatable = service === "aws" && direction === "mirror" ? prefix.replaceAll("!", "") : prefix;
+  if (creatable.search(forbidden) >= 0 || prefix.length >= maxLength)
     throw invalidField("no name in this vault can begin with the prefix");
   const intervalSeconds = given.get("interval") ?? before?.intervalSeconds ?? (direction === "mirror" ? 60 : 3600);
   if (intervalSeconds < MIN_INTERVAL_S || intervalSeconds > MAX_INTERVAL_S)

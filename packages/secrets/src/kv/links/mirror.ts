@@ -31,7 +31,13 @@ export class Mirror implements Direction {
 
   pairs(listed: readonly Listed[]): Promise<readonly Pair[]> {
     const { folder, prefix } = this.#run.link;
-    return Promise.resolve(listed.map(({ name }) => ({ key: folder + name.slice(prefix.length), remoteName: name })));
+    const names = new Set(listed.map(({ name }) => name));
+    const keyOf = (name: string): string => {
+      const rest = name.slice(prefix.length);
+      // A name that keeps its slash fails, so that two secrets never write one key in turn.
+      return folder + (rest.startsWith("/") && !names.has(prefix + rest.slice(1)) ? rest.slice(1) : rest);
+    };
+    return Promise.resolve(listed.map(({ name }) => ({ key: keyOf(name), remoteName: name })));
   }
 
   async sync(pair: Pair, listing: Listing | undefined): Promise<Outcome> {

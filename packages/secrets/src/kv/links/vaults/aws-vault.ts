@@ -43,7 +43,9 @@ export class AwsVault implements CloudVault {
   }
 
   list(prefix: string, session: Session): Promise<readonly Listed[]> {
-    const Filters = prefix === "" ? undefined : [{ Key: "name", Values: [prefix] }];
+    // In a filter, "!" can mean "not".
+    const [start = ""] = prefix.split("!");
+    const Filters = start === "" ? undefined : [{ Key: "name", Values: [start] }];
     return allPages(session, async (position) => {
       const request = { MaxResults: 100, Filters, NextToken: position || undefined };
       const page = await this.#api.require({ ...this.#call("ListSecrets", request), isListing: true }, session);
