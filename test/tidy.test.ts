@@ -174,6 +174,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "plugin",
     "kms",
     "csi",
+    "templates",
     "external-secrets",
     "sealed-secrets",
     "controller",

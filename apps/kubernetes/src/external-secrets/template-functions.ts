@@ -1,24 +1,41 @@
 /** The functions of external-secrets' templates: Sprig's, and those for YAML, PEM, JWK and PKCS #12. */
-import { createPrivateKey, createPublicKey, type JsonWebKeyInput, X509Certificate } from "node:crypto";
-import { type Call, FunctionError, type Functions, fn, type World } from "@strongroom/template";
-import { SPRIG_FUNCTIONS } from "@strongroom/template/sprig";
+import { createPrivateKey, createPublicKey, type JsonWebKeyInput, privateDecrypt, X509Certificate } from "node:crypto";
+import { SocketAddress } from "node:net";
+import {
+  type Call,
+  FunctionError,
+  type Functions,
+  fn,
+  isList,
+  JsonNumber,
+  parseJson,
+  textOf,
+  toJson,
+  type Value,
+  type World,
+} from "@strongroom/template";
 import { parseYaml, toYaml } from "@strongroom/template/yaml";
 import { toPem } from "@strongroom/x509/pem";
+import { CONTROLLER_SPRIG, CRYPTO_STEPS, parsed, privateKeyIn } from "../templates/sprig-functions.ts";
 import { readKeystore, writeKeystore } from "./pkcs12.ts";
 
 const MAX_CHAIN_LENGTH = 32;
-/** The cost of parsing a certificate or a key, in steps of the budget. */
-const CRYPTO_STEPS = 2000;
+const NAME_KINDS = ["DNS:", "IP Address:", "email:", "URI:"];
 
 export const FUNCTIONS: Functions<World> = {
-  ...SPRIG_FUNCTIONS,
-  toYaml: fn(["any"], ({ budget }, value) => toYaml(value, budget).replace(/\n$/, "")),
+  ...CONTROLLER_SPRIG,
+  // Kubernetes' library goes through JSON, which turns a float without a fraction into an integer.
+  toYaml: fn(["any"], ({ budget }, value) =>
+    toYaml(withUnsigned(parseJson(toJson(value, budget))), budget).replace(/\n$/, ""),
+  ),
   fromYaml: fn(["string"], ({ budget }, text) => parseYaml(text, budget) ?? new Map()),
   filterPEM: fn(["string", "string"], (_call, label, text) => {
     const blocks = blocksOf(text);
     if (blocks.length === 0 && text.trim() !== "") throw new FunctionError("the text is not PEM");
-    const wanted = blocks.filter((block) => block.label === label.toUpperCase());
-    return wanted.map(({ label: found, der }) => toPem(found, der)).join("");
+    const wanted = blocks.filter((block) => block.label.toUpperCase() === label.toUpperCase());
+    return wanted
+      .map(({ label: found, headers, der }) => toPem(found, der).replace("\n", () => `\n${headers}`))
+      .join("");
   }),
   filterCertChain: fn(["string", "string"], (call, part, text) => {
     const chain = ordered(
@@ -35,7 +52,13 @@ export const FUNCTIONS: Functions<World> = {
   certSANs: fn(["string"], ({ budget }, text) => {
     budget.spend(CRYPTO_STEPS);
     const names = parsed("a certificate", () => new X509Certificate(text)).subjectAltName?.split(", ") ?? [];
-    return names.map((name) => name.slice(name.indexOf(":") + 1));
+    return NAME_KINDS.flatMap((kind) => names.flatMap((name) => (name.startsWith(kind) ? nameOf(kind, name) : [])));
+  }),
+  rsaDecrypt: fn(["string", "string", "bytes", "string"], (call, scheme, hash, data, pem) => {
+    if (scheme === "None") return textOf(data);
+    if (scheme !== "RSA-OAEP") throw new FunctionError("the scheme must be RSA-OAEP or None");
+    const options = { key: privateKeyIn(call, pem), oaepHash: hash === "SHA1" || hash === "SHA512" ? hash : "SHA256" };
+    return textOf(parsed("encrypted for this RSA key and hash", () => privateDecrypt(options, data)));
   }),
   jwkPublicKeyPem: fn(["string"], ({ budget }, json) => {
     budget.spend(CRYPTO_STEPS);
@@ -62,6 +85,14 @@ export const FUNCTIONS: Functions<World> = {
     keystore(call, { chain, password }),
   ),
 };
+
+/** Go keeps a number an integer as long as it fits 64 bits without a sign. */
+function withUnsigned(value: Value): Value {
+  if (isList(value)) return value.map(withUnsigned);
+  if (value instanceof Map) return new Map([...value].map(([key, member]) => [key, withUnsigned(member)]));
+  const isUnsigned = value instanceof JsonNumber && /^\d{19,20}$/.test(value.text) && BigInt(value.text) < 2n ** 64n;
+  return isUnsigned ? BigInt(value.text) : value;
+}
 
 function keyIn({ budget }: Call, file: Uint8Array, password: string): string {
   const { key } = readKeystore(file, { password, budget });
@@ -97,12 +128,25 @@ function certificatesOf({ budget }: Call, ders: readonly Uint8Array[]): X509Cert
   return ders.map((der) => parsed("a certificate", () => new X509Certificate(der)));
 }
 
-/** Returns the blocks of any label. */
-function blocksOf(text: string): { readonly label: string; readonly der: Uint8Array }[] {
+/** Returns the blocks of any label. `headers` are the lines before the data of an encrypted key (RFC 1421 §4.6). */
+function blocksOf(text: string): { readonly label: string; readonly headers: string; readonly der: Uint8Array }[] {
   return text.split("-----BEGIN ").flatMap((part) => {
     const [label = "", body = "", end] = part.split("-----");
-    return end === `END ${label}` ? [{ label, der: Buffer.from(body, "base64") }] : [];
+    if (end !== `END ${label}`) return [];
+    const { fields = [], data = [] } = Object.groupBy(body.split("\n"), (line) =>
+      line.includes(":") ? "fields" : "data",
+    );
+    const headers = fields.length === 0 ? "" : `${fields.map((line) => line.trim()).join("\n")}\n\n`;
+    return [{ label, headers, der: Buffer.from(data.join(""), "base64") }];
   });
+}
+
+/** Node writes a name with unusual characters as JSON, and an IPv6 address in full. */
+function nameOf(kind: string, entry: string): string {
+  const name = entry.slice(kind.length);
+  if (name.startsWith('"')) return JSON.parse(name) as string;
+  if (kind !== "IP Address:" || !name.includes(":")) return name;
+  return new SocketAddress({ address: name, family: "ipv6" }).address.replace(/^::ffff:(?=\d+\.)/, "");
 }
 
 /** Sorts one chain from its leaf to its root. */
@@ -119,13 +163,4 @@ function ordered(certificates: readonly X509Certificate[]): X509Certificate[] {
 
 function jwk(json: string): JsonWebKeyInput {
   return { key: JSON.parse(json) as JsonWebKeyInput["key"], format: "jwk" };
-}
-
-/** The errors of the parsers may quote their input. */
-function parsed<Result>(what: string, parse: () => Result): Result {
-  try {
-    return parse();
-  } catch {
-    throw new FunctionError(`the text is not ${what}`);
-  }
 }

@@ -2,11 +2,11 @@
 import { createHmac } from "node:crypto";
 import { asError, Budget } from "@strongroom/runtime";
 import { bytesOf, parseTemplate, renderText, StringMap, textOf, type World } from "@strongroom/template";
-import { SPRIG_FUNCTIONS } from "@strongroom/template/sprig";
 import { SetupError } from "../cluster/errors.ts";
 import { type KubeObject, type KubeSecret, memberOf } from "../cluster/objects.ts";
 import type { WantedSecret } from "../cluster/owned-secrets.ts";
 import { ownerOf, writerOf } from "../cluster/secret-claims.ts";
+import { CONTROLLER_SPRIG } from "../templates/sprig-functions.ts";
 import { hasFlag, type Spec } from "./definition.ts";
 import type { Unsealed } from "./unsealer.ts";
 
@@ -70,7 +70,7 @@ function render(sources: Sources, { values }: Unsealed, world: World): Data {
   const budget = new Budget(LIMITS, (reason) => new SetupError(reason));
   const renderOne = ([name, text]: Sources[number]): [string, Uint8Array] => {
     try {
-      const template = parseTemplate(text, { name, functions: SPRIG_FUNCTIONS });
+      const template = parseTemplate(text, { name, functions: CONTROLLER_SPRIG });
       return [name, bytesOf(renderText(template, data, { context: world, budget }))];
     } catch (cause) {
       throw new SetupError(`spec.template.data.${name}: ${asError(cause).message}`, { cause });

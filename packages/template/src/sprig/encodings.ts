@@ -25,6 +25,16 @@ export const ENCODING_FUNCTIONS: Functions = {
     );
     return textOf(Uint8Array.from(bytes.slice(0, Math.floor((digits.length * 5) / 8))));
   }),
+  adler32sum: fn(["bytes"], ({ budget }, bytes) => {
+    budget.spend(bytes.length / 32);
+    // RFC 1950 §8.2.
+    let [low, high] = [1, 0];
+    for (const byte of bytes) {
+      low = (low + byte) % 65_521;
+      high = (high + low) % 65_521;
+    }
+    return String(high * 65_536 + low);
+  }),
   sha1sum: hexDigest("sha1"),
   sha256sum: hexDigest("sha256"),
   sha512sum: hexDigest("sha512"),

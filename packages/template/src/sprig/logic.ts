@@ -14,6 +14,7 @@ export const LOGIC_FUNCTIONS: Functions = {
   deepEqual: fn(["any", "any"], ({ budget }, left, right) => deepEqual(left, right, budget)),
   typeOf: fn(["any"], (_call, value) => typeName(value)),
   typeIs: fn(["string", "any"], (_call, name, value) => typeName(value) === name),
+  typeIsLike: fn(["string", "any"], (_call, name, value) => [name, `*${name}`].includes(typeName(value))),
   kindOf: fn(["any"], (_call, value) => kindOf(value)),
   kindIs: fn(["string", "any"], (_call, name, value) => kindOf(value) === name),
   // The message may have been built from a secret. The position of the error leads to it.

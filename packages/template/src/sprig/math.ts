@@ -20,7 +20,8 @@ export const MATH_FUNCTIONS: Functions = {
   mul: integers((a, b) => a * b),
   div: integers((a, b) => a / divisor(b)),
   mod: integers((a, b) => a % divisor(b)),
-  max: integers((a, b) => (a > b ? a : b)),
+  max: integers(larger),
+  biggest: integers(larger),
   min: integers((a, b) => (a < b ? a : b)),
   add1f: fn(["any"], (_call, value) => toDecimals(realOf(value) + 1, decimalsOf(realOf(value)))),
   addf: reals((a, b) => toDecimals(a + b, Math.max(decimalsOf(a), decimalsOf(b)))),
@@ -70,4 +71,8 @@ function decimalsOf(value: number): number {
 /** Sprig computes in decimal, so that 0.1 plus 0.2 is 0.3. */
 function toDecimals(value: number, decimals: number): number {
   return decimals > 100 ? value : Number(value.toFixed(decimals));
+}
+
+function larger(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
 }

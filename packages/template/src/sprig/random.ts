@@ -1,10 +1,12 @@
 /** Sprig's functions that give another result at every rendering. */
-import { randomUuid } from "@strongroom/runtime";
+import { hash as digest } from "node:crypto";
+import { randomBelow, randomUuid } from "@strongroom/runtime";
 import bcrypt from "bcryptjs";
 import { FunctionError } from "../errors.ts";
 import { encodeBase64 } from "../helpers/strings.ts";
 import type { World } from "../helpers/time.ts";
-import { type Call, type Functions, fn, type TemplateFunction } from "../values/function.ts";
+import { type Call, type Functions, fn, type TemplateFunction, variadic } from "../values/function.ts";
+import { bytesOf } from "../values/text.ts";
 
 const MAX_RANDOM_LENGTH = 65_536;
 const BCRYPT_STEPS = 50_000;
@@ -21,8 +23,17 @@ export const RANDOM_FUNCTIONS: Functions<World> = {
   }),
   uuidv4: fn([], ({ context }: Call<World>) => randomUuid(context.entropy)),
   bcrypt: fn(["string"], hash),
-  htpasswd: fn(["string", "string"], (call: Call<World>, username, password) => {
+  shuffle: fn(["string"], ({ budget, context }: Call<World>, text) => {
+    const pool = Array.from(text);
+    budget.spend(4 * lengthOf(BigInt(pool.length)));
+    return Array.from(text, () => pool.splice(randomBelow(context.entropy, pool.length), 1)[0]).join("");
+  }),
+  // The third argument is that of external-secrets' own copy of Sprig.
+  htpasswd: variadic(["string", "string"], "string", (call: Call<World>, username, password, ...algorithms) => {
+    if (algorithms.length > 1)
+      throw new FunctionError("htpasswd takes a username, a password and at most one algorithm");
     if (username.includes(":")) throw new FunctionError('a username must not contain ":"');
+    if (algorithms[0] === "sha") return `${username}:{SHA}${digest("sha1", bytesOf(password), "base64")}`;
     return `${username}:${hash(call, password)}`;
   }),
 };

@@ -1,6 +1,7 @@
-/** The common functions of Sprig 3, without those that read the environment or the network, or generate keys. */
+/** The functions of Sprig 3, without those that read the environment or the network, or make keys and certificates. */
 import type { World } from "../helpers/time.ts";
 import type { Functions } from "../values/function.ts";
+import { CIPHER_FUNCTIONS } from "./ciphers.ts";
 import { COLLECTION_FUNCTIONS } from "./collections.ts";
 import { DATE_FUNCTIONS } from "./dates.ts";
 import { ENCODING_FUNCTIONS } from "./encodings.ts";
@@ -10,6 +11,8 @@ import { PATH_FUNCTIONS } from "./paths.ts";
 import { patternFunctions, type WithPattern } from "./patterns.ts";
 import { RANDOM_FUNCTIONS } from "./random.ts";
 import { TEXT_FUNCTIONS } from "./text.ts";
+import { URL_FUNCTIONS } from "./urls.ts";
+import { VERSION_FUNCTIONS } from "./versions.ts";
 
 const FUNCTIONS: Functions<World> = {
   ...TEXT_FUNCTIONS,
@@ -20,6 +23,9 @@ const FUNCTIONS: Functions<World> = {
   ...DATE_FUNCTIONS,
   ...PATH_FUNCTIONS,
   ...RANDOM_FUNCTIONS,
+  ...CIPHER_FUNCTIONS,
+  ...URL_FUNCTIONS,
+  ...VERSION_FUNCTIONS,
 };
 
 /** These fail in both forms, so `mustAppend` is another name for `append`. */

@@ -48,9 +48,22 @@ export const TEXT_FUNCTIONS: Functions = {
   trunc: fn(["int", "string"], (_call, length, text) =>
     length < 0 ? sliceBytes(text, Number(length)) : sliceBytes(text, 0, Number(length)),
   ),
-  abbrev: fn(["int", "string"], (_call, width, text) =>
-    width < 4 || byteLength(text) <= width ? text : `${sliceBytes(text, 0, Number(width) - 3)}...`,
-  ),
+  abbrev: fn(["int", "string"], (_call, width, text) => abbreviated(text, Number(width))),
+  abbrevboth: fn(["int", "int", "string"], (_call, offset, given, text) => {
+    const [length, width] = [byteLength(text), Number(given)];
+    if (width < (offset > 0 ? 7 : 4) || length <= width) return text;
+    const start = Math.min(Number(offset), length - width + 3);
+    return start <= 4 ? abbreviated(text, width) : `...${abbreviated(sliceBytes(text, start, length), width - 3)}`;
+  }),
+  swapcase: fn(["string"], ({ budget }, text) => {
+    budget.spend(text.length / 8);
+    // Go changes single characters, so ß stays.
+    return text.replace(/[\p{Lu}\p{Lt}\p{Ll}]/gu, (one) => {
+      const other = /\p{Ll}/u.test(one) ? one.toUpperCase() : one.toLowerCase();
+      return other.length === one.length ? other : one;
+    });
+  }),
+  hello: fn([], () => "Hello!"),
   wrap: fn(["int", "string"], ({ budget }, width, text) => join(wrap(text, Number(width), false), "\n", budget)),
   wrapWith: fn(["int", "string", "string"], ({ budget }, width, separator, text) =>
     join(wrap(text, Number(width), true), separator || "\n", budget),
@@ -119,4 +132,8 @@ function wrap(text: string, wanted: number, cuts: boolean): string[] {
     at = text[end] === " " ? end + 1 : end;
   }
   return [...lines, text.slice(at)];
+}
+
+function abbreviated(text: string, width: number): string {
+  return width < 4 || byteLength(text) <= width ? text : `${sliceBytes(text, 0, width - 3)}...`;
 }
