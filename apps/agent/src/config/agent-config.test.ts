@@ -51,6 +51,8 @@ describe("parseAgentConfig", () => {
   });
 
   it.each([
+    ['signal { process_name = "nginx" }', { reaction: { signal: "SIGHUP", processName: "nginx" } }],
+    ['http { url = "http://127.0.0.1:1/a" }', { reaction: { kind: "http", method: "POST", timeoutMs: 30_000 } }],
     ['command = "a b"', { reaction: { command: ["/bin/sh", "-c", "a b"], timeoutMs: 30_000 } }],
     ['exec = { command = ["a", "b c"], timeout = "5s" }', { reaction: { command: ["a", "b c"], timeoutMs: 5000 } }],
     ['wait = "2s"', { wait: { minMs: 2000, maxMs: 8000 } }],

@@ -228,8 +228,11 @@ function conflictIn(config: Omit<AgentConfig, "warnings">): string | undefined {
   }
   if (exec === undefined && envTemplates.length > 0) return "env_template needs exec";
   if (exec !== undefined && exitAfterAuth) return "exec cannot be combined with exit_after_auth";
-  const unaimed = templates.find(({ reaction }) => reaction?.kind === "signal" && reaction.pidFile === undefined);
-  if (unaimed !== undefined && exec === undefined) return `the signal of ${unaimed.name} needs pid_file or exec`;
+  const unaimed = templates.find(
+    ({ reaction }) => reaction?.kind === "signal" && (reaction.pidFile ?? reaction.processName) === undefined,
+  );
+  if (unaimed !== undefined && exec === undefined)
+    return `the signal of ${unaimed.name} needs pid_file, process_name or exec`;
   const files = [
     ...templates.map(({ destination }) => destination),
     ...(autoAuth?.sinks ?? []).map(({ path }) => path),

@@ -15,10 +15,23 @@ export interface TemplateSource {
   readonly functionDenylist: readonly string[];
 }
 
-/** What follows a change of a file. A signal without `pidFile` goes to the program of `exec`. */
+export interface HttpReaction {
+  readonly kind: "http";
+  readonly url: string;
+  readonly method: string;
+  readonly timeoutMs: number;
+}
+
+/** What follows a change of a file. A signal without `pidFile` or `processName` goes to the program of `exec`. */
 export type Reaction =
+  | HttpReaction
   | { readonly kind: "command"; readonly command: readonly string[]; readonly timeoutMs: number }
-  | { readonly kind: "signal"; readonly signal: NodeJS.Signals; readonly pidFile: string | undefined };
+  | {
+      readonly kind: "signal";
+      readonly signal: NodeJS.Signals;
+      readonly pidFile: string | undefined;
+      readonly processName: string | undefined;
+    };
 
 /** A change is written once the result has been stable for `minMs`, and after `maxMs` at the latest. */
 interface Wait {
@@ -69,7 +82,7 @@ export function readTemplate(section: Section): TemplateConfig {
     backup: section.boolean("backup") ?? false,
     errorIsFatal: section.boolean("error_fatal") ?? true,
     wait: readWait(section),
-    reaction: readReaction(section),
+    reaction: withRequest(section, readReaction(section)),
   };
 }
 
@@ -136,11 +149,29 @@ function readReaction(section: Section): Reaction | undefined {
   const signal = section.optional("signal", (block) => ({
     signal: block.signal("name") ?? "SIGHUP",
     pidFile: block.text("pid_file"),
+    processName: block.text("process_name"),
   }));
   const command = exec?.command ?? older;
   if (command === undefined) return signal && { kind: "signal", ...signal };
   if (signal !== undefined) section.fail("has both a command and a signal: remove one");
   return { kind: "command", command, timeoutMs: exec?.timeoutMs ?? timeoutMs };
+}
+
+/** Returns the request of an `http` block, or else the template's other reaction. */
+function withRequest(section: Section, other: Reaction | undefined): Reaction | undefined {
+  if (other?.kind === "signal" && other.pidFile !== undefined && other.processName !== undefined) {
+    section.fail("has a signal with both pid_file and process_name: remove one");
+  }
+  const request = section.optional("http", (block): HttpReaction => {
+    const url = block.text("url") ?? "";
+    if (!/^https?:$/.test(URL.parse(url)?.protocol ?? ""))
+      block.fail("needs a url such as http://127.0.0.1:8080/reload");
+    const method = block.text("method")?.toUpperCase() ?? "POST";
+    if (!["POST", "PUT", "GET"].includes(method)) block.fail("needs the method POST, PUT or GET");
+    return { kind: "http", url, method, timeoutMs: block.delayMs("timeout") ?? TIMEOUT_MS };
+  });
+  if (request !== undefined && other !== undefined) section.fail(`has both http and a ${other.kind}: remove one`);
+  return request ?? other;
 }
 
 /** Reads `wait = "2s:10s"` or `wait { min = "2s", max = "10s" }`. The maximum defaults to four times the minimum. */

@@ -1,4 +1,4 @@
-/** Runs the commands and sends the signals that follow changed files. Equal ones of one moment run once. */
+/** Runs the commands, and sends the signals and requests, that follow changed files. Equal ones of one moment run once. */
 import { readFileSync } from "node:fs";
 import { Program } from "@strongroom/delivery/host";
 import { asError, type Cancel } from "@strongroom/runtime";
@@ -6,6 +6,7 @@ import type { Reaction } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import { exitOf } from "../host/program-exit.ts";
 import type { Parts } from "../parts.ts";
+import { requestReload, signalByName } from "./reload.ts";
 
 interface Queued {
   readonly reaction: Reaction;
@@ -23,6 +24,8 @@ const KILL_MS = 2000;
 export class Reactions {
   readonly #parts: Parts;
   readonly #signalProgram: (signal: NodeJS.Signals) => void;
+  readonly #isStarting: () => boolean;
+  readonly #stopped = new AbortController();
   readonly #rendering = new Set<object>();
   readonly #queued = new Map<string, Queued>();
   /** The last run of each reaction. It never rejects. */
@@ -32,7 +35,9 @@ export class Reactions {
   #deadlineMs = 0;
   #closed = false;
 
-  constructor(parts: Parts, signalProgram: (signal: NodeJS.Signals) => void) {
+  /** `isStarting` is true until all files have been written once. */
+  constructor(parts: Parts, signalProgram: (signal: NodeJS.Signals) => void, isStarting: () => boolean) {
+    this.#isStarting = isStarting;
     this.#parts = parts;
     this.#signalProgram = signalProgram;
   }
@@ -60,6 +65,7 @@ export class Reactions {
     this.#start();
     const cancel = this.#parts.timers.after(KILL_MS, () => {
       this.#closed = true;
+      this.#stopped.abort();
       for (const program of this.#running) void program.stop("SIGTERM", KILL_MS);
     });
     await Promise.all(this.#lastRuns.values());
@@ -86,7 +92,14 @@ export class Reactions {
   async #perform(reaction: Reaction): Promise<void> {
     if (this.#closed) throw new AgentError("the agent is stopping");
     if (reaction.kind === "command") await this.#run(reaction.command, reaction.timeoutMs);
-    else if (reaction.pidFile === undefined) this.#signalProgram(reaction.signal);
+    else if (reaction.kind === "http") {
+      const { timers } = this.#parts;
+      await requestReload(reaction, { timers, stopped: this.#stopped.signal, isStarting: this.#isStarting() });
+    } else if (reaction.processName !== undefined) {
+      const { processName: name, signal } = reaction;
+      if (!signalByName(name, signal) && !this.#isStarting())
+        this.#parts.logger.warn("no process has the name to signal", { name });
+    } else if (reaction.pidFile === undefined) this.#signalProgram(reaction.signal);
     else signalByFile(reaction.pidFile, reaction.signal);
   }
 

@@ -39,7 +39,8 @@ export class Targets {
   /** Parses the templates. Throws `AgentError`. */
   constructor(config: AgentConfig, parts: TargetsParts) {
     const templates = new TemplateSet([...config.templates, ...config.envTemplates], parts);
-    const reactions = new Reactions(parts, (signal) => this.#program?.signal(signal));
+    const isStarting = (): boolean => !this.#files.every((file) => file.status.written);
+    const reactions = new Reactions(parts, (signal) => this.#program?.signal(signal), isStarting);
     const owed = new OwedReactions(parts, parts.cache?.part("reactions"));
     const onChange = (): void => this.#review();
     const units = new Units({ ...parts, members: () => this.#all, onChange });

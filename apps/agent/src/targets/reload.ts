@@ -1,0 +1,80 @@
+/** Tells an application of a changed file without a shell: by a signal to a named process, or by an HTTP request. */
+import { readdirSync, readFileSync } from "node:fs";
+import { basename } from "node:path";
+import { describeNetworkFailure, networkFailureOf } from "@strongroom/network";
+import { HttpClient } from "@strongroom/network/http";
+import { asError, type Timers } from "@strongroom/runtime";
+import type { HttpReaction } from "../config/template-config.ts";
+import { AgentError } from "../errors.ts";
+
+interface RequestParts {
+  readonly timers: Timers;
+  /** Ends the request. */
+  readonly stopped: AbortSignal;
+  /** True while the application may be waiting for its first files. It then need not listen. */
+  readonly isStarting: boolean;
+}
+
+/**
+ * Signals each process that has the name and whose parent does not, such as the master among the workers of nginx.
+ * Returns false if there is none. Throws `AgentError`.
+ */
+export function signalByName(name: string, signal: NodeJS.Signals): boolean {
+  const parents = processesNamed(name);
+  for (const [pid, parent] of parents) {
+    try {
+      if (!parents.has(parent)) process.kill(pid, signal);
+    } catch (cause) {
+      const { code }: NodeJS.ErrnoException = asError(cause);
+      if (code === "ESRCH") continue;
+      throw new AgentError(`cannot send ${signal} to ${name} (${code}): run the agent as the same user`, { cause });
+    }
+  }
+  return parents.size > 0;
+}
+
+/** Throws `AgentError`, which names only the origin, since the rest of the URL may hold a token. */
+export async function requestReload(
+  reaction: HttpReaction,
+  { timers, stopped, isStarting }: RequestParts,
+): Promise<void> {
+  const { url, method, timeoutMs } = reaction;
+  const timeout = new AbortController();
+  const cancel = timers.after(timeoutMs, () => timeout.abort());
+  const http = new HttpClient({ keepsConnections: false });
+  let status: number;
+  try {
+    const signal = AbortSignal.any([timeout.signal, stopped]);
+    const response = await http.open({ method, url, usesProxy: false, followsRedirects: false, signal });
+    status = response.statusCode ?? 0;
+    response.destroy();
+  } catch (error) {
+    if (isStarting && networkFailureOf(asError(error).cause ?? error) === "refused") return;
+    throw new AgentError(`the reload at ${new URL(url).origin} failed: ${describeNetworkFailure(error)}`);
+  } finally {
+    cancel();
+    http.close();
+  }
+  if (status < 200 || status >= 300) throw new AgentError(`the reload at ${new URL(url).origin} answered ${status}`);
+}
+
+/** Returns the parent of each other process whose name or program is `name`, by their ids. */
+function processesNamed(name: string): Map<number, number> {
+  const ids = readdirSync("/proc")
+    .map(Number)
+    .filter((pid) => pid > 0 && pid !== process.pid);
+  const found = new Map<number, number>();
+  for (const pid of ids) {
+    try {
+      // The line is `PID (NAME) STATE PARENT …`, and Linux cuts that name to 15 bytes.
+      const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+      const end = stat.lastIndexOf(")");
+      const [program = ""] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0", 1);
+      const names = [stat.slice(stat.indexOf("(") + 1, end), basename(program)];
+      if (names.includes(name)) found.set(pid, Number(stat.slice(end).split(" ")[2]));
+    } catch {
+      // The process has ended meanwhile.
+    }
+  }
+  return found;
+}
