@@ -60,6 +60,9 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(beside("external-secrets/store-cas"), [
     ["store-ca-for-all", "the CA of one server is trusted for all", "origin === wanted", "true"],
   ]),
+  ...mutantsOf(beside("injector/reload", "injector/mutation"), [
+    ["signal-reaches-host", "an agent signals the processes of its node by name", "spec.hostPID || "],
+  ]),
   ...mutantsOf(beside("external-secrets/paths"), [
     ["key-leaves-mount", "a key with .. leaves the store's mount", ' || segment === ".."'],
     [
@@ -100,12 +103,7 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
       "false",
     ],
     ["login-shared-by-namespaces", "one namespace gets the token of another", "home, provider];", "provider];"],
-    [
-      "login-inherited",
-      "a store inherits the token of a deleted one",
-      "[owner, ",
-      "[object.metadata.name, ",
-    ],
+    ["login-inherited", "a store inherits the token of a deleted one", "[owner, ", "[object.metadata.name, "],
   ]),
   ...mutantsOf(beside("external-secrets/plan"), [
     [

@@ -9,6 +9,7 @@ import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { portBlock } from "../port-block.ts";
 import { NAMESPACE, Release } from "./helm-release.ts";
+import { testInjectedPods } from "./injected-pods.ts";
 import { callPlugin, runKubeseal } from "./kubernetes-clients.ts";
 import type { Pod, PodProcess } from "./pod-processes.ts";
 import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
@@ -65,7 +66,10 @@ function policyIn(page: string): string {
 
 /** Returns a pod's template that restricted Pod Security accepts. Annotations are given without their prefix. */
 function template(annotations: object, labels: object = { "strongroom.io/inject": "true" }) {
-  const prefixed = Object.entries(annotations).map(([key, value]) => [`vault.hashicorp.com/${key}`, value]);
+  const prefixed = Object.entries(annotations).map(([key, value]) => [
+    key.includes("/") ? key : `vault.hashicorp.com/${key}`,
+    value,
+  ]);
   const securityContext = {
     runAsNonRoot: true,
     allowPrivilegeEscalation: false,
@@ -234,15 +238,17 @@ describe("the injector", () => {
   it("runs the configuration in a ConfigMap, and can serve the API to the pod", async () => {
     const port = await freePort();
     const proxy = { "agent-cache-enable": "true", "agent-cache-listener-port": `${port}`, "agent-enable-quit": "true" };
-    const config = `vault { address = "https://strongroom.secrets.svc:8200", ca_cert = "/vault/configs/ca.crt" }
-      auto_auth {
+    const config = `auto_auth {
         method "kubernetes" { config { role = "web", token_path = "/var/run/secrets/kubernetes.io/serviceaccount/token" } }
         sink "file" { config { path = "/vault/secrets/token" } }
       }`;
-    const data = { "config.hcl": config, "ca.crt": serverCa() };
+    const data = { "config.hcl": config };
     await apply({ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "agent", namespace: "shop" }, data });
     const [proxying] = await Promise.all(
-      [{ role: "web", ...proxy }, { "agent-configmap": "agent" }].map(async (annotations) => {
+      [
+        { role: "web", ...proxy },
+        { "agent-configmap": "agent", role: "web" },
+      ].map(async (annotations) => {
         const pod = await createPod(template(annotations));
         const agent = await release.start(pod, { container: pod.spec.initContainers?.[0] });
         await logs(agent, "the agent is ready");
@@ -256,9 +262,11 @@ describe("the injector", () => {
   });
 
   it("refuses an unsupported annotation by name, also under the failure policy Ignore", async () => {
-    const pod = template({ ...WEB, "agent-inject": "true", "agent-json-patch": "[]" }, {});
-    await expect(createPod(pod)).rejects.toThrow(/not supported.*vault\.hashicorp\.com\/agent-json-patch/);
+    const pod = template({ ...WEB, "agent-inject": "true", "agent-json-patch": '[{"op":"remove","path":"/env"}]' }, {});
+    await expect(createPod(pod)).rejects.toThrow("vault.hashicorp.com/agent-json-patch is not supported");
   });
+
+  testInjectedPods(() => ({ plane, release, template, createPod }));
 
   it("renews the certificate of all replicas without failing a pod", async () => {
     const listen = `127.0.0.1:${await freePort()}`;

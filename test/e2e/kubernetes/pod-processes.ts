@@ -24,7 +24,11 @@ interface Probe {
 export interface Container {
   readonly name: string;
   readonly args?: readonly string[];
-  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+  readonly env?: readonly {
+    readonly name: string;
+    readonly value?: string;
+    readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath: string } };
+  }[];
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[];
   readonly restartPolicy?: string;
@@ -107,10 +111,14 @@ export class PodProcess {
     const { name, namespace } = this.pod.metadata;
     await this.syncVolumes();
     const expand = (text: string): string => this.#move(text.replaceAll("$(POD_NAME)", name));
-    const variables = (this.#container.env ?? []).map(({ name: key, value = name }) => [
-      key,
-      key === CONFIG_VARIABLE ? this.#move(Buffer.from(value, "base64").toString()) : expand(value),
-    ]);
+    const fieldOf = (path = ""): string =>
+      path === "metadata.namespace" ? namespace : path.endsWith("IP") ? "127.0.0.1" : name;
+    const variables = (this.#container.env ?? []).map(
+      ({ name: key, valueFrom, value = fieldOf(valueFrom?.fieldRef?.fieldPath) }) => [
+        key,
+        key === CONFIG_VARIABLE ? this.#move(Buffer.from(value, "base64").toString()) : expand(value),
+      ],
+    );
     this.#environment = {
       ...CHILD_ENVIRONMENT,
       ...WITHOUT_METADATA_SERVERS,

@@ -26,7 +26,7 @@ describe("requestReload", () => {
   async function application(listener: RequestListener) {
     const server = createServer(listener);
     await once(server.listen(0, "127.0.0.1"), "listening");
-    const close = () => void server.close().closeAllConnections();
+    const close = () => server.close().closeAllConnections();
     onTestFinished(close);
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/reload?token=hidden`;
     const timers = new VirtualTime();
@@ -62,7 +62,7 @@ describe("requestReload", () => {
     const { server, timers, reload } = await application(() => undefined);
     const failed = expect(reload(true)).rejects.toThrow("did not answer in time");
     await once(server, "request");
-    await timers.advance(1000);
+    timers.advance(1000);
     await failed;
   });
 });

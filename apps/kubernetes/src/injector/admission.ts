@@ -23,22 +23,33 @@ interface AdmissionRequest {
 
 /** The API server accepts objects of up to 3 MiB. */
 const REQUEST_BYTES_MAX = 4 * 1024 * 1024;
+/** The API server passes on 4 KiB of warnings. */
+const WARNINGS_MAX = 30;
 
 /** Returns the handler of `POST /mutate`. It reads nothing from the cluster, and its answers contain no secret. */
 export function admissionHandler({ settings, logger, metrics }: AdmissionParts): RequestListener {
   const count = reviewCounter(metrics);
   const review = ({ operation, kind, namespace = "", object: pod }: AdmissionRequest): object => {
+    const named = { namespace, pod: pod?.metadata?.name ?? pod?.metadata?.generateName ?? "" };
+    const warnings: string[] = [];
     try {
       // The containers of a pod that exists cannot change.
-      const patch = operation === "CREATE" && kind?.kind === "Pod" ? patchFor(pod, settings()) : undefined;
+      const patch =
+        operation === "CREATE" && kind?.kind === "Pod"
+          ? patchFor(pod, settings(), (one) => warnings.push(one))
+          : undefined;
       count(patch === undefined ? "skipped" : "injected");
       if (patch === undefined) return { allowed: true };
-      return { allowed: true, patchType: "JSONPatch", patch: Buffer.from(JSON.stringify(patch)).toString("base64") };
+      // The API server shows warnings only to the pod's creator, which is usually a controller.
+      if (warnings.length > 0)
+        logger.info("admitted a pod with warnings", { ...named, warnings: warnings.slice(0, WARNINGS_MAX).join("; ") });
+      const encoded = Buffer.from(JSON.stringify(patch)).toString("base64");
+      return { allowed: true, patchType: "JSONPatch", patch: encoded, warnings: warnings.slice(0, WARNINGS_MAX) };
     } catch (thrown) {
       // With an HTTP error, the failure policy Ignore would admit the pod without its agent.
       const error = asError(thrown);
       count("refused");
-      logger.warn("refused a pod", { namespace, pod: pod.metadata?.name ?? pod.metadata?.generateName ?? "", error });
+      logger.warn("refused a pod", { ...named, error });
       return { allowed: false, status: { code: error instanceof SetupError ? 400 : 500, message: error.message } };
     }
   };

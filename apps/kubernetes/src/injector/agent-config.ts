@@ -1,6 +1,6 @@
 /** Builds the agent's configuration from annotations. It is sent as JSON, in which their text stays text. */
 import { LOG_LEVEL_NAMES } from "@strongroom/runtime";
-import { type Annotations, refuse } from "./annotations.ts";
+import { type Annotations, isUrl, refuse } from "./annotations.ts";
 import type { SecretFiles } from "./secret-files.ts";
 
 /** The volume that only the agent mounts. */
@@ -24,13 +24,21 @@ export interface ConfigParts {
   readonly accountToken: string | undefined;
 }
 
+export interface Variable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: object;
+}
+
 export interface AgentConfig {
   readonly config: object;
-  readonly authType: string;
   /** The CA to pass in a variable, unless the pod brings its own. */
   readonly caCert: string | undefined;
 }
 
+const RETRIES = { min: 0, max: 1000 };
+const PORTS = { min: 1, max: 65_535 };
+const LOG_FORMATS = ["standard", "json"];
 /** The keys of each method's `config` block. Those before the bar are required. */
 const METHOD_KEYS: Readonly<Record<string, string>> = {
   kubernetes: "role | token_path",
@@ -45,7 +53,13 @@ const METHOD_KEYS: Readonly<Record<string, string>> = {
 export function readAgentConfig(annotations: Annotations, parts: ConfigParts): AgentConfig {
   const { server, files, isSidecar } = parts;
   const authType = annotations.choice("auth-type", Object.keys(METHOD_KEYS)) ?? "kubernetes";
-  const vault = readServer(annotations, server);
+  const retries = annotations.integer("client-max-retries", RETRIES);
+  const vault = {
+    ...readServer(annotations, server),
+    namespace: annotations.text("namespace") ?? server.namespace,
+    // The agent reads 0 as its default, and -1 as no retry.
+    retry: retries === undefined ? undefined : { num_retries: retries || -1 },
+  };
   const sink = (path: string, mode: string): object => ({ type: "file", config: { path, mode } });
   const config = {
     vault,
@@ -69,32 +83,47 @@ export function readAgentConfig(annotations: Annotations, parts: ConfigParts): A
       static_secret_render_interval: annotations.duration("template-static-secret-render-interval"),
     },
     log_level: annotations.choice("log-level", LOG_LEVEL_NAMES),
-    log_format: annotations.choice("log-format", ["standard", "json"]),
+    log_format: annotations.choice("log-format", LOG_FORMATS),
     ...(isSidecar && readSidecar(annotations)),
   };
   const bringsTrust = (vault.ca_cert ?? vault.ca_path) !== undefined;
-  return { config, authType, caCert: bringsTrust ? undefined : server.caCert };
+  return { config, caCert: bringsTrust ? undefined : server.caCert };
 }
 
-function readServer(
-  annotations: Annotations,
-  server: ServerDefaults,
-): Readonly<Record<string, unknown> & Record<"ca_cert" | "ca_path", string | undefined>> {
-  const isUrl = (text: string): boolean => /^https?:$/.test(URL.parse(text)?.protocol ?? "");
+/**
+ * Returns the server's settings for an agent whose configuration is in a ConfigMap. Variables take precedence over that
+ * file, so an empty `service` leaves the address and the CA to it. Throws `SetupError`.
+ */
+export function readServerVariables(annotations: Annotations, server: ServerDefaults): Variable[] {
+  const given = readServer(annotations, server);
+  const usesFile = annotations.raw("service") === "";
+  const values = {
+    VAULT_ADDR: usesFile ? undefined : given.address,
+    VAULT_CACERT: given.ca_cert,
+    VAULT_CAPATH: given.ca_path,
+    STRONGROOM_CACERT_BYTES: usesFile || (given.ca_cert ?? given.ca_path) !== undefined ? undefined : server.caCert,
+    VAULT_CLIENT_CERT: given.client_cert,
+    VAULT_CLIENT_KEY: given.client_key,
+    VAULT_TLS_SERVER_NAME: given.tls_server_name,
+    VAULT_SKIP_VERIFY: given.tls_skip_verify?.toString(),
+    VAULT_MAX_RETRIES: annotations.integer("client-max-retries", RETRIES)?.toString(),
+    VAULT_LOG_LEVEL: annotations.choice("log-level", LOG_LEVEL_NAMES),
+    VAULT_LOG_FORMAT: annotations.choice("log-format", LOG_FORMATS),
+  };
+  return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : { name, value }));
+}
+
+function readServer(annotations: Annotations, server: ServerDefaults) {
   const [cert, key] = [annotations.text("client-cert"), annotations.text("client-key")];
   if ((cert === undefined) !== (key === undefined)) refuse("client-cert", "and client-key need each other");
-  const retries = annotations.integer("client-max-retries", { min: 0, max: 1000 });
   return {
     address: annotations.checked("service", isUrl, "a URL such as https://host:8200") ?? server.address,
-    namespace: annotations.text("namespace") ?? server.namespace,
     ca_cert: annotations.text("ca-cert"),
     ca_path: annotations.text("ca-key"),
     client_cert: cert,
     client_key: key,
     tls_server_name: annotations.text("tls-server-name"),
     tls_skip_verify: annotations.boolean("tls-skip-verify"),
-    // The agent reads 0 as its default, and -1 as no retry.
-    retry: retries === undefined ? undefined : { num_retries: retries || -1 },
   };
 }
 
@@ -107,6 +136,13 @@ function readCredentials(annotations: Annotations, type: string, accountToken: s
       key.startsWith("remove_") ? annotations.boolean(name) : annotations.text(name),
     );
     config.set(key, (key === "role" ? annotations.text("role") : undefined) ?? dashed ?? plain);
+  }
+  for (const key of ["access_key", "secret_key", "session_token"].flatMap((one) => [
+    annotationOf(one),
+    `auth-config-${one}`,
+  ])) {
+    if (annotations.text(key) !== undefined)
+      refuse(key, "is not supported: give the pod's service account a role in AWS");
   }
   const missing = required.find((key) => config.get(key) === undefined);
   if (missing !== undefined) refuse(missing === "role" ? "role" : annotationOf(missing), `is required for ${type}`);
@@ -127,7 +163,7 @@ function readSidecar(annotations: Annotations): object {
   };
   const isProxy = annotations.boolean("agent-cache-enable") ?? false;
   const allowsQuit = annotations.boolean("agent-enable-quit") ?? false;
-  const port = annotations.integer("agent-cache-listener-port", { min: 1, max: 65_535 }) ?? 8200;
+  const port = annotations.integer("agent-cache-listener-port", PORTS) ?? 8200;
   const tokenUse = annotations.choice("agent-cache-use-auto-auth-token", ["true", "false", "force"]) ?? "true";
   const listener = {
     type: "tcp",
@@ -135,10 +171,17 @@ function readSidecar(annotations: Annotations): object {
     tls_disable: true,
     agent_api: { enable_quit: allowsQuit },
   };
+  const metricsPort = annotations.integer("agent-metrics-listener-port", PORTS);
+  const listeners = [
+    ...(isProxy || allowsQuit ? [listener] : []),
+    ...(metricsPort
+      ? [{ type: "tcp", address: `0.0.0.0:${metricsPort}`, tls_disable: true, role: "metrics_only" }]
+      : []),
+  ];
   return {
     ready_file: READY_FILE,
     cache: { persist },
     ...(isProxy && { api_proxy: { use_auto_auth_token: tokenUse } }),
-    ...((isProxy || allowsQuit) && { listener }),
+    ...(listeners.length > 0 && { listener: listeners }),
   };
 }

@@ -1,4 +1,4 @@
-/** The agent's container: its probe, resources, user, and the volumes that annotations give it. */
+/** The agent's container: its probe, user, and the volumes that annotations give it. */
 import { READY_FILE } from "./agent-config.ts";
 import { type Annotations, refuse } from "./annotations.ts";
 import { containersOf, type Pod, type Volume, type VolumeMount } from "./pod.ts";
@@ -18,11 +18,8 @@ const SECRET_VOLUMES = [
   { key: "agent-extra-secret", name: "extra-secrets", mountPath: "/vault/custom" },
 ] as const;
 /** The user of the image. */
-const IMAGE_USER = 10_001;
+export const IMAGE_USER = 10_001;
 const ID_RANGE = { min: 0, max: 2 ** 31 - 1 };
-/** The memory limit leaves room for the probe, which is a second process. */
-const DEFAULT_RESOURCES = { requests: { cpu: "25m", mem: "96Mi" }, limits: { cpu: "500m", mem: "256Mi" } };
-const RESOURCE_NAMES = { cpu: "cpu", mem: "memory", ephemeral: "ephemeral-storage" };
 
 /** Throws `SetupError`. */
 export function readAttachments(annotations: Annotations, pod: Pod): Attachments {
@@ -37,12 +34,15 @@ export function readAttachments(annotations: Annotations, pod: Pod): Attachments
   const key = "agent-service-account-token-volume-name";
   const name = annotations.text(key);
   if (name === undefined) {
-    const mount = mountsOf(pod).find(({ mountPath }) => mountPath === ACCOUNT_FOLDER);
-    return { volumes, mounts: mount ? [...mounts, mount] : mounts, accountToken: mount && `${ACCOUNT_FOLDER}/token` };
+    const accounts = mountsOf(pod).filter(({ mountPath }) => mountPath.includes("serviceaccount"));
+    const mount = accounts.find(({ mountPath }) => mountPath === ACCOUNT_FOLDER) ?? accounts[0];
+    return { volumes, mounts: mount ? [...mounts, mount] : mounts, accountToken: mount && `${mount.mountPath}/token` };
   }
   const volume = pod.spec.volumes?.find((one) => one.name === name) ?? refuse(key, "names no volume of the pod");
   const file = volume.projected?.sources?.find((source) => source.serviceAccountToken)?.serviceAccountToken?.path;
-  mounts.push({ name, mountPath: NAMED_ACCOUNT_FOLDER, readOnly: true });
+  // Vault's injector mounts the volume where the application has it, so a login's `path` may point there.
+  const known = mountsOf(pod).find((mount) => mount.name === name)?.mountPath ?? NAMED_ACCOUNT_FOLDER;
+  for (const mountPath of [NAMED_ACCOUNT_FOLDER, known]) mounts.push({ name, mountPath, readOnly: true });
   return { volumes, mounts, accountToken: `${NAMED_ACCOUNT_FOLDER}/${file ?? "token"}` };
 }
 
@@ -50,39 +50,23 @@ function copiedMounts(annotations: Annotations, pod: Pod): readonly VolumeMount[
   const key = "agent-copy-volume-mounts";
   const name = annotations.text(key);
   if (name === undefined) return [];
-  const container = containersOf(pod).find((one) => one.name === name) ?? refuse(key, "names no container of the pod");
-  return container.volumeMounts ?? [];
+  const container = containersOf(pod).find((one) => one.name === name);
+  if (container === undefined) annotations.warn(key, "names no container of the pod");
+  return container?.volumeMounts ?? [];
 }
 
 function mountsOf(pod: Pod): readonly VolumeMount[] {
   return containersOf(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
 }
 
-/** Returns the variables and the token that the webhook of EKS has given the pod's first container. */
+/** Returns the variables and the token that the webhook of EKS has given the first container that has any. */
 export function awsIdentityOf(pod: Pod): { readonly env: readonly object[]; readonly mounts: readonly VolumeMount[] } {
-  const { env = [], volumeMounts = [] } = pod.spec.containers[0] ?? {};
+  const isAws = ({ name }: { readonly name: string }): boolean => name.startsWith("AWS_");
+  const { env = [], volumeMounts = [] } = pod.spec.containers.find((one) => one.env?.some(isAws)) ?? {};
   return {
-    env: env.filter(({ name }) => name.startsWith("AWS_")),
+    env: env.filter(isAws),
     mounts: volumeMounts.filter(({ mountPath }) => mountPath.endsWith("eks.amazonaws.com/serviceaccount")),
   };
-}
-
-/** An empty annotation removes the default. The API server checks the quantities. */
-export function readResources(annotations: Annotations): object {
-  const read = (bound: "requests" | "limits"): object => {
-    const defaults: Readonly<Record<string, string>> = DEFAULT_RESOURCES[bound];
-    const entries = Object.entries(RESOURCE_NAMES).map(([short, name]) => {
-      const key = `agent-${bound}-${short}`;
-      annotations.checked(
-        key,
-        (text) => /^\d[\d.]{0,18}(?:[mkMGT]|[KMGT]i)?$/.test(text),
-        "a quantity such as 250m or 64Mi",
-      );
-      return [name, (annotations.raw(key) ?? defaults[short]) || undefined] as const;
-    });
-    return Object.fromEntries(entries);
-  };
-  return { requests: read("requests"), limits: read("limits") };
 }
 
 /** Returns a context that restricted Pod Security accepts. With `assignsUser` the platform chooses user and group. */
@@ -90,7 +74,7 @@ export function readSecurityContext(
   annotations: Annotations,
   pod: Pod,
   { assignsUser }: { readonly assignsUser: boolean },
-): object | undefined {
+): { readonly runAsUser: number | undefined; readonly [setting: string]: unknown } | undefined {
   const fallback = assignsUser ? undefined : IMAGE_USER;
   let runAsUser = annotations.integer("agent-run-as-user", ID_RANGE) ?? fallback;
   const runAsGroup = annotations.integer("agent-run-as-group", ID_RANGE) ?? fallback;

@@ -1,4 +1,4 @@
-/** Reads the `vault.hashicorp.com/` annotations of a pod, and remembers which of them were read. */
+/** Reads the annotations of a pod that have one prefix, and remembers which of them were read. */
 import { parseDurationMs } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import type { TextMap } from "../cluster/objects.ts";
@@ -11,12 +11,16 @@ const FALSE = new Set(["0", "f", "F", "false", "False", "FALSE"]);
 
 /** Keys are given without the prefix. The methods throw `SetupError`, which names the annotation and not its value. */
 export class Annotations {
+  /** Notes on annotations that are not followed as they are written, although the pod can run. */
+  readonly warnings: string[] = [];
+  readonly #prefix: string;
   readonly #values = new Map<string, string>();
   readonly #read = new Set<string>();
 
-  constructor(annotations: TextMap = {}) {
+  constructor(annotations: TextMap = {}, prefix: string = ANNOTATION_PREFIX) {
+    this.#prefix = prefix;
     for (const [name, value] of Object.entries(annotations)) {
-      if (name.startsWith(ANNOTATION_PREFIX)) this.#values.set(name.slice(ANNOTATION_PREFIX.length), value);
+      if (name.startsWith(prefix)) this.#values.set(name.slice(prefix.length), value);
     }
   }
 
@@ -26,9 +30,10 @@ export class Annotations {
     return this.#values.get(key);
   }
 
-  /** An empty value, as a chart leaves it, counts as not set. */
+  /** An empty or blank value, as a chart leaves it, counts as not set. */
   text(key: string): string | undefined {
-    return this.raw(key) || undefined;
+    const value = this.raw(key);
+    return value?.trim() ? value : undefined;
   }
 
   boolean(key: string): boolean | undefined {
@@ -58,21 +63,33 @@ export class Annotations {
   /** `expected` describes a valid value. */
   checked(key: string, isValid: (text: string) => boolean, expected: string): string | undefined {
     const text = this.text(key);
-    return text === undefined || isValid(text) ? text : refuse(key, `must be ${expected}`);
+    return text === undefined || isValid(text) ? text : refuse(key, `must be ${expected}`, this.#prefix);
   }
 
-  /** Returns what follows `start` in each key that begins with it. */
+  /** Returns what follows `start` in each key that begins with it and is set. */
   suffixes(start: string): string[] {
-    return [...this.#values.keys()].filter((key) => key.startsWith(start)).map((key) => key.slice(start.length));
+    return [...this.#values].flatMap(([key, value]) =>
+      key.startsWith(start) && value.trim() ? key.slice(start.length) : [],
+    );
   }
 
-  /** Returns the full names of the annotations that were not read. */
+  /** `note` continues a sentence that begins with the annotation's name. */
+  warn(key: string, note: string): void {
+    this.warnings.push(`${this.#prefix}${key} ${note}`);
+  }
+
+  /** Returns the keys that were not read although they ask for something: their values are neither empty nor false. */
   unread(): string[] {
-    return [...this.#values.keys()].filter((key) => !this.#read.has(key)).map((key) => ANNOTATION_PREFIX + key);
+    const asks = (value: string): boolean => value.trim() !== "" && !FALSE.has(value);
+    return [...this.#values].flatMap(([key, value]) => (!this.#read.has(key) && asks(value) ? key : []));
   }
 }
 
 /** Throws `SetupError`. `problem` continues a sentence that begins with the annotation's name. */
-export function refuse(key: string, problem: string): never {
-  throw new SetupError(`${ANNOTATION_PREFIX}${key} ${problem}`);
+export function refuse(key: string, problem: string, prefix: string = ANNOTATION_PREFIX): never {
+  throw new SetupError(`${prefix}${key} ${problem}`);
+}
+
+export function isUrl(text: string): boolean {
+  return /^https?:$/.test(URL.parse(text)?.protocol ?? "");
 }

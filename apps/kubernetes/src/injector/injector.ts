@@ -12,6 +12,7 @@ import { admissionHandler } from "./admission.ts";
 import { CertificateKeeper } from "./certificate-keeper.ts";
 import { expiryGauge } from "./injector-metrics.ts";
 import type { InjectionSettings } from "./mutation.ts";
+import { checkResourceDefaults } from "./resources.ts";
 
 export interface InjectorOptions extends ProgramOptions, AccessOptions, InjectionSettings {
   readonly listenAddress: string;
@@ -34,6 +35,7 @@ export function runInjector(options: InjectorOptions): Promise<void> {
     const { listenAddress, name, certificateLifetimeMs: lifetimeMs } = options;
     const settings = (): InjectionSettings => ({ ...options, server: { ...options.server, caCert: readCa(options) } });
     settings();
+    checkResourceDefaults(options.resources);
     const access = await findAccess(options, program.clock);
     const timeouts = { requestTimeout: REQUEST_TIMEOUT_MS, headersTimeout: REQUEST_TIMEOUT_MS };
     // The API server must be the one that closes an idle connection, or it may send a review into a closing one.

@@ -1,10 +1,19 @@
 /** Decides whether a pod gets the agent, and returns the JSON patch that adds it. */
 import { SetupError } from "../cluster/errors.ts";
 import { memberOf } from "../cluster/objects.ts";
-import { HOME, READY_FILE, readAgentConfig, type ServerDefaults } from "./agent-config.ts";
-import { awsIdentityOf, readAttachments, readResources, readSecurityContext, sidecarProbe } from "./agent-container.ts";
-import { ANNOTATION_PREFIX, Annotations, refuse } from "./annotations.ts";
+import {
+  HOME,
+  READY_FILE,
+  readAgentConfig,
+  readServerVariables,
+  type ServerDefaults,
+  type Variable,
+} from "./agent-config.ts";
+import { awsIdentityOf, IMAGE_USER, readAttachments, readSecurityContext, sidecarProbe } from "./agent-container.ts";
+import { ANNOTATION_PREFIX, Annotations, isUrl, refuse } from "./annotations.ts";
 import { type Container, containersOf, type Pod, type Volume, type VolumeMount } from "./pod.ts";
+import { checkSignalling, RELOAD_PREFIX, type ReloadParts } from "./reload.ts";
+import { type ResourceDefaults, readResources } from "./resources.ts";
 import { defaultFolder, readSecretFiles } from "./secret-files.ts";
 
 export interface InjectionSettings {
@@ -12,6 +21,7 @@ export interface InjectionSettings {
   readonly server: ServerDefaults;
   /** True if the platform gives each container its user and group, as OpenShift does. */
   readonly assignsUser: boolean;
+  readonly resources?: ResourceDefaults | undefined;
 }
 
 /** An operation of RFC 6902. `add` replaces a member that exists. */
@@ -29,6 +39,7 @@ interface Setup {
   readonly mounts: readonly VolumeMount[];
   readonly volumes: readonly Volume[];
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly sendsSignals?: boolean;
 }
 
 const INJECT_LABEL = "strongroom.io/inject";
@@ -37,21 +48,41 @@ const CONFIG_ANNOTATION = "strongroom.io/agent-config";
 const NAMES = { sidecar: "vault-agent", init: "vault-agent-init" } as const;
 /** Linux starts no program with a variable above 128 KiB. */
 const VARIABLE_BYTES_MAX = 120 * 1024;
+/** Vault's injector gives its agent these, and templates read them with `env`. */
+const POD_VARIABLES: readonly Variable[] = Object.entries({
+  NAMESPACE: "metadata.namespace",
+  HOST_IP: "status.hostIP",
+  POD_IP: "status.podIP",
+}).map(([name, fieldPath]) => ({ name, valueFrom: { fieldRef: { fieldPath } } }));
 
-/** Returns undefined if the pod asks for no agent or has one. Throws `SetupError` if its annotations cannot be followed. */
-export function patchFor(pod: Pod, settings: InjectionSettings): readonly PatchOperation[] | undefined {
+/**
+ * Returns undefined if the pod asks for no agent or has one. `warn` gets a note on each annotation that the pod can do
+ * without. Throws `SetupError` if the others cannot be followed.
+ */
+export function patchFor(
+  pod: Pod,
+  settings: InjectionSettings,
+  warn?: (message: string) => void,
+): readonly PatchOperation[] | undefined {
   const annotations = new Annotations(pod.metadata?.annotations);
   if (!needsAgent(annotations, pod)) return undefined;
   const isSidecar = annotations.boolean("agent-pre-populate-only") !== true;
   const holdsApplication = annotations.boolean("agent-pre-populate") ?? true;
   if (!isSidecar && !holdsApplication) refuse("agent-pre-populate", "cannot be false with agent-pre-populate-only");
-  const image = annotations.checked("agent-image", isOurImage, "an image of Strongroom: remove it to get the default");
+  const image = readImage(annotations);
+  const reloads = new Annotations(pod.metadata?.annotations, RELOAD_PREFIX);
   const { accountToken, ...attached } = readAttachments(annotations, pod);
   const configMap = annotations.text("agent-configmap");
   const setup =
     configMap === undefined
-      ? fromAnnotations(annotations, pod, { ...settings, isSidecar, accountToken, hasShell: image !== undefined })
-      : fromConfigMap(annotations, configMap, isSidecar);
+      ? fromAnnotations(annotations, { ...settings, isSidecar, accountToken, reloads, hasShell: image !== undefined })
+      : fromConfigMap(annotations, configMap, { ...settings, isSidecar });
+  const aws = annotations.raw("auth-type")?.toLowerCase() === "aws" ? awsIdentityOf(pod) : { env: [], mounts: [] };
+  const proxy = annotations.checked(
+    "proxy-address",
+    (text) => isUrl(text) || isUrl(`http://${text}`),
+    "the URL of a proxy",
+  );
   const shared = setup.folders.map((mountPath, i) => ({
     name: i === 0 ? "vault-secrets" : `vault-secrets-${i}`,
     mountPath,
@@ -62,16 +93,29 @@ export function patchFor(pod: Pod, settings: InjectionSettings): readonly PatchO
     image: image ?? settings.image,
     command: ["strongroom"],
     args: ["agent", ...setup.args, ...(isSidecar ? [] : ["-exit-after-auth"])],
-    env: [{ name: "HOME", value: HOME }, ...setup.env],
-    volumeMounts: withoutRepeats([...own, ...setup.mounts, ...attached.mounts]),
-    resources: readResources(annotations),
+    env: [
+      { name: "HOME", value: HOME },
+      ...POD_VARIABLES,
+      ...(proxy ? [{ name: "HTTPS_PROXY", value: proxy }] : []),
+      ...setup.env,
+      ...aws.env,
+    ],
+    volumeMounts: withoutRepeats([...own, ...setup.mounts, ...aws.mounts, ...attached.mounts]),
+    resources: readResources(annotations, settings.resources),
     securityContext: readSecurityContext(annotations, pod, settings),
     terminationMessagePolicy: "FallbackToLogsOnError",
     // The kubelet stops such an init container after the others have ended, so a Job completes.
     ...(isSidecar && { restartPolicy: "Always", ...sidecarProbe({ holdsApplication }) }),
   };
-  const share = sharing(annotations, pod, shared);
-  const inits = (pod.spec.initContainers ?? []).map(share);
+  if (setup.sendsSignals) {
+    const imageUser = settings.assignsUser ? undefined : IMAGE_USER;
+    checkSignalling(pod, agent.securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser ?? imageUser);
+  }
+  const sharesProcesses = annotations.boolean("agent-share-process-namespace") || setup.sendsSignals;
+  if (sharesProcesses && pod.spec.shareProcessNamespace === false) {
+    refuse("agent-share-process-namespace", "contradicts the pod's shareProcessNamespace");
+  }
+  const { inits, containers } = withFolders(annotations, pod, shared);
   const inMemory = own.map(({ name }) => ({ name, emptyDir: { medium: "Memory" } }));
   const volumes = [...inMemory, ...setup.volumes, ...attached.volumes];
   const taken = volumes.find(({ name }) => pod.spec.volumes?.some((volume) => volume.name === name));
@@ -80,15 +124,12 @@ export function patchFor(pod: Pod, settings: InjectionSettings): readonly PatchO
   const status = { [`${ANNOTATION_PREFIX}agent-inject-status`]: "injected" };
   const changes = {
     "/spec/initContainers": annotations.boolean("agent-init-first") ? [agent, ...inits] : [...inits, agent],
-    "/spec/containers": pod.spec.containers.map(share),
+    "/spec/containers": containers,
     "/spec/volumes": [...(pod.spec.volumes ?? []), ...volumes],
     "/metadata/annotations": { ...pod.metadata?.annotations, ...setup.annotations, ...status },
-    ...(annotations.boolean("agent-share-process-namespace") && { "/spec/shareProcessNamespace": true }),
+    ...(sharesProcesses && { "/spec/shareProcessNamespace": true }),
   };
-  const unread = annotations.unread();
-  if (unread.length > 0) {
-    throw new SetupError(`these annotations are not supported, or have no effect in this pod: ${unread.join(", ")}`);
-  }
+  for (const message of warningsOf(annotations, reloads)) warn?.(message);
   return Object.entries(changes).map(([path, value]) => ({ op: "add", path, value }));
 }
 
@@ -110,38 +151,51 @@ function needsAgent(annotations: Annotations, pod: Pod): boolean {
   return true;
 }
 
-function isOurImage(image: string): boolean {
-  return !/(?:^|\/)(?:vault|vault-enterprise|openbao)(?:[:@]|$)/.test(image);
+/** Throws `SetupError` for an annotation that was not read and without which the agent may not work. */
+function warningsOf(annotations: Annotations, reloads: Annotations): string[] {
+  for (const key of ["agent-json-patch", "agent-init-json-patch"]) {
+    if (!/^(?:\[\s*\])?$/.test(annotations.text(key)?.trim() ?? "")) refuse(key, "is not supported");
+  }
+  return [annotations, reloads].flatMap((some) => {
+    for (const key of some.unread()) some.warn(key, "has no effect in this pod");
+    return some.warnings;
+  });
+}
+
+function readImage(annotations: Annotations): string | undefined {
+  const image = annotations.text("agent-image");
+  if (!/(?:^|\/)(?:vault|vault-enterprise|openbao)(?:[:@]|$)/.test(image ?? "")) return image;
+  annotations.warn("agent-image", "is not an image of Strongroom, so the agent gets the default one");
+  return undefined;
 }
 
 function fromAnnotations(
   annotations: Annotations,
-  pod: Pod,
-  parts: InjectionSettings & {
-    readonly isSidecar: boolean;
-    readonly hasShell: boolean;
-    readonly accountToken: string | undefined;
-  },
+  parts: InjectionSettings & ReloadParts & { readonly accountToken: string | undefined },
 ): Setup {
   const files = readSecretFiles(annotations, parts);
-  const { config, authType, caCert } = readAgentConfig(annotations, { ...parts, files });
+  const { config, caCert } = readAgentConfig(annotations, { ...parts, files });
   // The kubelet would expand `$(NAME)` in plain text.
   const value = Buffer.from(JSON.stringify(config)).toString("base64");
   if (value.length > VARIABLE_BYTES_MAX) {
     throw new SetupError("the templates exceed 90 KiB: mount them as files, or use agent-configmap");
   }
-  const aws = authType === "aws" ? awsIdentityOf(pod) : { env: [], mounts: [] };
   const trust = caCert === undefined ? [] : [{ name: "STRONGROOM_CACERT_BYTES", value: caCert }];
-  const env = [{ name: "STRONGROOM_AGENT_CONFIG", value }, ...trust, ...aws.env];
-  return { folders: files.folders, args: [], env, mounts: aws.mounts, volumes: [] };
+  const env = [{ name: "STRONGROOM_AGENT_CONFIG", value }, ...trust];
+  const sendsSignals = files.templates.some(({ signal }) => signal !== undefined);
+  return { folders: files.folders, args: [], env, mounts: [], volumes: [], sendsSignals };
 }
 
 /** The agent reads either files or a variable, so a sidecar gets its `ready_file` as a second file, from an annotation. */
-function fromConfigMap(annotations: Annotations, name: string, isSidecar: boolean): Setup {
+function fromConfigMap(
+  annotations: Annotations,
+  name: string,
+  { server, isSidecar }: InjectionSettings & { readonly isSidecar: boolean },
+): Setup {
   const setup = {
     folders: [defaultFolder(annotations)],
     args: [`-config=/vault/configs/${isSidecar ? "config.hcl" : "config-init.hcl"}`],
-    env: [],
+    env: readServerVariables(annotations, server),
     mounts: [{ name: "vault-config", mountPath: "/vault/configs", readOnly: true }],
     volumes: [{ name: "vault-config", configMap: { name } }],
   };
@@ -156,27 +210,32 @@ function fromConfigMap(annotations: Annotations, name: string, isSidecar: boolea
   };
 }
 
-/** Returns the function that mounts the shared folders in a container, if the pod has chosen that container. */
-function sharing(
+/** Mounts the shared folders in the chosen containers, and in all init containers, as Vault's injector does. */
+function withFolders(
   annotations: Annotations,
   pod: Pod,
   shared: readonly VolumeMount[],
-): (container: Container) => Container {
+): { readonly inits: Container[]; readonly containers: Container[] } {
   const key = "agent-inject-containers";
   const chosen = annotations
     .text(key)
     ?.split(",")
     .map((name) => name.trim());
-  if (chosen?.some((name) => !containersOf(pod).some((container) => container.name === name))) {
-    refuse(key, "names a container that the pod does not have");
+  if (chosen?.some((name) => name !== "" && !containersOf(pod).some((container) => container.name === name))) {
+    annotations.warn(key, "names a container that the pod does not have");
   }
-  return (container) => {
-    if (chosen?.includes(container.name) === false) return container;
+  const share = (container: Container, isInit: boolean): Container => {
     const { volumeMounts = [] } = container;
     const taken = shared.find(({ mountPath }) => volumeMounts.some((mount) => mount.mountPath === mountPath));
-    if (taken !== undefined)
+    if (chosen?.includes(container.name) === false && (!isInit || taken !== undefined)) return container;
+    if (taken !== undefined) {
       refuse("secret-volume-path", `must differ from ${taken.mountPath}, which ${container.name} mounts`);
+    }
     return { ...container, volumeMounts: [...volumeMounts, ...shared] };
+  };
+  return {
+    inits: (pod.spec.initContainers ?? []).map((one) => share(one, true)),
+    containers: pod.spec.containers.map((one) => share(one, false)),
   };
 }
 

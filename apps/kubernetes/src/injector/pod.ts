@@ -33,6 +33,7 @@ export interface Pod {
     readonly volumes?: readonly Volume[];
     readonly securityContext?: { readonly runAsUser?: number };
     readonly shareProcessNamespace?: boolean;
+    readonly hostPID?: boolean;
   };
 }
 

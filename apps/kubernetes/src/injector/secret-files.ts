@@ -1,11 +1,12 @@
 /** The annotations that describe files, as the agent's `template` blocks. */
 import { posix } from "node:path";
 import { type Annotations, refuse } from "./annotations.ts";
+import { type Reload, type ReloadParts, readReload } from "./reload.ts";
 
 export interface SecretFiles {
   /** The folders that the agent shares with the application, each a volume. The first is the default one. */
   readonly folders: readonly [string, ...string[]];
-  readonly templates: readonly object[];
+  readonly templates: readonly Reload[];
   readonly tokenFile: string | undefined;
 }
 
@@ -18,8 +19,8 @@ export function defaultFolder(annotations: Annotations): string {
   return folderIn(annotations, "secret-volume-path") ?? DEFAULT_FOLDER;
 }
 
-/** Throws `SetupError`. Commands are refused unless the image may have a shell. */
-export function readSecretFiles(annotations: Annotations, { hasShell }: { readonly hasShell: boolean }): SecretFiles {
+/** Throws `SetupError`. */
+export function readSecretFiles(annotations: Annotations, parts: ReloadParts): SecretFiles {
   const shared = defaultFolder(annotations);
   const format = annotations.choice("agent-inject-default-template", ["map", "json"]) ?? "map";
   const preservesCase = annotations.boolean("preserve-secret-case") ?? false;
@@ -37,11 +38,6 @@ export function readSecretFiles(annotations: Annotations, { hasShell }: { readon
     if (destinations.has(destination)) refuse(fileKey, `is needed, because two secrets would write ${destination}`);
     destinations.add(destination);
     if (folder !== shared) folders.add(folder);
-    const commandKey = `agent-inject-command-${name}`;
-    const command = annotations.text(commandKey);
-    if (command !== undefined && !hasShell) {
-      refuse(commandKey, "needs a shell, and the agent's image has none: name your own image in agent-image");
-    }
     return {
       destination,
       ...readSource(annotations, name, format),
@@ -51,7 +47,7 @@ export function readSecretFiles(annotations: Annotations, { hasShell }: { readon
         "a mode such as 0640",
       ),
       error_on_missing_key: annotations.boolean(`error-on-missing-key-${name}`),
-      command,
+      ...readReload(annotations, name, parts),
     };
   });
   return { folders: [shared, ...folders], templates, tokenFile };
@@ -70,15 +66,12 @@ function namesOf(annotations: Annotations): string[] {
 function readSource(annotations: Annotations, name: string, format: string): object {
   const path = annotations.text(`agent-inject-secret-${name}`);
   const contents = annotations.text(TEMPLATE + name);
-  const source = annotations.text(TEMPLATE_FILE + name);
+  const source = contents === undefined ? annotations.text(TEMPLATE_FILE + name) : undefined;
   const delimiters = {
     left_delimiter: annotations.text(`agent-template-left-delim-${name}`),
     right_delimiter: annotations.text(`agent-template-right-delim-${name}`),
   };
-  if (contents !== undefined && source !== undefined)
-    refuse(TEMPLATE_FILE + name, "cannot be combined with a template");
   if ((contents ?? source) !== undefined) return { contents, source, ...delimiters };
-  if (path === undefined) refuse(`agent-inject-secret-${name}`, "needs the path of a secret, or a template");
   const body =
     format === "json" ? "{{ toJSON .Data }}\n" : "{{ range $key, $value := .Data }}{{ $key }}: {{ $value }}\n{{ end }}";
   // A JSON string is also a string of the template language, so the path cannot end it.

@@ -5,6 +5,14 @@ import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
 
 const LIFETIME = { minMs: 10_000, maxMs: 365 * 86_400_000 };
 
+const quantity = (what: string, fallback: string) =>
+  ({
+    kind: "string",
+    value: "QUANTITY",
+    help: `The ${what} of agents that name none. An empty value sets none.`,
+    default: fallback,
+  }) as const;
+
 export const kubernetesInjector: Command = defineCommand({
   usage: "-address=URL -agent-image=IMAGE [options]",
   description: `Serves the mutating webhook that adds the agent to pods with vault.hashicorp.com annotations. Runs until it gets SIGINT or SIGTERM. All replicas serve, and they create and renew their certificate themselves.
@@ -24,6 +32,12 @@ The injector never calls Strongroom: each agent logs in with the service account
     },
     "agent-namespace": { kind: "string", value: "PATH", help: "The Strongroom namespace of agents that name none." },
     "agent-image": { kind: "string", value: "IMAGE", help: "The container image of the agent." },
+    "agent-requests-cpu": quantity("CPU request", "25m"),
+    "agent-requests-mem": quantity("memory request", "96Mi"),
+    "agent-requests-ephemeral": quantity("storage request", "none"),
+    "agent-limits-cpu": quantity("CPU limit", "500m"),
+    "agent-limits-mem": quantity("memory limit", "256Mi"),
+    "agent-limits-ephemeral": quantity("storage limit", "none"),
     "platform-user": {
       kind: "switch",
       help: "Leave the agent's user and group to the platform, as OpenShift requires.",
@@ -70,6 +84,14 @@ The injector never calls Strongroom: each agent logs in with the service account
       certificateLifetimeMs,
       image,
       assignsUser: flags["platform-user"],
+      resources: {
+        "requests-cpu": flags["agent-requests-cpu"],
+        "requests-mem": flags["agent-requests-mem"],
+        "requests-ephemeral": flags["agent-requests-ephemeral"],
+        "limits-cpu": flags["agent-limits-cpu"],
+        "limits-mem": flags["agent-limits-mem"],
+        "limits-ephemeral": flags["agent-limits-ephemeral"],
+      },
       caCertFile: flags["ca-cert"] || undefined,
       server: {
         address,
