@@ -9,6 +9,7 @@ import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
+import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
 import { STANDING_MUTANTS } from "./standing-mutants.ts";
 
@@ -23,6 +24,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CONTROLLER_MUTANTS,
   ...DELIVERY_MUTANTS,
   ...CLIENT_MUTANTS,
+  ...ROLLOUT_MUTANTS,
 ];
 
 /** The mutant that this process must load, from `MUTANT_VARIABLE`; undefined if the variable is not set. */

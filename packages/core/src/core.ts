@@ -68,7 +68,7 @@ export class Core {
     this.#dependencies = dependencies;
     this.#endpoints = endpoints;
     this.background = new BackgroundWork({ store, barrier, logger, metrics });
-    const services = createServices(dependencies, this.background, (request) => this.handle(request));
+    const services = createServices(dependencies, endpoints, this.background, (request) => this.handle(request));
     this.#services = services;
     this.systems = endpoints.backends(services);
     this.#pipeline = new Pipeline(services, this.systems);

@@ -10,6 +10,7 @@ import { Schedules } from "./backup/schedules.ts";
 import { CachedClusterVersion } from "./common/cached-cluster-version.ts";
 import { createScheduler, ownersOf } from "./create-scheduler.ts";
 import type { CoreDependencies } from "./endpoint/dependencies.ts";
+import type { Endpoints } from "./endpoint/endpoints.ts";
 import type { CoreServices } from "./endpoint/services.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
@@ -62,6 +63,7 @@ import { ResponseWrapper } from "./wrapping/response-wrapper.ts";
 
 export function createServices(
   dependencies: CoreDependencies,
+  endpoints: Endpoints,
   background: BackgroundWork,
   handle: CoreServices["handle"],
 ): CoreServices {
@@ -83,6 +85,7 @@ export function createServices(
     keyRotationJobs(identities.oidc, entropy),
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
+    ...endpoints.identityJobs,
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
   const policies = new PolicyStore(keys, identities);
@@ -148,6 +151,7 @@ export function createServices(
     authoritySource({ ...scheduled, backends }),
     listenerSource(dependencies.process),
     tokenSource(tokens.store, namespaces),
+    ...endpoints.expiring(scheduled),
   ];
   for (const task of [
     mountSweeper,

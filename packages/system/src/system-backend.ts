@@ -90,6 +90,8 @@ import { rekeyBackupPaths } from "./rekey/rekey-backup.ts";
 import { rekeyInitPaths } from "./rekey/rekey-init.ts";
 import { rekeyUpdatePaths } from "./rekey/rekey-update.ts";
 import { rekeyVerifyPaths } from "./rekey/rekey-verify.ts";
+import { rolloutPaths } from "./rollouts/rollouts.ts";
+import { turnPaths } from "./rollouts/turns.ts";
 import { initPath } from "./seal/init.ts";
 import { memberUnsealPath } from "./seal/member-unseal.ts";
 import { keyStatusPath, rotateConfigPaths, rotatePaths } from "./seal/rotate.ts";
@@ -244,7 +246,9 @@ const NAMESPACE_PATHS = [
   remountPath,
   remountStatusPath,
   rewrapPath,
+  rolloutPaths,
   standingPaths,
+  turnPaths,
   unlockUserPath,
   unreportedReadersPath,
   unwrapPath,

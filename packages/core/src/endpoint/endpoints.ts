@@ -1,5 +1,7 @@
 /** The server's own endpoints, as the core needs them. `@strongroom/system` implements them. */
 import type { DataResponse } from "@strongroom/logical";
+import type { Source } from "../expiring/entry.ts";
+import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { CoreDependencies } from "./dependencies.ts";
 import type { CoreServices } from "./services.ts";
@@ -8,6 +10,10 @@ import type { SystemBackend } from "./system-path.ts";
 export interface Endpoints {
   /** Creates the backends of `sys/`, `auth/token/` and `identity/`. */
   backends(services: CoreServices): readonly SystemBackend[];
+  /** The jobs of the rows that endpoints keep in the identity store. */
+  readonly identityJobs: readonly CoreJobKind[];
+  /** Creates the endpoints' own sources of `sys/expiring`. */
+  expiring(services: Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces">): readonly Source[];
   /** Builds the response of `sys/metrics` for a listener that serves it without a token. */
   metrics(dependencies: CoreDependencies, request: CoreRequest): Promise<DataResponse>;
 }

@@ -7,6 +7,7 @@ export type EntryKind =
   | "failed_rotation"
   | "failed_link"
   | "stopped_access"
+  | "stopped_rollout"
   | "unowned_access"
   | "ca"
   | "listener_certificate"

@@ -217,6 +217,8 @@ describe("the records of batch logins", () => {
 
   beforeEach(() => {
     Core.open(world.nodes[0].dependencies, {
+      identityJobs: [],
+      expiring: () => [],
       backends({ tokens }) {
         records = tokens.batchLogins;
         return [];

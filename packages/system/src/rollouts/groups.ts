@@ -1,0 +1,71 @@
+/** The rollout groups of one identity, which share a row (docs/formats/rollouts.md). */
+import type { BarrierView } from "@strongroom/barrier";
+import { expiringRows, type JobKind, JsonRow } from "@strongroom/logical";
+
+export interface Turn {
+  /** Chosen by the instance, and never shown. */
+  readonly id: string;
+  /** The consumer's name, as `host/instance`. */
+  readonly consumer: string;
+  readonly startMs: number;
+  readonly deadlineMs: number;
+  readonly failure?: string;
+}
+
+export interface Group {
+  readonly name: string;
+  readonly turns: readonly Turn[];
+  /** The last turn that ended with a healthy instance. */
+  readonly last?: { readonly consumer: string; readonly endMs: number };
+}
+
+export interface GroupsRow {
+  /** The identity's name for display. */
+  readonly identity: string;
+  /** In the order of their last change. */
+  readonly groups: readonly Group[];
+  readonly writtenMs: number;
+}
+
+const FOLDER = "rollouts/";
+const ROW = new JsonRow<GroupsRow>("the rollout groups of an identity", { version: 1 });
+const KEPT_MS = 30 * 86_400_000;
+/** An instance that has missed its deadline by this much counts as lost. A consumer's report expires after the same time. */
+const SILENCE_MS = 30 * 60_000;
+const ROWS_PER_PAGE = 128;
+
+/** Deletes the row of an identity whose instances have all gone. */
+export const ROLLOUT_JOBS: JobKind<unknown> = expiringRows(FOLDER, (_key, row) => ROW.decode(row).writtenMs + KEPT_MS);
+
+export function readGroups(view: BarrierView, identityKey: string): GroupsRow | undefined {
+  return ROW.readCached(view, FOLDER + identityKey);
+}
+
+export function writeGroups(view: BarrierView, identityKey: string, row: GroupsRow): void {
+  ROW.write(view, FOLDER + identityKey, row);
+}
+
+/** Yields the rows of a namespace, each with the key of its identity. */
+export async function* allGroups(view: BarrierView): AsyncGenerator<GroupsRow & { readonly key: string }, void> {
+  for (let after: Uint8Array | undefined; ; ) {
+    const page = await view.walk(FOLDER, { after, limit: ROWS_PER_PAGE });
+    for (const row of page) yield { ...ROW.decode(row.value()), key: row.path.slice(FOLDER.length) };
+    if (page.length < ROWS_PER_PAGE) return;
+    after = page.at(-1)?.storageKey;
+  }
+}
+
+/** A missed deadline alone is no failure: the instance may be healthy, and unable to reach the cluster. */
+export function failureOf({ failure, deadlineMs }: Turn, nowMs: number): string | undefined {
+  return failure ?? (nowMs >= deadlineMs + SILENCE_MS ? "the instance has not been heard from" : undefined);
+}
+
+export function turnStateOf(turn: Turn, nowMs: number): "running" | "overdue" | "failed" {
+  if (failureOf(turn, nowMs) !== undefined) return "failed";
+  return nowMs < turn.deadlineMs ? "running" : "overdue";
+}
+
+export function groupStateOf({ turns }: Group, nowMs: number): "idle" | "running" | "stopped" {
+  if (turns.some((turn) => failureOf(turn, nowMs) !== undefined)) return "stopped";
+  return turns.length === 0 ? "idle" : "running";
+}
