@@ -32,6 +32,10 @@ export class AgentMetrics {
     "strongroom_agent_templates_failing",
     "Templates that are failing or stale.",
   );
+  readonly waiting: Gauge = this.#registry.gauge(
+    "strongroom_agent_templates_waiting",
+    "Templates whose new value waits, as for a turn.",
+  );
   readonly leases: Gauge = this.#registry.gauge("strongroom_agent_leases", "Leases that templates and the cache hold.");
   readonly watches: Gauge = this.#registry.gauge("strongroom_agent_watches", "Connected watches.");
 

@@ -173,6 +173,7 @@ export class Agent {
     const { leases = 0, watches = 0 } = this.#autoAuth?.delivery.status ?? {};
     metrics.authenticated.set(Number(authenticated));
     metrics.failing.set(templates.filter(({ state }) => state === "failing" || state === "stale").length);
+    metrics.waiting.set(templates.filter(({ state }) => state === "waiting").length);
     metrics.leases.set(leases + (this.#listeners?.cachedLeases ?? 0));
     metrics.watches.set(watches);
     return metrics.snapshot(this.#program);

@@ -1,4 +1,4 @@
-import type { DeliveryParts } from "@strongroom/delivery";
+import type { ConsumerName, DeliveryParts } from "@strongroom/delivery";
 import type { Clock, Entropy, Logger, Random, Timers } from "@strongroom/runtime";
 import type { AgentMetrics } from "./agent-metrics.ts";
 
@@ -10,6 +10,8 @@ export interface Parts {
   readonly random: Random;
   /** Replaces the network in a test. */
   readonly http?: DeliveryParts["http"] | undefined;
+  /** The name in reports and turns. */
+  readonly consumer?: ConsumerName | undefined;
   readonly logger: Logger;
   readonly metrics: AgentMetrics;
   /** The variables that templates and commands see. */

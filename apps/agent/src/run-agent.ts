@@ -1,10 +1,12 @@
 /** Runs the agent or the proxy as this process: with its configuration, its log and its signals. */
+import { claimConsumerName } from "@strongroom/delivery/host";
 import { ConfigError, readConfigFiles } from "@strongroom/hcl/config";
 import { asError, type Logger, lineLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { Agent } from "./agent.ts";
 import { AgentMetrics } from "./agent-metrics.ts";
-import { type AgentConfig, type ConfigContext, parseAgentConfig } from "./config/agent-config.ts";
+import { type AgentConfig, type ConfigContext, type ConfigSource, parseAgentConfig } from "./config/agent-config.ts";
+import { changedBlocks } from "./config/changed-blocks.ts";
 import { LogFile } from "./host/log-file.ts";
 
 export interface AgentOptions extends ConfigContext {
@@ -19,7 +21,7 @@ const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGQUIT"] as const;
 
 /** Returns the exit code after a signal, or when the work is done. Throws if the configuration or the log file cannot be used. */
 export async function runAgent(options: AgentOptions): Promise<number> {
-  const config = readConfig(options);
+  const config = parseAgentConfig(configSources(options), options);
   const file = config.log.file && new LogFile(config.log.file, nodeClock);
   let { level } = config.log;
   const write = (line: string): void => {
@@ -33,13 +35,24 @@ export async function runAgent(options: AgentOptions): Promise<number> {
     Object.entries(options.environment).filter(([name]) => !CONFIG_VARIABLES.includes(name)),
   );
   const world = { clock: nodeClock, timers: nodeTimers, entropy: nodeEntropy, random: nodeRandom };
-  const agent = new Agent(options.program, config, { ...world, logger, environment, metrics: new AgentMetrics() });
+  const consumer = await claimConsumerName(options.program, options.configPaths, environment);
+  const agent = new Agent(options.program, config, {
+    ...world,
+    consumer,
+    logger,
+    environment,
+    metrics: new AgentMetrics(),
+  });
   const stop = (): void => agent.stop();
   const reload = (): void => {
     file?.close();
-    level = reloaded(options, logger)?.log.level ?? level;
+    const read = reloaded(options, logger);
+    level = read?.log.level ?? level;
     agent.reload();
-    logger.info("reloaded");
+    if (read === undefined) return;
+    const changed = changedBlocks(config, read).join(", ");
+    if (changed === "") logger.info("reloaded");
+    else logger.warn(`the configuration has changes that need a restart of the ${options.program}`, { changed });
   };
   const reissue = (): void => {
     logger.info("replacing all certificates and leased credentials");
@@ -61,21 +74,23 @@ export async function runAgent(options: AgentOptions): Promise<number> {
   }
 }
 
-function readConfig(options: AgentOptions): AgentConfig {
-  const { configPaths, environment } = options;
-  if (configPaths.length > 0) return parseAgentConfig(readConfigFiles(configPaths), options);
+/** Returns the texts of the configuration. Throws `ConfigError`. */
+export function configSources({
+  configPaths,
+  environment,
+}: Pick<AgentOptions, "configPaths" | "environment">): readonly ConfigSource[] {
+  if (configPaths.length > 0) return readConfigFiles(configPaths);
   const name = CONFIG_VARIABLES.find((one) => environment[one]);
   if (name === undefined)
     throw new ConfigError(`Give a configuration with -config=FILE, or in ${CONFIG_VARIABLES[0]}.`);
   const text = environment[name]?.trim() ?? "";
   // Every configuration has a brace, and base64 has none.
-  const source = text.includes("{") ? text : Buffer.from(text, "base64").toString();
-  return parseAgentConfig([{ name, source }], options);
+  return [{ name, source: text.includes("{") ? text : Buffer.from(text, "base64").toString() }];
 }
 
 function reloaded(options: AgentOptions, logger: Logger): AgentConfig | undefined {
   try {
-    return readConfig(options);
+    return parseAgentConfig(configSources(options), options);
   } catch (error) {
     logger.error("the configuration was not reloaded", { error: asError(error) });
     return undefined;

@@ -74,6 +74,10 @@ export const COMMANDS: Commands = {
     summary: "Recover secrets from a loaded backup",
     load: async () => (await import("./commands/recover.ts")).recover,
   },
+  render: {
+    summary: "Render one template of the agent",
+    load: async () => (await import("./commands/render.ts")).render,
+  },
   run: {
     summary: "Run a command with secrets as variables",
     load: async () => (await import("./commands/run.ts")).run,
@@ -406,6 +410,14 @@ export const COMMANDS: Commands = {
   "print token": {
     summary: "Print the token that commands use",
     load: async () => (await import("./commands/print-token.ts")).printToken,
+  },
+  "rollout resume": {
+    summary: "Continue a rollout that has stopped",
+    load: async () => (await import("./commands/rollout/resume.ts")).rolloutResume,
+  },
+  "rollout status": {
+    summary: "Show the groups that restart in turn",
+    load: async () => (await import("./commands/rollout/status.ts")).rolloutStatus,
   },
   "secrets disable": {
     summary: "Disable a secrets engine",

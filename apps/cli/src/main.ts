@@ -1,6 +1,6 @@
 /** Finds the command, parses its flags, runs it, and turns errors into a message and an exit code. */
 
-import { asError } from "@strongroom/runtime";
+import { asError, nearest } from "@strongroom/runtime";
 import type { Command } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT, LocalError } from "./errors.ts";
@@ -8,7 +8,6 @@ import { commandHelp, overview } from "./help.ts";
 import { RequestPreview } from "./http/request-preview.ts";
 import type { Context } from "./input/context.ts";
 import { parseFlags } from "./input/flags.ts";
-import { nearest } from "./input/nearest.ts";
 import { processTerminal, withoutPrompts } from "./input/terminal.ts";
 
 /** Number of words in the longest command name. */

@@ -52,6 +52,19 @@ describe("a leased secret", () => {
     await fc.assert(property, { seed: 1, numRuns: 30 });
   }, 60_000);
 
+  it("outlasts a longer outage with a lower renewal share", async () => {
+    const { cluster, follow } = start({ renewalShare: 0.25 });
+    cluster.leaseLimits = [100, 3600];
+    const { values } = follow(user);
+    await cluster.pass(55);
+    cluster.setDown(true);
+    await cluster.pass(60);
+    cluster.setDown(false);
+    await cluster.pass(100);
+    expect(values).toHaveLength(1);
+    expect(cluster.live("db")).toEqual(values);
+  });
+
   it("is kept through an outage, with its token, and renewed afterwards", async () => {
     const { cluster, follow } = start();
     const { values, subscription } = follow(user);

@@ -87,6 +87,7 @@ export class Delivery {
       overlapMs,
       pollMs,
       follows,
+      renewalShare: options.renewalShare,
       note,
     };
     this.#saved = new SavedState(this.#around, options, restored);

@@ -18,6 +18,8 @@ export {
 } from "@strongroom/client/http";
 export { Delivery } from "./delivery.ts";
 export { LOGIN_TYPES, loginOf } from "./logins.ts";
+export { Rollout } from "./rollout/rollout.ts";
+export { type RolloutSettings, rolloutSettingsOf } from "./rollout/settings.ts";
 export type {
   Activity,
   Certificate,

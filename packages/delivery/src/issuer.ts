@@ -134,10 +134,10 @@ export class Issuer {
   }
 
   #grant(issued: Issued, startMs: number): Grant {
-    const { session, context, follows } = this.#parts.around;
+    const { session, context, follows, renewalShare } = this.#parts.around;
     const { lease, token, ttlSeconds, ageSeconds } = issued;
     const endMs = startMs + (ttlSeconds - ageSeconds) * 1000;
-    const lifetime = { ttlSeconds, ageSeconds, renewable: lease?.renewable ?? false };
+    const lifetime = { ttlSeconds, ageSeconds, renewalShare, renewable: lease?.renewable ?? false };
     if (lease === undefined) {
       return { ...lifetime, renew: async () => lifetime, adopt: () => this.#adopt(issued, endMs, undefined) };
     }

@@ -10,6 +10,7 @@ export interface Surroundings {
   readonly stopped: AbortSignal;
   readonly overlapMs: number;
   readonly pollMs: number;
+  readonly renewalShare: number | undefined;
   readonly follows: boolean;
   readonly reports: Reports;
   readonly note: (kind: Activity["kind"], path: string) => void;

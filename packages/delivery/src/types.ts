@@ -26,6 +26,8 @@ export interface DeliveryOptions {
   readonly overlapMs?: number | undefined;
   /** How often a secret is read that no watch covers. Default: 5 minutes. */
   readonly pollMs?: number | undefined;
+  /** The share of a credential's lifetime after which it is renewed or replaced. Default: two thirds. */
+  readonly renewalShare?: number | undefined;
   /** With false, each secret is read once and no stream is opened. Leases are renewed, but not replaced. */
   readonly follows?: boolean | undefined;
   /** The name under which the delivered versions are reported. Nothing is reported without one, or without `follows`. */

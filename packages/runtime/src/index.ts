@@ -44,6 +44,7 @@ export type { Counter, Gauge, Histogram, Labels, Metrics, MetricsSnapshot } from
 export { MetricsRegistry, mergeSnapshots, metricsText } from "./metrics.ts";
 export type { MetricsSummary } from "./metrics-summary.ts";
 export { metricsSummary } from "./metrics-summary.ts";
+export { nearest } from "./nearest.ts";
 export { Networks } from "./networks.ts";
 export { PeriodicDuty, type PeriodicDutyOptions } from "./periodic-duty.ts";
 export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";

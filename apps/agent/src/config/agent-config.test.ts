@@ -2,6 +2,7 @@ import { ConfigError } from "@strongroom/hcl/config";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type AgentConfig, type Overrides, parseAgentConfig } from "./agent-config.ts";
+import { changedBlocks } from "./changed-blocks.ts";
 
 const METHOD = 'method "token_file" { config = { token_file_path = "t" } }';
 const LOGIN = `auto_auth { ${METHOD} }\n`;
@@ -71,8 +72,12 @@ describe("parseAgentConfig", () => {
     ['listener "tcp" { address = "127.0.0.1:1" }', /needs tls_cert_file/],
     ['env_template "A" { contents = "x" }', /env_template needs exec/],
     ['telemetry {\n statsd_address = "127.0.0.1:8125" }', /line 2, .*statsd_address is not supported/],
-    ["template_config {\n lease_renewal_threshold = 0.5 }", /line 2, .*lease_renewal_threshold must be from/],
+    ["template_config {\n lease_renewal_threshold = 0 }", /line 2, .*lease_renewal_threshold must be from/],
     ['listener "tcp" {\n tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA" }', /line 2, .*"TLS_RSA_WITH_RC4_128_SHA"/],
+    ['rollout { group = "a b" }', /group must have 1 to 128/],
+    ['rollout { group = "a", health_url = "localhost:80" }', /health_url must be a URL/],
+    ['rollout { group = "a", health_url = "http://a", health_command = "b" }', /not both/],
+    ['rollout { group = "a", health_timeout = "5s" }', /health_timeout must be longer than min_healthy_time/],
     [TEMPLATE, /written by two blocks/],
   ])("refuses %j", (source, message) => {
     expect(() => parse([LOGIN, TEMPLATE, source])).toThrow(message);
@@ -81,6 +86,13 @@ describe("parseAgentConfig", () => {
   it("only warns of settings whose purpose is met", () => {
     const settings = 'template_config { lease_renewal_threshold = 0.9 }\ntelemetry { statsd_address = "" }';
     expect(parse([LOGIN, TEMPLATE, settings]).warnings).toHaveLength(2);
+  });
+
+  it("names the blocks that a reload cannot apply", () => {
+    const running = parse([LOGIN, TEMPLATE]);
+    expect(changedBlocks(running, parse(['log_level = "debug"\n', TEMPLATE, LOGIN]))).toEqual([]);
+    const more = 'template { contents = "y", destination = "b" }\nrollout { splay = "1s" }';
+    expect(changedBlocks(running, parse([LOGIN, TEMPLATE, more]))).toEqual(["template", "rollout"]);
   });
 
   it("refuses to follow the credentials of aws", () => {

@@ -1,8 +1,9 @@
 /** The configuration of the agent and the proxy, from files with the keys of Vault and OpenBao. */
 import { resolve } from "node:path";
+import type { RolloutSettings } from "@strongroom/delivery";
 import type { HclObject } from "@strongroom/hcl";
-import { ConfigError, interpretSources } from "@strongroom/hcl/config";
-import { LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
+import { ConfigError, interpretSources, parseConfigSource } from "@strongroom/hcl/config";
+import { asError, LOG_LEVEL_NAMES, type LogLevel, logLevelOf } from "@strongroom/runtime";
 import {
   type AutoAuthConfig,
   type Environment,
@@ -10,6 +11,7 @@ import {
   readTlsFiles,
   type TlsFiles,
 } from "./auto-auth-config.ts";
+import { ALL_BLOCKS, hintFor, type KeysByBlock } from "./key-hints.ts";
 import {
   type CacheConfig,
   type ListenerConfig,
@@ -18,7 +20,8 @@ import {
   readListener,
   type TokenUse,
 } from "./proxy-config.ts";
-import { Section } from "./section.ts";
+import { readRollout } from "./rollout-config.ts";
+import { Notes, Section } from "./section.ts";
 import {
   type ExecConfig,
   readEnvTemplate,
@@ -84,6 +87,7 @@ export interface AgentConfig {
   readonly envTemplates: readonly TemplateSource[];
   readonly templateSettings: TemplateSettings;
   readonly exec: ExecConfig | undefined;
+  readonly rollout: RolloutSettings;
   readonly listeners: readonly ListenerConfig[];
   readonly tokenUse: TokenUse;
   readonly prependsNamespace: boolean;
@@ -94,6 +98,11 @@ export interface AgentConfig {
   readonly log: LogConfig;
   /** Notes on keys that have no effect. */
   readonly warnings: readonly string[];
+}
+
+export interface ConfigSource {
+  readonly name: string;
+  readonly source: string;
 }
 
 export interface ConfigContext {
@@ -108,23 +117,65 @@ const TELEMETRY_WITHOUT_SINK = new Set(["prometheus_retention_time", "disable_ho
 const TELEMETRY_SINK =
   /^(?:statsd_address|statsite_address|dogstatsd_addr|circonus_(?:api_token|submission_url)|stackdriver_project_id)$/;
 
-/** Parses HCL or JSON. Throws `ConfigError` with the file and the line. */
-export function parseAgentConfig(
-  sources: readonly { readonly name: string; readonly source: string }[],
+/** Parses HCL or JSON. Throws one `ConfigError` for all mistakes, each on a line with its file and position. */
+export function parseAgentConfig(sources: readonly ConfigSource[], context: ConfigContext): AgentConfig {
+  const { config, mistakes } = examineAgentConfig(sources, context);
+  if (config === undefined || mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
+  return config;
+}
+
+/** A configuration with mistakes is good only for further checks. After a syntax error there is none. */
+export function examineAgentConfig(
+  sources: readonly ConfigSource[],
   context: ConfigContext,
-): AgentConfig {
-  return interpretSources(sources, (trees) => {
-    const warnings: string[] = [];
-    const at = { line: 1, column: 1 };
-    const root: HclObject = { kind: "object", entries: trees.flatMap((tree) => tree.entries), at };
-    return { ...readRoot(new Section(root, "the configuration", warnings), context), warnings };
-  });
+): { readonly config: AgentConfig | undefined; readonly mistakes: readonly string[] } {
+  try {
+    return interpretSources(sources, (trees, locate) => {
+      const { config, notes } = readTrees(trees, context);
+      const unknown = notes.unknownKeys.map((one) => {
+        const hint = hintFor(one, knownKeys());
+        return new ConfigError(`${one.where} has no key ${JSON.stringify(one.key)}${hint}`, one.at);
+      });
+      const fileOf = (message: string): number => sources.findIndex(({ name }) => message.startsWith(`${name}: `));
+      const mistakes = [...notes.mistakes, ...unknown]
+        .map((error) => ({ message: locate(error).message, line: error.at?.line ?? 0 }))
+        .sort((a, b) => fileOf(a.message) - fileOf(b.message) || a.line - b.line);
+      return { config, mistakes: mistakes.map(({ message }) => message) };
+    });
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { config: undefined, mistakes: sources.flatMap(syntaxErrorOf) };
+  }
+}
+
+function syntaxErrorOf(source: ConfigSource): readonly string[] {
+  try {
+    return interpretSources([source], () => []);
+  } catch (error) {
+    return [asError(error).message];
+  }
+}
+
+function knownKeys(): KeysByBlock {
+  const context = { program: "agent", overrides: {}, environment: {} } as const;
+  return readTrees([parseConfigSource(ALL_BLOCKS)], context).notes.knownKeys;
+}
+
+function readTrees(trees: readonly HclObject[], context: ConfigContext): { config: AgentConfig; notes: Notes } {
+  const notes = new Notes();
+  const root: HclObject = {
+    kind: "object",
+    entries: trees.flatMap((tree) => tree.entries),
+    at: { line: 1, column: 1 },
+  };
+  const config = readRoot(new Section(root, { name: "the configuration", path: "" }, notes), context);
+  return { config: { ...config, warnings: notes.warnings }, notes };
 }
 
 function readRoot(root: Section, { program, overrides, environment }: ConfigContext): Omit<AgentConfig, "warnings"> {
   if (program === "proxy") {
     const reason = "the proxy renders no templates. Run `strongroom agent`";
-    root.refuse({ template: reason, env_template: reason, template_config: reason, exec: reason });
+    root.refuse({ template: reason, env_template: reason, template_config: reason, exec: reason, rollout: reason });
   }
   const autoAuth = root.optional("auto_auth", (section) => readAutoAuth(section, environment));
   const apiProxy = root.merged("api_proxy", readApiProxy);
@@ -136,6 +187,7 @@ function readRoot(root: Section, { program, overrides, environment }: ConfigCont
     envTemplates: root.labelled("env_template", readEnvTemplate),
     templateSettings: root.merged("template_config", readTemplateSettings),
     exec: root.optional("exec", readExec),
+    rollout: root.merged("rollout", readRollout),
     listeners: root.typed("listener", readListener),
     tokenUse: apiProxy.tokenUse ?? cache?.tokenUse ?? "never",
     prependsNamespace: apiProxy.prependsNamespace,
@@ -149,16 +201,14 @@ function readRoot(root: Section, { program, overrides, environment }: ConfigCont
     if (TELEMETRY_WITHOUT_SINK.has(key)) continue;
     const advice = `scrape /${program}/v1/metrics?format=prometheus`;
     if (TELEMETRY_SINK.test(key) && !(value.kind === "string" && value.value === "")) {
-      throw new ConfigError(`${key} is not supported: ${advice}`, at);
-    }
-    root.warn(at, `${key} in telemetry has no effect: ${advice}`);
+      root.report(`${key} is not supported: ${advice}`, at);
+    } else root.warn(at, `${key} in telemetry has no effect: ${advice}`);
   }
   const connections = "idle connections close after 4 s";
   root.ignore({ disable_idle_connections: connections, disable_keep_alives: connections });
   root.skip("disable_mlock");
   root.finish();
-  const conflict = conflictIn(config);
-  if (conflict !== undefined) throw new ConfigError(conflict);
+  for (const conflict of conflictsIn(config)) root.report(conflict);
   return config;
 }
 
@@ -166,12 +216,16 @@ function readCluster(section: Section, overrides: Overrides, loginNamespace: str
   const at = section.at("address") ?? section.at("addresses");
   const inFile = [...(section.texts("address") ?? []), ...(section.texts("addresses") ?? [])];
   const given = overrides.address?.split(",") ?? (inFile.length > 0 ? inFile : ["https://127.0.0.1:8200"]);
+  const addresses = given.map((text) => addressOf(text.trim()));
+  if (addresses.includes(undefined)) {
+    section.report("the address must be a URL such as https://host:8200", overrides.address ? undefined : at);
+  }
   const files = readTlsFiles(section);
   const caPath = section.text("ca_path");
   const replacesCa = (overrides.caCert ?? overrides.caPath ?? overrides.caCertBytes) !== undefined;
   const retries = section.merged("retry", (retry) => retry.integer("num_retries", -1, 1_000_000)) || DEFAULT_RETRIES;
   return {
-    addresses: given.map((text) => addressOf(text.trim(), overrides.address === undefined ? at : undefined)),
+    addresses: addresses.filter((address) => address !== undefined),
     namespace: pick(section.text("namespace") ?? loginNamespace, overrides.namespace),
     loginNamespace: loginNamespace && pick(loginNamespace, overrides.namespace),
     caCert: replacesCa ? overrides.caCert : files.caCert,
@@ -185,20 +239,18 @@ function readCluster(section: Section, overrides: Overrides, loginNamespace: str
   };
 }
 
-function addressOf(text: string, at: ConfigError["at"]): string {
+function addressOf(text: string): string | undefined {
   const url = URL.parse(text);
-  if (url?.protocol !== "http:" && url?.protocol !== "https:") {
-    throw new ConfigError("the address must be a URL such as https://host:8200", at);
-  }
+  if (url?.protocol !== "http:" && url?.protocol !== "https:") return undefined;
   return url.origin + url.pathname.replace(/\/$/, "");
 }
 
 function readLog(root: Section, overrides: Overrides, program: string): LogConfig {
-  const level = logLevelOf(pick(root.choice("log_level", LOG_LEVEL_NAMES), overrides.logLevel) ?? "info");
-  if (level === undefined) throw new ConfigError("the log level must be debug, info, warn or error");
-  const format =
-    pick<string>(root.choice("log_format", ["standard", "json"]), overrides.logFormat?.toLowerCase()) ?? "standard";
-  if (format !== "standard" && format !== "json") throw new ConfigError("the log format must be standard or json");
+  const named = logLevelOf(pick(root.choice("log_level", LOG_LEVEL_NAMES), overrides.logLevel) ?? "info");
+  const level = named ?? root.report("the log level must be debug, info, warn or error") ?? "info";
+  const given = pick<string>(root.choice("log_format", ["standard", "json"]), overrides.logFormat?.toLowerCase());
+  const format = given === "json" ? "json" : "standard";
+  if (given !== undefined && given !== format) root.report("the log format must be standard or json");
   const path = pick(root.text("log_file"), overrides.logFile);
   const rotation = {
     maxBytes: pick(root.integer("log_rotate_bytes", 0, Number.MAX_SAFE_INTEGER), overrides.logRotateBytes) || Infinity,
@@ -214,30 +266,32 @@ function pick<T>(inFile: T | undefined, override: T | undefined): T | undefined 
   return override ?? inFile;
 }
 
-/** Describes the first combination of blocks that cannot work. */
-function conflictIn(config: Omit<AgentConfig, "warnings">): string | undefined {
+/** Describes the combinations of blocks that cannot work. */
+function* conflictsIn(config: Omit<AgentConfig, "warnings">): Generator<string, void> {
   const { autoAuth, templates, envTemplates, exec, listeners, tokenUse, exitAfterAuth } = config;
   const needsToken = templates.length > 0 || exec !== undefined || tokenUse !== "never";
   if (autoAuth === undefined) {
-    if (needsToken || exitAfterAuth) return "templates, exec, use_auto_auth_token and exit_after_auth need auto_auth";
-    if (listeners.length === 0) return "the configuration needs auto_auth or a listener";
+    if (needsToken || exitAfterAuth) yield "templates, exec, use_auto_auth_token and exit_after_auth need auto_auth";
+    else if (listeners.length === 0) yield "the configuration needs auto_auth or a listener";
   } else if (autoAuth.method.wrapTtlSeconds !== undefined && needsToken) {
-    return "a method with wrap_ttl leaves the agent no token for templates or use_auto_auth_token";
+    yield "a method with wrap_ttl leaves the agent no token for templates or use_auto_auth_token";
   } else if (!needsToken && autoAuth.sinks.length === 0) {
-    return "auto_auth needs a sink, a template or use_auto_auth_token";
+    yield "auto_auth needs a sink, a template or use_auto_auth_token";
   }
-  if (exec === undefined && envTemplates.length > 0) return "env_template needs exec";
-  if (exec !== undefined && exitAfterAuth) return "exec cannot be combined with exit_after_auth";
-  const unaimed = templates.find(
-    ({ reaction }) => reaction?.kind === "signal" && (reaction.pidFile ?? reaction.processName) === undefined,
-  );
-  if (unaimed !== undefined && exec === undefined)
-    return `the signal of ${unaimed.name} needs pid_file, process_name or exec`;
+  if (exec === undefined && envTemplates.length > 0) yield "env_template needs exec";
+  if (exec !== undefined && exitAfterAuth) yield "exec cannot be combined with exit_after_auth";
+  if (config.rollout.group !== undefined && templates.length === 0 && exec === undefined) {
+    yield "rollout needs a template or exec";
+  }
+  for (const { name, reaction } of exec === undefined ? templates : []) {
+    if (reaction?.kind === "signal" && (reaction.pidFile ?? reaction.processName) === undefined)
+      yield `the signal of ${name} needs pid_file, process_name or exec`;
+  }
   const files = [
     ...templates.map(({ destination }) => destination),
     ...(autoAuth?.sinks ?? []).map(({ path }) => path),
   ];
-  const names = [...files.map((file) => resolve(file)), ...envTemplates.map(({ name }) => name)];
-  const twice = names.find((name, index) => name !== "/dev/null" && names.indexOf(name) !== index);
-  return twice === undefined ? undefined : `${twice} is written by two blocks`;
+  const names = [...files.filter(Boolean).map((file) => resolve(file)), ...envTemplates.map(({ name }) => name)];
+  const repeated = names.filter((name, index) => name !== "/dev/null" && names.indexOf(name) !== index);
+  for (const name of new Set(repeated)) yield `${name} is written by two blocks`;
 }

@@ -1,6 +1,5 @@
 /** The `auto_auth` block: one login method, and the files that receive the token. */
 import type { SecretSource } from "@strongroom/delivery";
-import { ConfigError } from "@strongroom/hcl/config";
 import type { Section } from "./section.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -52,9 +51,19 @@ export interface AutoAuthConfig {
   readonly followsCredentials: boolean;
 }
 
+/** Stands for a missing method, so that the other blocks can be checked. */
+const NO_METHOD: MethodConfig = {
+  credentials: { type: "", values: {} },
+  mount: "",
+  namespace: undefined,
+  wrapTtlSeconds: undefined,
+  backoff: { minMs: 0, maxMs: 0 },
+  exitsOnError: false,
+};
+
 export function readAutoAuth(section: Section, environment: Environment): AutoAuthConfig {
-  const [method, second] = section.typed("method", readMethod);
-  if (method === undefined || second !== undefined) section.fail("needs exactly one method");
+  const [method = NO_METHOD, second] = section.typed("method", readMethod);
+  if (method === NO_METHOD || second !== undefined) section.fail("needs exactly one method");
   const sinksOf = (parent: Section): SinkConfig[] =>
     parent.typed("sink", (sink, type) => readSink(sink, type, environment));
   const sinks = [...sinksOf(section), ...section.each("sinks", sinksOf).flat()];
@@ -64,7 +73,7 @@ export function readAutoAuth(section: Section, environment: Environment): AutoAu
   const at = section.at("enable_reauth_on_new_credentials");
   const followsCredentials = section.boolean("enable_reauth_on_new_credentials") ?? false;
   if (followsCredentials && (method.credentials.type === "aws" || method.wrapTtlSeconds !== undefined)) {
-    throw new ConfigError("enable_reauth_on_new_credentials is not supported with aws or a method's wrap_ttl", at);
+    section.report("enable_reauth_on_new_credentials is not supported with aws or a method's wrap_ttl", at);
   }
   return { method, sinks, followsCredentials, revokesOnShutdown: section.boolean("revoke_on_shutdown") ?? false };
 }
@@ -116,10 +125,12 @@ function readCredentials(config: Section, type: string): Credentials {
     case "token_file":
       return { type: "token", values: { token: { file: config.required("token_file_path") } } };
     default:
-      throw new ConfigError(
+      config.report(
         `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws or token_file`,
         config.position,
       );
+      config.skipAll();
+      return { type, values: {} };
   }
 }
 
@@ -131,7 +142,7 @@ export function readTlsFiles(section: Section): TlsFiles {
 
 function readAws(config: Section): Credentials {
   const at = config.at("type");
-  if ((config.text("type") ?? "iam") !== "iam") throw new ConfigError('type is not supported unless it is "iam"', at);
+  if ((config.text("type") ?? "iam") !== "iam") config.report('type is not supported unless it is "iam"', at);
   // Each login asks for the current credentials.
   config.skip("credential_poll_interval");
   config.refuse({ nonce: "it belongs to the type ec2" });
@@ -166,7 +177,7 @@ function readEncryption(section: Section, environment: Environment): SinkEncrypt
     if (derivesKey || (publicKeyFile ?? given ?? variable) !== undefined) section.fail("needs dh_type to encrypt");
     return undefined;
   }
-  if (publicKeyFile === undefined) section.fail("needs dh_path with dh_type");
+  if (publicKeyFile === undefined) return section.fail("needs dh_path with dh_type");
   return { publicKeyFile, derivesKey, aad: (variable === undefined ? given : environment[variable]) ?? "" };
 }
 

@@ -1,6 +1,5 @@
 /** The blocks `listener`, `api_proxy` and `cache`. */
 import { getCiphers } from "node:tls";
-import { ConfigError } from "@strongroom/hcl/config";
 import type { Section } from "./section.ts";
 
 const SERVICE_ACCOUNT_TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount/token";
@@ -75,7 +74,7 @@ export function readListener(section: Section, type: string): ListenerConfig {
   section.merged("telemetry", (telemetry) => telemetry.skip("unauthenticated_metrics_access"));
   section.ignore({ http_write_timeout: "max_request_duration limits the wait for a response" });
   return {
-    address: type === "tcp" ? readHostAndPort(section) : readSocketFile(section),
+    address: type === "unix" ? readSocketFile(section) : readHostAndPort(section),
     tls: readTls(section, type),
     requiresRequestHeader: section.boolean("require_request_header") ?? false,
     allowedHosts: readNames(
@@ -106,7 +105,7 @@ export function readApiProxy(section: Section): ApiProxyConfig {
 export function readCache(section: Section): CacheConfig {
   const at = section.at("cache_static_secrets");
   if (section.boolean("cache_static_secrets") === true) {
-    throw new ConfigError("cache_static_secrets is not supported: each read of a KV secret goes to the cluster", at);
+    section.report("cache_static_secrets is not supported: each read of a KV secret goes to the cluster", at);
   }
   const [persist, second] = section.typed("persist", readPersist);
   if (second !== undefined) section.fail("has more than one persist");
@@ -137,21 +136,21 @@ function readTokenUse(section: Section): TokenUse | undefined {
   if (text === "force") return "force";
   if (["true", "t", "1"].includes(text)) return "if-missing";
   if (["false", "f", "0"].includes(text)) return "never";
-  throw new ConfigError('use_auto_auth_token must be true, false or "force"', node.at);
+  return section.report('use_auto_auth_token must be true, false or "force"', node.at);
 }
 
 function readNames(section: Section, key: string, form: RegExp, example: string): string[] | undefined {
   const at = section.at(key);
   const names = section.texts(key)?.map((name) => name.toLowerCase());
-  if (names?.some((name) => !form.test(name))) throw new ConfigError(`${key} must list names such as ${example}`, at);
+  if (names?.some((name) => !form.test(name))) section.report(`${key} must list names such as ${example}`, at);
   return names;
 }
 
 function readHostAndPort(section: Section): ListenerConfig["address"] {
   const at = section.at("address");
   const match = /^(?:\[([^[\]]+)\]|([^:[\]/\s]*)):(\d{1,5})$/.exec(section.text("address") ?? "127.0.0.1:8200");
-  if (match === null || Number(match[3]) > 65_535) throw new ConfigError("address must be host:port", at);
-  return { host: match[1] ?? match[2] ?? "", port: Number(match[3]) };
+  if (match === null || Number(match[3]) > 65_535) section.report("address must be host:port", at);
+  return { host: match?.[1] ?? match?.[2] ?? "", port: Number(match?.[3]) };
 }
 
 function readSocketFile(section: Section): SocketFile {
@@ -163,7 +162,7 @@ function readSocketFile(section: Section): SocketFile {
   };
 }
 
-function readTls(section: Section, type: "tcp" | "unix"): ListenerTls | undefined {
+function readTls(section: Section, type: string): ListenerTls | undefined {
   const [certFile, keyFile] = [section.text("tls_cert_file"), section.text("tls_key_file")];
   const disabled = section.boolean("tls_disable") ?? (type === "unix" && certFile === undefined);
   const requiresClientCert = section.boolean("tls_require_and_verify_client_cert") ?? false;
@@ -177,7 +176,7 @@ function readTls(section: Section, type: "tcp" | "unix"): ListenerTls | undefine
   if (disabled && requiresClientCert) section.fail("disables TLS and requires client certificates: remove one");
   if (disabled) return undefined;
   if (certFile === undefined || keyFile === undefined) {
-    section.fail("needs tls_cert_file and tls_key_file, or tls_disable = true");
+    return section.fail("needs tls_cert_file and tls_key_file, or tls_disable = true");
   }
   return { certFile, keyFile, requiresClientCert, ...settings };
 }
@@ -196,7 +195,8 @@ function readCipherSuites(section: Section): string | undefined {
           .replaceAll("_", "-")
       : name;
     if (getCiphers().includes(suite.toLowerCase())) return suite;
-    throw new ConfigError(`tls_cipher_suites has a suite that is not supported: ${JSON.stringify(given.trim())}`, at);
+    section.report(`tls_cipher_suites has a suite that is not supported: ${JSON.stringify(given.trim())}`, at);
+    return suite;
   });
   return suites && [...suites.filter((suite) => !suite.startsWith("TLS_")), ...TLS13_SUITES].join(":");
 }

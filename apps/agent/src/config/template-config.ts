@@ -1,5 +1,4 @@
 /** The blocks `template`, `env_template`, `template_config` and `exec`. */
-import { ConfigError } from "@strongroom/hcl/config";
 import { parseDurationMs } from "@strongroom/runtime";
 import type { Section } from "./section.ts";
 
@@ -50,12 +49,16 @@ export interface TemplateConfig extends TemplateSource {
   readonly errorIsFatal: boolean;
   readonly wait: Wait | undefined;
   readonly reaction: Reaction | undefined;
+  /** Replaces the `splay` of the `rollout` block. */
+  readonly splayMs: number | undefined;
 }
 
 export interface TemplateSettings {
   readonly exitsOnRetryFailure: boolean;
   readonly pollMs: number | undefined;
   readonly overlapMs: number;
+  /** The share of a credential's lifetime after which it is renewed or replaced, if that is earlier than usual. */
+  readonly renewalShare: number | undefined;
 }
 
 export interface ExecConfig {
@@ -64,6 +67,7 @@ export interface ExecConfig {
   readonly stopSignal: NodeJS.Signals;
   /** The time between `stopSignal` and SIGKILL. */
   readonly stopTimeoutMs: number;
+  readonly splayMs: number | undefined;
   readonly stdoutFile: string | undefined;
   readonly stderrFile: string | undefined;
 }
@@ -82,7 +86,7 @@ export function readTemplate(section: Section): TemplateConfig {
     backup: section.boolean("backup") ?? false,
     errorIsFatal: section.boolean("error_fatal") ?? true,
     wait: readWait(section),
-    reaction: withRequest(section, readReaction(section)),
+    ...readReaction(section),
   };
 }
 
@@ -94,35 +98,37 @@ export function readEnvTemplate(section: Section, variable: string): TemplateSou
 
 export function readTemplateSettings(section: Section): TemplateSettings {
   section.ignore({ max_connections_per_host: "the agent keeps at most 64 connections to a node" });
-  checkRenewalThreshold(section);
   return {
     exitsOnRetryFailure: section.boolean("exit_on_retry_failure") ?? false,
     pollMs: section.delayMs("static_secret_render_interval"),
     overlapMs: section.delayMs("lease_overlap") ?? TIMEOUT_MS,
+    renewalShare: readRenewalShare(section),
   };
 }
 
 export function readExec(section: Section): ExecConfig {
   return {
-    command: section.command("command") ?? section.fail("needs command"),
+    command: section.command("command") ?? section.fail("needs command") ?? [],
     restarts: section.choice("restart_on_secret_changes", ["always", "never"]) !== "never",
     stopSignal: section.signal("restart_stop_signal") ?? "SIGTERM",
     stopTimeoutMs: section.delayMs("stop_timeout") ?? TIMEOUT_MS,
+    splayMs: section.delayMs("splay"),
     stdoutFile: section.text("child_process_stdout"),
     stderrFile: section.text("child_process_stderr"),
   };
 }
 
 /** A threshold is the share of a lifetime by which a credential must be replaced. Delivery meets any from two thirds. */
-function checkRenewalThreshold(section: Section): void {
+function readRenewalShare(section: Section): number | undefined {
   const at = section.at("lease_renewal_threshold");
   const given = section.text("lease_renewal_threshold");
-  if (at === undefined || given === undefined) return;
-  const rule = "a credential is renewed or replaced after two thirds of its lifetime";
-  if (!(Number(given) >= 0.66 && Number(given) <= 1)) {
-    throw new ConfigError(`lease_renewal_threshold must be from 0.66 to 1: ${rule}`, at);
-  }
+  if (at === undefined || given === undefined) return undefined;
+  const share = Number(given);
+  if (!(share >= 0.05 && share <= 1)) return section.report("lease_renewal_threshold must be from 0.05 to 1", at);
+  if (share <= 2 / 3) return share;
+  const rule = "a credential is renewed or replaced after two thirds of its lifetime at the latest";
   section.warn(at, `lease_renewal_threshold has no effect: ${rule}`);
+  return undefined;
 }
 
 function readSource(section: Section, name: string): TemplateSource {
@@ -130,7 +136,7 @@ function readSource(section: Section, name: string): TemplateSource {
   if (contents !== undefined && file !== undefined) section.fail("has both contents and source: remove one");
   return {
     name,
-    text: file === undefined ? { contents: contents ?? section.fail("needs contents or source") } : { file },
+    text: file === undefined ? { contents: contents ?? section.fail("needs contents or source") ?? "" } : { file },
     leftDelimiter: section.text("left_delimiter"),
     rightDelimiter: section.text("right_delimiter"),
     errorOnMissingKey: section.boolean("error_on_missing_key") ?? false,
@@ -139,12 +145,13 @@ function readSource(section: Section, name: string): TemplateSource {
   };
 }
 
-function readReaction(section: Section): Reaction | undefined {
+function readReaction(section: Section): Pick<TemplateConfig, "reaction" | "splayMs"> {
   const timeoutMs = section.delayMs("command_timeout") ?? TIMEOUT_MS;
   const older = section.command("command");
   const exec = section.optional("exec", (block) => ({
     command: block.command("command"),
     timeoutMs: block.delayMs("timeout"),
+    splayMs: block.delayMs("splay"),
   }));
   const signal = section.optional("signal", (block) => ({
     signal: block.signal("name") ?? "SIGHUP",
@@ -152,9 +159,12 @@ function readReaction(section: Section): Reaction | undefined {
     processName: block.text("process_name"),
   }));
   const command = exec?.command ?? older;
-  if (command === undefined) return signal && { kind: "signal", ...signal };
-  if (signal !== undefined) section.fail("has both a command and a signal: remove one");
-  return { kind: "command", command, timeoutMs: exec?.timeoutMs ?? timeoutMs };
+  if (command !== undefined && signal !== undefined) section.fail("has both a command and a signal: remove one");
+  const reaction: Reaction | undefined =
+    command === undefined
+      ? signal && { kind: "signal", ...signal }
+      : { kind: "command", command, timeoutMs: exec?.timeoutMs ?? timeoutMs };
+  return { reaction: withRequest(section, reaction), splayMs: exec?.splayMs };
 }
 
 /** Returns the request of an `http` block, or else the template's other reaction. */
@@ -186,7 +196,7 @@ function readWait(section: Section): Wait | undefined {
     : (section.text("wait") ?? "0").split(":").map((text) => parseDurationMs(text.trim()) ?? Number.NaN);
   const [minMs = 0, maxMs = 4 * minMs] = bounds;
   if (bounds.length > 2 || !(minMs >= 0 && minMs <= maxMs && maxMs <= 86_400_000)) {
-    throw new ConfigError('wait must be a minimum and a maximum of at most a day, such as "2s:10s"', at);
+    section.report('wait must be a minimum and a maximum of at most a day, such as "2s:10s"', at);
   }
   return minMs === 0 ? undefined : { minMs, maxMs };
 }

@@ -12,6 +12,7 @@ import { ProgramTarget } from "./program-target.ts";
 import { Reactions } from "./reactions.ts";
 import type { Progress } from "./target.ts";
 import { TemplateMistake, TemplateSet } from "./template-set.ts";
+import { Turns } from "./turns.ts";
 import { type Gate, Units } from "./units.ts";
 
 interface TargetsParts extends Parts {
@@ -19,7 +20,6 @@ interface TargetsParts extends Parts {
   readonly kept: KeptFiles;
   /** Called when a template fails because the cluster is unavailable. */
   readonly onOutage: () => void;
-  readonly gate?: Gate | undefined;
   /** Called when the status of a target may have changed. */
   readonly onProgress: () => void;
   /** Ends the agent with an exit code or an error. */
@@ -35,6 +35,7 @@ export class Targets {
   readonly #files: readonly FileTarget[];
   readonly #program: ProgramTarget | undefined;
   readonly #filesWritten = Promise.withResolvers<void>();
+  #turns: Turns | undefined;
 
   /** Parses the templates. Throws `AgentError`. */
   constructor(config: AgentConfig, parts: TargetsParts) {
@@ -43,7 +44,8 @@ export class Targets {
     const reactions = new Reactions(parts, (signal) => this.#program?.signal(signal), isStarting);
     const owed = new OwedReactions(parts, parts.cache?.part("reactions"));
     const onChange = (): void => this.#review();
-    const units = new Units({ ...parts, members: () => this.#all, onChange });
+    const gate: Gate = (change, apply) => this.#turns?.pass(change, apply) ?? apply();
+    const units = new Units({ ...parts, gate, members: () => this.#all, onChange });
     const shared = { ...parts, templates, units, onChange };
     const forProgram = {
       saved: parts.cache?.part("variables"),
@@ -69,6 +71,8 @@ export class Targets {
   }
 
   start(delivery: Delivery): void {
+    // An agent that exits after its work changes nothing twice, and must not be taken for a restarted instance.
+    if (!this.#config.exitAfterAuth) this.#turns = new Turns(this.#config, delivery, this.#parts);
     for (const target of this.#all) target.start(delivery);
     this.#review();
   }
@@ -96,9 +100,9 @@ export class Targets {
     for (const target of this.#all) target.refresh({ reread: true });
   }
 
-  /** Ends the program of `exec`, whose leases must still be renewed meanwhile. */
+  /** Ends the program of `exec` and a running turn. Both need the delivery until then. */
   async stopProgram(): Promise<void> {
-    await this.#program?.stop();
+    await Promise.all([this.#turns?.close(), this.#program?.stop()]);
   }
 
   async close(): Promise<void> {

@@ -38,7 +38,7 @@ export interface Plan {
 }
 
 /** A change of one unit that is ready to be made. */
-interface Change {
+export interface Change {
   /** The destinations, and `exec`. */
   readonly names: readonly string[];
   /** True if no member has been written since the agent started. */
@@ -61,7 +61,7 @@ export type Gate = (change: Change, apply: () => Promise<void>) => Promise<void>
 
 interface UnitsParts extends Parts {
   readonly kept: KeptFiles;
-  readonly gate?: Gate | undefined;
+  readonly gate: Gate;
   readonly members: () => readonly Member[];
   /** Called when a member has begun to wait. */
   readonly onChange: () => void;
@@ -187,7 +187,7 @@ export class Units {
   }
 
   async #switch(unit: readonly Staged[]): Promise<void> {
-    const { gate = (_change, apply) => apply() } = this.#parts;
+    const { gate } = this.#parts;
     const controller = new AbortController();
     const { signal } = controller;
     for (const staged of unit) staged.change = controller;

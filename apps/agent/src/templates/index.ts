@@ -1,4 +1,4 @@
 /** Renders the agent's templates. Nothing here writes a file: the caller does, once the whole rendering has succeeded. */
 export { InputWatch } from "./input-watch.ts";
-export { compileTemplate, renderTemplate } from "./render.ts";
+export { compileTemplate, mistakesIn, renderTemplate } from "./render.ts";
 export type { AgentTemplate, Rendered } from "./types.ts";

@@ -34,7 +34,7 @@ describe("compileTemplate", () => {
   it.each([
     ['\n{{ key "a" }}', 'app.tpl, line 2, column 4: the function "key" needs Consul'],
     ['{{ nomadVar "a" }}', 'the function "nomadVar" needs Nomad'],
-    ['{{ plugin "a" }}', 'there is no function "plugin"'],
+    ['{{ plugin "a" }}', 'the function "plugin" is not supported'],
     ['{{ default "a" }}', 'use "sprig_default"'],
   ])("refuses %j", (source, message) => {
     expect(() => compileTemplate({ source, name: "app.tpl" })).toThrow(message);
@@ -42,6 +42,13 @@ describe("compileTemplate", () => {
 });
 
 describe("renderTemplate", () => {
+  it("takes only a missing optional secret for absent", async () => {
+    const optional = (path: string) =>
+      render(`{{ with optionalSecret "${path}" }}{{ .Data.password }}{{ else }}none{{ end }}`);
+    expect([(await optional("kv/a")).text, (await optional("kv/b")).text]).toEqual(["hunter2", "none"]);
+    await expect(optional("away")).rejects.toBe(AWAY);
+  });
+
   it("names a missing secret only if the template spells out its path", async () => {
     await expect(render('{{ secret "kv/b" }}')).rejects.toThrow("no secret exists at kv/b");
     await expect(render('{{ secret (secret "kv/a").Data.password }}')).rejects.toThrow(/at the computed name$/);

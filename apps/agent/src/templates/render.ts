@@ -1,13 +1,27 @@
 /** Compiles and renders one template. */
 import type { Certificate } from "@strongroom/delivery";
-import { bytesOf, FunctionError, type Functions, parseTemplate, renderAsync, variadic } from "@strongroom/template";
+import {
+  bytesOf,
+  FunctionError,
+  type Functions,
+  parseTemplate,
+  renderAsync,
+  TemplateError,
+  variadic,
+} from "@strongroom/template";
 import { CONSUL_FUNCTIONS } from "@strongroom/template/consul";
 import { findCertificate } from "./existing-certificate.ts";
 import { completeFiles, HOST_FUNCTIONS } from "./host-functions.ts";
 import { SECRET_FUNCTIONS } from "./secret-functions.ts";
+import { sockaddrFunction } from "./sockaddr.ts";
 import type { AgentTemplate, CertificateRequest, Rendered, Rendering, RenderParts, TemplateSettings } from "./types.ts";
 
-const FUNCTIONS: Functions<Rendering> = { ...CONSUL_FUNCTIONS, ...SECRET_FUNCTIONS, ...HOST_FUNCTIONS };
+const FUNCTIONS: Functions<Rendering> = {
+  ...CONSUL_FUNCTIONS,
+  ...SECRET_FUNCTIONS,
+  ...HOST_FUNCTIONS,
+  sockaddr: sockaddrFunction(),
+};
 
 const CONSUL_NAMES =
   /^(?:key(?:Exists|OrDefault)?|ls|safeLs|tree|safeTree|nodes?|services?|datacenters|partitions|peerings|exportedServices|importedServices|connect|caLeaf|caRoots|by(?:Key|Tag|Meta|Port)|explode)$/;
@@ -29,9 +43,32 @@ export function compileTemplate(settings: TemplateSettings): AgentTemplate {
   return { settings, parsed, answered: new Set() };
 }
 
+/** Returns a message for each unknown function, and for the first syntax error. Nothing after that error can be parsed. */
+export function mistakesIn({ source, name, leftDelimiter, rightDelimiter }: TemplateSettings): readonly string[] {
+  const mistakes: string[] = [];
+  const reported = new Set<string>();
+  const refuseOnce = (unknown: string): string | undefined => {
+    if (reported.has(unknown)) return undefined;
+    reported.add(unknown);
+    return unknownFunction(unknown);
+  };
+  // Each pass gets past one more unknown function.
+  while (mistakes.length === reported.size) {
+    try {
+      parseTemplate(source, { functions: FUNCTIONS, name, leftDelimiter, rightDelimiter, unknownFunction: refuseOnce });
+      break;
+    } catch (error) {
+      if (!(error instanceof TemplateError)) throw error;
+      mistakes.push(error.message);
+    }
+  }
+  return mistakes;
+}
+
 function unknownFunction(name: string): string {
   if (CONSUL_NAMES.test(name)) return `the function "${name}" needs Consul, which the agent does not support`;
   if (name.startsWith("nomad")) return `the function "${name}" needs Nomad, which the agent does not support`;
+  if (name === "plugin" || name.startsWith("spew_")) return `the function "${name}" is not supported`;
   const hint = Object.hasOwn(FUNCTIONS, `sprig_${name}`) ? `; use "sprig_${name}"` : "";
   return `there is no function "${name}"${hint}`;
 }

@@ -1,4 +1,4 @@
-/** `secret`, `secrets` and `pkiCert`, with the fields that they have in Vault's agent. */
+/** `secret`, `optionalSecret`, `secrets` and `pkiCert`, with the fields that they have in Vault's agent. */
 import type { JsonObject, Secret } from "@strongroom/delivery";
 import { trimAround } from "@strongroom/runtime";
 import {
@@ -35,6 +35,12 @@ export const SECRET_FUNCTIONS: Functions<Rendering> = {
     if (secret === undefined) throw new FunctionError(`no secret exists at ${named(path, context)}`);
     budget.spend(0, secret.json.length);
     return structOf(secret);
+  }),
+  optionalSecret: fn(["string"], async ({ budget, context }: Call<Rendering>, path) => {
+    budget.spend(REQUEST_STEPS);
+    const secret = await context.reader.secret(pathOf(path));
+    budget.spend(0, secret?.json.length);
+    return secret === undefined ? null : structOf(secret);
   }),
   secrets: fn(["string"], async ({ budget, context }: Call<Rendering>, path) => {
     budget.spend(REQUEST_STEPS);

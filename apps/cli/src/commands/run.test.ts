@@ -109,6 +109,18 @@ describe("run", () => {
     });
   });
 
+  it.each([
+    ["-group=web", "-group and -splay need -on-change"],
+    ["-on-change=restart -health-url=http://127.0.0.1/", "-health-url needs -group"],
+    ["-on-change=restart -group=", "-group must have 1 to 128"],
+    ["-on-change=restart -group=web -max-unavailable=0", "-max-unavailable must be from 1"],
+    ["-on-change=restart -group=web -health-command=", "-health-command is empty"],
+    ["-on-change=restart -splay=soon", "for flag -splay"],
+  ])("refuses %s", async (flags, message) => {
+    const result = await harness.run(["run", ...flags.split(" "), "secret/a", "--", "true"]);
+    expect(result).toMatchObject({ code: 1, err: expect.stringContaining(message) });
+  });
+
   it("passes ordinary variables, and one that loads code from the key that is named for it", async () => {
     const names = ["PYTHONUNBUFFERED", "ENV", "LD_SDK_KEY", "GIT_CONFIG_COUNT"];
     const { out } = await run(["GIT_CONFIG_COUNT=secret/base#region", "secret/usual", "--", "printenv", ...names]);

@@ -1,10 +1,13 @@
+import { basename } from "node:path";
 import { auth } from "@strongroom/delivery";
+import { claimConsumerName, exitCodeOf } from "@strongroom/delivery/host";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
-import { cacheFrom, RUN_FLAGS, reactionFrom, stopTimeoutFrom } from "../run/run-flags.ts";
+import { followChanges } from "../run/follow-changes.ts";
+import { cacheFrom, RUN_FLAGS, reactionFrom, rolloutFrom, stopTimeoutFrom } from "../run/run-flags.ts";
 import { loginFrom } from "../run/run-login.ts";
 import { endAs } from "../run/run-program.ts";
 import { SecretFeed } from "../run/secret-feed.ts";
@@ -27,10 +30,12 @@ The command receives signals, and its exit code becomes that of strongroom. The 
 
 A leased secret, such as a database user, is requested once, renewed while the command runs, and revoked when it ends. With -method, run logs in by itself.
 
-With -on-change the command is restarted or signalled when a value changes. With -cache it also starts while the cluster is unavailable.
+With -on-change the command is restarted or signalled when a value changes. Instances with the same -group and identity do so in turn, and stop if one is not healthy afterwards. With -cache it also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
+  strongroom run -on-change=restart -group=web \\
+    -health-url=http://127.0.0.1:8080/health secret/app -- ./server
   strongroom run -prefix=DB_ -upper secret/db -- ./migrate
   strongroom run PGPASSWORD=secret/db#password -- psql -h db
   strongroom run PGUSER=database/creds/app#username \\
@@ -49,6 +54,7 @@ With -on-change the command is restarted or signalled when a value changes. With
     if (sources.length === 0) throw new LocalError("Give the path of at least one secret before --.");
     const reaction = reactionFrom(flags);
     const stopTimeoutMs = stopTimeoutFrom(flags);
+    const rollout = rolloutFrom(flags);
     const given = connectionFrom(context, flags);
     const cache = cacheFrom(flags, given, sources);
     const defaults = cache === undefined && reaction === undefined ? {} : { timeoutMs: SHORT_TIMEOUT_MS };
@@ -57,6 +63,7 @@ With -on-change the command is restarted or signalled when a value changes. With
     const stored = auth.token(() => connectionFrom(context, flags).token ?? "");
     const feed = new SecretFeed({
       connection: { ...defaults, ...given },
+      consumer: reaction && (await claimConsumerName(basename(program), positional, context.environment)),
       login: loginFrom(context, flags) ?? (given.token === undefined ? undefined : stored),
       follows: reaction !== undefined,
       overlapMs: stopTimeoutMs + OVERLAP_MS,
@@ -77,8 +84,17 @@ With -on-change the command is restarted or signalled when a value changes. With
       const files = flags.files ? new SecretFiles(context.environment) : undefined;
       const options = { program, args, environment, files, stopTimeoutMs, warn };
       const supervisor = new Supervisor(options, variables);
-      if (reaction !== undefined) feed.onChange = (next) => supervisor.update(next, reaction);
-      return supervisor.run(context).finally(() => files?.remove());
+      const following = { rollout, stopTimeoutMs, environment: inherited(context), warn };
+      const turns = reaction && followChanges(feed, supervisor, { ...following, reaction });
+      let reason = "the program could not be started";
+      try {
+        const end = await supervisor.run(context);
+        reason = `the program ended with exit code ${exitCodeOf(end)}`;
+        return end;
+      } finally {
+        files?.remove();
+        await turns?.close(reason);
+      }
     };
     let ended: number | NodeJS.Signals;
     try {

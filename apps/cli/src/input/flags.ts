@@ -3,9 +3,9 @@
  * unknown flag the error suggests the nearest known one.
  */
 
+import { nearest } from "@strongroom/runtime";
 import parse from "yargs-parser";
 import { LocalError } from "../errors.ts";
-import { nearest } from "./nearest.ts";
 
 export interface FlagDeclaration {
   readonly kind: "string" | "switch" | "integer" | "list";

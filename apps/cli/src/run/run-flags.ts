@@ -1,9 +1,11 @@
 /** The flags of `run`. The functions throw `LocalError` for invalid values. */
 import { readFileSync } from "node:fs";
+import { type RolloutSettings, rolloutSettingsOf } from "@strongroom/delivery";
 import { asError, parseDuration } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
 import { addressesOf, type Connection } from "../http/connection.ts";
+import { durationFlagMs } from "../input/duration-flag.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { CacheFile } from "./cache-file.ts";
 import { RUN_LOGIN_METHODS } from "./run-login.ts";
@@ -39,6 +41,27 @@ export const RUN_FLAGS = {
     default: "10s",
     help: "Time between SIGTERM and SIGKILL in a restart.",
   },
+  group: { kind: "string", value: "NAME", help: "React in turn with the other instances of this group." },
+  "max-unavailable": { kind: "integer", value: "COUNT", help: "Instances that may have a turn at once.", default: 1 },
+  "health-url": { kind: "string", value: "URL", help: "URL that answers with 2xx while this instance is healthy." },
+  "health-command": {
+    kind: "string",
+    value: "COMMAND",
+    help: "Shell command that exits with 0 while this instance is healthy.",
+  },
+  "min-healthy-time": {
+    kind: "string",
+    value: "DURATION",
+    default: "5s",
+    help: "Time for which this instance must stay healthy before the next one begins.",
+  },
+  "health-timeout": {
+    kind: "string",
+    value: "DURATION",
+    default: "2m",
+    help: "Time after which an instance that is not healthy stops the rollout.",
+  },
+  splay: { kind: "string", value: "DURATION", help: "Longest random delay before a reaction. Default: none." },
   cache: { kind: "string", value: "FILE", help: "Encrypted copy of the secrets, used if the cluster is unavailable." },
   "cache-key-file": {
     kind: "string",
@@ -55,7 +78,7 @@ export const RUN_FLAGS = {
 type RunFlags = FlagValues<typeof RUN_FLAGS>;
 
 const KEY_BYTES_MIN = 16;
-const STOP_TIMEOUT_MS_MAX = 86_400_000;
+const DAY_MS = 86_400_000;
 
 export function reactionFrom({ "on-change": given }: RunFlags): Reaction | undefined {
   if (given === undefined) return undefined;
@@ -68,8 +91,37 @@ export function reactionFrom({ "on-change": given }: RunFlags): Reaction | undef
 export function stopTimeoutFrom({ "stop-timeout": given, "on-change": reaction }: RunFlags): number {
   if (given !== undefined && reaction !== "restart") throw new LocalError("-stop-timeout needs -on-change=restart.");
   const timeoutMs = durationMs("stop-timeout", given ?? RUN_FLAGS["stop-timeout"].default);
-  if (timeoutMs > STOP_TIMEOUT_MS_MAX) throw new LocalError("-stop-timeout can be at most 24h.");
+  if (timeoutMs > DAY_MS) throw new LocalError("-stop-timeout can be at most 24h.");
   return timeoutMs;
+}
+
+/** Undefined if the program reacts at once. */
+export function rolloutFrom(flags: RunFlags): RolloutSettings | undefined {
+  const duration = (flag: "min-healthy-time" | "health-timeout" | "splay"): number | undefined => {
+    const text = flags[flag];
+    return text === undefined ? undefined : durationFlagMs(flag, text, { minMs: 0, maxMs: DAY_MS });
+  };
+  const { group, "health-command": command } = flags;
+  if (command?.trim() === "") throw new LocalError("-health-command is empty.");
+  const given = {
+    group,
+    max_unavailable: flags["max-unavailable"],
+    health_url: flags["health-url"],
+    health_command: command === undefined ? undefined : ["/bin/sh", "-c", command],
+    min_healthy_time: duration("min-healthy-time"),
+    health_timeout: duration("health-timeout"),
+    splay: duration("splay"),
+  };
+  const settings = rolloutSettingsOf(
+    given,
+    (key) => `-${key.replaceAll("_", "-")}`,
+    (problem) => {
+      throw new LocalError(`Invalid flags: ${problem}.`);
+    },
+  );
+  if (group === undefined && flags.splay === undefined) return undefined;
+  if (flags["on-change"] === undefined) throw new LocalError("-group and -splay need -on-change.");
+  return settings;
 }
 
 export function cacheFrom(flags: RunFlags, connection: Connection, sources: readonly string[]): CacheFile | undefined {

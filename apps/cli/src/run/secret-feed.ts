@@ -2,7 +2,7 @@
  * The secrets of a program, from its start to its end. After the start, failures are reported and retried; none of them
  * stops the program. The cache covers outages, never refusals.
  */
-import type { Delivery, DeliveryOptions, LoginMethod, Reader } from "@strongroom/delivery";
+import type { Delivery, DeliveryOptions, Handover, LoginMethod, Reader, Subscription } from "@strongroom/delivery";
 import { asError, parseExactly } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
@@ -12,7 +12,7 @@ import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";
 import { type SecretValues, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
 
-interface FeedOptions extends Pick<DeliveryOptions, "follows" | "overlapMs"> {
+interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "overlapMs"> {
   readonly connection: Connection;
   readonly login: LoginMethod | undefined;
   readonly sources: readonly string[];
@@ -27,20 +27,22 @@ interface FeedOptions extends Pick<DeliveryOptions, "follows" | "overlapMs"> {
 const SETTLE_MS = 250;
 
 export class SecretFeed {
-  /** Receives each later set of values. If it throws, the program keeps the previous one. */
-  onChange: (variables: Variables) => void = () => {};
+  /** Receives each later set of values, and resolves when it is in use. If it throws, the program keeps the previous one. */
+  onChange: (variables: Variables, superseded: AbortSignal) => Promise<void> = async () => {};
+  readonly delivery: Delivery;
   readonly #options: FeedOptions;
-  readonly #delivery: Delivery;
   readonly #first = Promise.withResolvers<Variables>();
+  #subscription: Subscription | undefined;
   #hasStarted = false;
   /** The warnings since the last update. Retries do not repeat them. */
   readonly #warned = new Set<string>();
 
   /** Starts to log in. */
   constructor(options: FeedOptions) {
-    const { connection, login, follows, overlapMs, sharesToken } = options;
+    const { connection, consumer, login, follows, overlapMs, sharesToken } = options;
     this.#options = options;
-    this.#delivery = openDelivery(connection, {
+    this.delivery = openDelivery(connection, {
+      consumer,
       login,
       follows,
       overlapMs,
@@ -50,17 +52,23 @@ export class SecretFeed {
   }
 
   get token(): string | undefined {
-    return this.#delivery.token;
+    return this.delivery.token;
+  }
+
+  /** The time for which the program's credentials stay valid. */
+  get validForMs(): number {
+    return this.#subscription?.validForMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Returns the first values, from the cache if the cluster is unavailable. Throws `RemoteError` and `LocalError`. */
   async start(): Promise<Variables> {
     const { connection, cache, follows, sharesToken, warn } = this.#options;
-    const subscription = this.#delivery.subscribe({
+    const subscription = this.delivery.subscribe({
       render: (reader) => this.#render(reader),
-      deliver: (variables) => this.#deliver(variables),
+      deliver: (variables, handover) => this.#deliver(variables, handover),
       failed: (error) => this.#failed(error),
     });
+    this.#subscription = subscription;
     try {
       return await this.#first.promise;
     } catch (thrown) {
@@ -76,20 +84,20 @@ export class SecretFeed {
       }
     } finally {
       // Nothing needs the token any more.
-      if (!follows && !sharesToken && this.#delivery.status.leases === 0) void this.close();
+      if (!follows && !sharesToken && this.delivery.status.leases === 0) void this.close();
     }
   }
 
   /** Revokes the leases, and the token of a login. Idempotent. */
   close(): Promise<void> {
-    return this.#delivery.close({ revoke: true });
+    return this.delivery.close({ revoke: true });
   }
 
   async #render(reader: Reader): Promise<Variables> {
     const { connection, sources, names } = this.#options;
     if (this.#hasStarted) await pause(SETTLE_MS);
     if (this.token === undefined) {
-      await this.#delivery.authenticated().catch(async (thrown: unknown) => {
+      await this.delivery.authenticated().catch(async (thrown: unknown) => {
         const error = await commandError(asError(thrown), connection);
         throw error instanceof RemoteError ? new RemoteError(`Cannot log in: ${error.message}`, error.status) : error;
       });
@@ -107,16 +115,16 @@ export class SecretFeed {
     }
     const { data } = (secret === undefined ? {} : parseExactly(secret.json)) as { data?: SecretValues["data"] | null };
     const values = (secret?.kvVersion === 2 ? data?.["data"] : data) as SecretValues["data"] | null | undefined;
-    const read = await this.#delivery.resolve(path, { isName: true });
+    const read = await this.delivery.resolve(path, { isName: true });
     if (values == null) throw new RemoteError(`No data found at ${read}`, 404);
     // The time until a static role rotates differs at each read, which must not restart the program.
     const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
     return { path: read, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
   }
 
-  #deliver(variables: Variables): void {
+  async #deliver(variables: Variables, { superseded }: Handover): Promise<void> {
     this.#updateCache((cache) => cache.save(variables));
-    if (this.#hasStarted) this.onChange(variables);
+    if (this.#hasStarted) await this.onChange(variables, superseded);
     this.#hasStarted = true;
     this.#warned.clear();
     this.#first.resolve(variables);
@@ -133,9 +141,9 @@ export class SecretFeed {
   /** Reports a failed login, renewal, watch or revocation. Before the start, `start` throws the reason instead. */
   async #report(thrown: Error): Promise<void> {
     if (!this.#hasStarted) return;
-    const isLogin = thrown === this.#delivery.status.loginError;
+    const isLogin = thrown === this.delivery.status.loginError;
     const error = await commandError(thrown, this.#options.connection);
-    if (isLogin && !this.#delivery.status.authenticated && !isTemporary(error)) {
+    if (isLogin && !this.delivery.status.authenticated && !isTemporary(error)) {
       this.#failed(error instanceof RemoteError ? new RemoteError(`Cannot log in: ${error.message}`, 403) : error);
     } else {
       this.#warnOnce(error.message);

@@ -31,6 +31,8 @@ export class Supervisor {
   #running: Program | undefined;
   /** Set while the program is being stopped for a restart. */
   #stopped: Promise<void> | undefined;
+  /** Resolves when the program has started after the last restart. */
+  #restarted = Promise.withResolvers<void>();
   #ending: NodeJS.Signals | undefined;
 
   constructor(options: SupervisorOptions, variables: Variables) {
@@ -50,6 +52,7 @@ export class Supervisor {
         const env = { ...environment(), ...this.#pass(this.#variables) };
         const ended = await runProgram(context, program, args, env, (started) => {
           this.#running = started;
+          this.#restarted.resolve();
         });
         const restarts = this.#stopped !== undefined;
         // A wrapper script that ends at SIGTERM would leave its server running.
@@ -64,11 +67,21 @@ export class Supervisor {
     }
   }
 
-  /** Does nothing if the values are unchanged. Throws `LocalError` if they cannot be passed; the program then keeps running. */
-  update(variables: Variables, reaction: Reaction): void {
+  /** True if the program has other values. Throws `LocalError` if these cannot be passed. */
+  needs(variables: Variables): boolean {
+    if (this.#running === undefined || isDeepStrictEqual(variables, this.#variables)) return false;
+    this.#check(variables);
+    return true;
+  }
+
+  /**
+   * Resolves once the program has been signalled or started again, and never if it ends instead. Throws `LocalError` if the
+   * values cannot be passed; the program then keeps running.
+   */
+  async update(variables: Variables, reaction: Reaction): Promise<void> {
     const { program, stopTimeoutMs, warn } = this.#options;
     const running = this.#running;
-    if (running === undefined || isDeepStrictEqual(variables, this.#variables)) return;
+    if (running === undefined) return;
     this.#pass(variables);
     this.#variables = variables;
     if (reaction !== "restart") {
@@ -76,15 +89,22 @@ export class Supervisor {
       running.signal(reaction);
     } else if (this.#stopped === undefined && this.#ending === undefined) {
       warn(`The secrets have changed. Restarting ${program}.`);
+      this.#restarted = Promise.withResolvers();
       this.#stopped = running.stop("SIGTERM", stopTimeoutMs);
     }
+    await this.#restarted.promise;
   }
 
   /** Writes the files, if any, and returns the variables for the program. */
   #pass(variables: Variables): Record<string, string> {
+    this.#check(variables);
     const paths = this.#options.files?.replaceAll(variables);
     if (paths !== undefined) return Object.fromEntries([...paths].map(([name, path]) => [`${name}_FILE`, path]));
-    if (![...variables].every(([name, value]) => fitsVariable(name, value))) throw new LocalError(TOO_LONG);
     return Object.fromEntries(variables);
+  }
+
+  #check(variables: Variables): void {
+    if (this.#options.files !== undefined) return;
+    if (![...variables].every(([name, value]) => fitsVariable(name, value))) throw new LocalError(TOO_LONG);
   }
 }

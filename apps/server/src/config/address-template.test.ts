@@ -1,6 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
+import type { LocalNetwork } from "@strongroom/network";
 import { describe, expect, it } from "vitest";
-import { expandAddress, type LocalNetwork } from "./address-template.ts";
+import { expandAddress } from "./address-template.ts";
 
 function at(address: string, internal = false): NetworkInterfaceInfo {
   const family = address.includes(":") ? { family: "IPv6" as const, scopeid: 0 } : { family: "IPv4" as const };

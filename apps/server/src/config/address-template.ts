@@ -2,39 +2,15 @@
  * The address templates of Vault's configuration (go-sockaddr), limited to those that select one address of this
  * machine: `{{ GetPrivateIP }}`, `{{ GetPublicIP }}` and `{{ GetInterfaceIP "eth0" }}`.
  */
-import { readFileSync } from "node:fs";
-import { BlockList } from "node:net";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { ConfigError } from "@strongroom/hcl/config";
-
-/** The network data that templates select from. */
-export interface LocalNetwork {
-  readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
-  /** The interface of the default route, if known. */
-  readonly defaultInterface: string | undefined;
-}
+import { LINK_LOCAL_NETWORKS, type LocalNetwork, localNetwork, PRIVATE_NETWORKS } from "@strongroom/network";
+import { Networks } from "@strongroom/runtime";
 
 interface LocalAddress {
   readonly name: string;
   readonly address: string;
   readonly family: string;
 }
-
-/** RFC 6890, limited to addresses that machines have: a machine behind NAT has no public one. */
-const PRIVATE = new BlockList();
-for (const [net, prefix] of [
-  ["10.0.0.0", 8],
-  ["100.64.0.0", 10],
-  ["172.16.0.0", 12],
-  ["192.168.0.0", 16],
-  ["198.18.0.0", 15],
-] as const)
-  PRIVATE.addSubnet(net, prefix, "ipv4");
-PRIVATE.addSubnet("fc00::", 7, "ipv6");
-
-const LINK_LOCAL = new BlockList();
-LINK_LOCAL.addSubnet("169.254.0.0", 16, "ipv4");
-LINK_LOCAL.addSubnet("fe80::", 10, "ipv6");
 
 /**
  * Replaces the templates in the value of `key`. Throws `ConfigError` for an unknown template, and for one without a
@@ -62,9 +38,9 @@ function evaluate(expression: string, network: () => LocalNetwork): string | und
     named !== undefined
       ? ({ name }) => name === named
       : expression === "GetPrivateIP"
-        ? (address) => isIn(PRIVATE, address)
+        ? (address) => isIn(PRIVATE_NETWORKS, address)
         : expression === "GetPublicIP"
-          ? (address) => !isIn(PRIVATE, address)
+          ? (address) => !isIn(PRIVATE_NETWORKS, address)
           : undefined;
   return wanted === undefined ? undefined : (candidates(network()).find(wanted)?.address ?? "");
 }
@@ -75,23 +51,9 @@ function candidates({ interfaces, defaultInterface }: LocalNetwork): readonly Lo
     addresses.filter(({ internal }) => !internal).map(({ address, family }) => ({ name, address, family })),
   );
   const rank = ({ name, family }: LocalAddress) => (name === defaultInterface ? 0 : 2) + (family === "IPv4" ? 0 : 1);
-  return all.filter((address) => !isIn(LINK_LOCAL, address)).toSorted((a, b) => rank(a) - rank(b));
+  return all.filter((address) => !isIn(LINK_LOCAL_NETWORKS, address)).toSorted((a, b) => rank(a) - rank(b));
 }
 
-function isIn(list: BlockList, { address, family }: LocalAddress): boolean {
-  return list.check(address, family === "IPv4" ? "ipv4" : "ipv6");
-}
-
-function localNetwork(): LocalNetwork {
-  return { interfaces: networkInterfaces(), defaultInterface: defaultInterface() };
-}
-
-/** From Linux's table of IPv4 routes (interface, destination, …); undefined on other systems. */
-function defaultInterface(): string | undefined {
-  try {
-    const rows = readFileSync("/proc/net/route", "utf8").split("\n");
-    return rows.map((row) => row.split("\t")).find(([, destination]) => destination === "00000000")?.[0];
-  } catch {
-    return undefined;
-  }
+function isIn(networks: readonly string[], { address }: LocalAddress): boolean {
+  return Networks.parse(networks)?.covers(address) === true;
 }

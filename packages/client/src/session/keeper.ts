@@ -23,6 +23,8 @@ export interface Grant extends Lifetime {
   readonly released?: AbortSignal;
   /** The part of `ttlSeconds` that had passed when the credential was acquired. */
   readonly ageSeconds?: number;
+  /** The share of the TTL after which the credential is renewed or replaced. Default: two thirds. */
+  readonly renewalShare?: number | undefined;
 }
 
 /** The bounds of the pause between failed replacements. */
@@ -31,9 +33,9 @@ export interface Backoff {
   readonly maxMs: number;
 }
 
-/** A credential is renewed or replaced when this share of its TTL is left, or up to the jitter earlier. */
-const RESERVE_SHARE = 1 / 3;
-const JITTER_SHARE = 1 / 10;
+/** A credential is renewed or replaced when this share of its TTL has passed. The jitter shortens that time by up to its share. */
+const RENEWAL_SHARE = 2 / 3;
+const JITTER_SHARE = 0.15;
 /** Prevents a busy loop if the server grants almost no time. */
 const PAUSE_MS_MIN = 200;
 const BACKOFF: Backoff = { maxMs: 10_000 };
@@ -110,8 +112,9 @@ export class Keeper {
     let fullMs = grant.ttlSeconds * 1000;
     let endMs = startMs + fullMs;
     let { renewable } = grant;
+    const { renewalShare = RENEWAL_SHARE } = grant;
     for (;;) {
-      const reserveMs = fullMs * (RESERVE_SHARE + (JITTER_SHARE * random.below(1000)) / 1000);
+      const reserveMs = fullMs * (1 - renewalShare * (1 - (JITTER_SHARE * random.below(1000)) / 1000));
       await this.#sleepUntil(Math.max(endMs - reserveMs, clock.monotonicMs() + PAUSE_MS_MIN), signal);
       const untilMs = endMs - Math.min(reserveMs / 2, REPLACEMENT_MS);
       const renewed = renewable ? await this.#renew(grant, untilMs, signal) : undefined;

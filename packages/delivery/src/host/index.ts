@@ -1,5 +1,6 @@
 /** What `run` and the agent do on their machine: supervising a program, and encrypting a cache file. */
 export { type CacheKey, decryptCache, encryptCache } from "./cache-cipher.ts";
 export { claimConsumerName } from "./consumer-name.ts";
+export { healthProbe } from "./health-probe.ts";
 export { ownsTerminal } from "./processes.ts";
 export { exitCodeOf, fitsVariable, Program, type ProgramEnd } from "./program.ts";

@@ -24,10 +24,13 @@ export function parseConfigSource(source: string): HclObject {
   }
 }
 
-/** Parses several files and passes their trees to `interpret`. A `ConfigError` gets the name of its file. */
+/**
+ * Parses several files and passes their trees to `interpret`. A `ConfigError` gets the name of its file. `locate` adds that
+ * name to an error that `interpret` collects instead of throwing it.
+ */
 export function interpretSources<Config>(
   sources: readonly { readonly name: string; readonly source: string }[],
-  interpret: (trees: readonly HclObject[]) => Config,
+  interpret: (trees: readonly HclObject[], locate: (error: ConfigError) => ConfigError) => Config,
 ): Config {
   const trees = sources.map(({ name, source }) => {
     try {
@@ -37,13 +40,15 @@ export function interpretSources<Config>(
       throw new ConfigError(`${name}: ${error.message}`);
     }
   });
-  try {
-    return interpret(trees);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+  const locate = (error: ConfigError): ConfigError => {
     const at = sources.length === 1 ? 0 : trees.findIndex((tree) => error.at !== undefined && holds(tree, error.at));
     const name = sources[at]?.name;
-    throw name === undefined ? error : new ConfigError(`${name}: ${error.message}`);
+    return name === undefined ? error : new ConfigError(`${name}: ${error.message}`);
+  };
+  try {
+    return interpret(trees, locate);
+  } catch (error) {
+    throw error instanceof ConfigError ? locate(error) : error;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Overrides } from "@strongroom/agent";
 import { parseDurationMs } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
-import { LocalError } from "../../errors.ts";
+import { EXIT, LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
@@ -11,6 +11,10 @@ const FLAGS = {
     kind: "list",
     value: "FILE",
     help: "Configuration file in HCL or JSON with Vault's keys, or a directory of such files. May be given more than once. Without it, STRONGROOM_AGENT_CONFIG holds the configuration, as text or in base64.",
+  },
+  check: {
+    kind: "switch",
+    help: "Report all mistakes of the configuration and its templates, and exit. Nothing is written or sent.",
   },
   "exit-after-auth": {
     kind: "switch",
@@ -95,7 +99,11 @@ Render templates, and again when a secret changes:
 
 Write the files once, as in an init container:
 
-  strongroom agent -config=agent.hcl -exit-after-auth`,
+  strongroom agent -config=agent.hcl -exit-after-auth
+
+Check a configuration before it is deployed:
+
+  strongroom agent -config=agent.hcl -check`,
   proxy: `Serves the cluster's API on a local address until it gets SIGINT or SIGTERM. It can log in for its clients, and cache and renew their leases. It runs the configuration files of Vault's and OpenBao's proxies.
 
   strongroom proxy -config=proxy.hcl`,
@@ -109,15 +117,15 @@ export function agentCommand(program: "agent" | "proxy"): Command {
     flags: FLAGS,
     positional: { min: 0, max: 0 },
     async run({ terminal, environment }, { flags }) {
-      const overrides = overridesOf(flags, environment);
-      const { runAgent } = await import("@strongroom/agent");
-      return runAgent({
-        program,
-        configPaths: flags.config,
-        overrides,
-        environment,
-        writeLog: (line) => terminal.error(line),
-      });
+      const options = { program, configPaths: flags.config, overrides: overridesOf(flags, environment), environment };
+      const { checkAgent, configSources, runAgent } = await import("@strongroom/agent");
+      if (!flags.check) return runAgent({ ...options, writeLog: (line) => terminal.error(line) });
+      const { mistakes, warnings } = await checkAgent(configSources(options), options);
+      for (const line of [...warnings.map((text) => `Warning: ${text}`), ...mistakes]) terminal.error(`${line}\n`);
+      if (mistakes.length > 0)
+        throw new LocalError(`Found ${mistakes.length} mistake${mistakes.length > 1 ? "s" : ""}.`);
+      terminal.out("The configuration and its templates have no mistakes. Secrets and permissions were not checked.\n");
+      return EXIT.ok;
     },
   });
 }

@@ -1,0 +1,75 @@
+import { readFileSync } from "node:fs";
+import { renderOnce, writeOutput } from "@strongroom/agent";
+import { auth, CallError, ResponseError } from "@strongroom/delivery";
+import { asError, StrongroomError } from "@strongroom/runtime";
+import { type Command, defineCommand } from "../command.ts";
+import { EXIT, LocalError } from "../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import type { Context } from "../input/context.ts";
+import { commandError, openDelivery } from "../run/open-delivery.ts";
+
+export const render: Command = defineCommand({
+  usage: "[options] FILE",
+  description: `Renders a template of the agent once, with this command's token, and prints the result. With "-" the template comes from standard input. Nothing is printed or written unless the whole template succeeds.
+
+Credentials that the template requests are real, also with -dry-run. Their leases are not renewed. After a failure or a dry run they are revoked.
+
+  strongroom render app.env.tpl
+  strongroom render -out=app.env -perms=0640 app.env.tpl`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    out: { kind: "string", value: "FILE", help: "Replace this file atomically, instead of printing." },
+    perms: { kind: "string", value: "MODE", help: "Mode of the file of -out.", default: "0600" },
+    "dry-run": { kind: "switch", help: "Print the result, and only name the files that would be written." },
+    "error-on-missing-key": { kind: "switch", help: "Fail for a missing key, instead of printing <no value>." },
+    "left-delimiter": { kind: "string", value: "TEXT", help: "Text that opens an action.", default: "{{" },
+    "right-delimiter": { kind: "string", value: "TEXT", help: "Text that closes an action.", default: "}}" },
+    "sandbox-path": { kind: "string", value: "DIRECTORY", help: "Confine file and writeToFile to this directory." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [file = ""] }) {
+    const { terminal, environment } = context;
+    const { out, perms = "0600", "dry-run": isDry } = flags;
+    if (!/^0?[0-7]{3}$/.test(perms)) throw new LocalError(`Invalid -perms "${perms}": give a mode such as 0640.`);
+    if (out === undefined && flags.perms !== undefined) throw new LocalError("-perms needs -out=FILE.");
+    const settings = {
+      source: await readTemplate(context, file),
+      name: file === "-" ? "the template" : file,
+      leftDelimiter: flags["left-delimiter"],
+      rightDelimiter: flags["right-delimiter"],
+      errorOnMissingKey: flags["error-on-missing-key"],
+      sandboxPath: flags["sandbox-path"],
+    };
+    const connection = connectionFrom(context, flags);
+    const login = connection.token === undefined ? undefined : auth.token(connection.token);
+    const delivery = openDelivery(connection, { login, follows: false });
+    let isInUse = false;
+    try {
+      const { bytes, files } = await renderOnce(delivery, settings, environment);
+      const own = out === undefined ? [] : [{ path: out, bytes, mode: Number.parseInt(perms, 8) }];
+      for (const each of [...files, ...own]) {
+        if (isDry) terminal.error(`Would write ${each.path}.\n`);
+        else writeOutput({ ...each, createsDirectories: true });
+      }
+      if (isDry || out === undefined) await terminal.outBytes(bytes);
+      isInUse = !isDry;
+      return EXIT.ok;
+    } catch (error) {
+      if (error instanceof CallError || error instanceof ResponseError) throw await commandError(error, connection);
+      throw error instanceof StrongroomError
+        ? new LocalError(`Cannot render: ${error.message}.`, { cause: error })
+        : error;
+    } finally {
+      await delivery.close({ revoke: !isInUse });
+    }
+  },
+});
+
+async function readTemplate({ terminal }: Context, file: string): Promise<Uint8Array> {
+  if (file === "-") return terminal.readInput();
+  try {
+    return readFileSync(file);
+  } catch (cause) {
+    throw new LocalError(`Cannot read the template: ${asError(cause).message}.`, { cause });
+  }
+}

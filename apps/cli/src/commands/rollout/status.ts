@@ -1,0 +1,37 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { display, print, table } from "../../output/output.ts";
+import { type Group, readGroups } from "./groups.ts";
+
+export const rolloutStatus: Command = defineCommand({
+  usage: "[options] [GROUP]",
+  description: `Shows the groups whose instances restart or reload in turn, and the instances that have a turn. A failed turn stops its group, and an overdue one keeps its place. To see which instances still have the old value, use "strongroom consumers PATH".
+
+  strongroom rollout status web`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 0, max: 1 },
+  async run(context, { flags, positional: [name] }) {
+    const format = formatFrom(context, flags.format);
+    const { body, groups } = await readGroups(new ServerApi(connectionFrom(context, flags)), name);
+    return print(context, format, { body, table: () => textOf(groups) });
+  },
+});
+
+function textOf(groups: readonly Group[]): string {
+  if (groups.length === 0) return "No instance has joined a group in this namespace.";
+  const shown = (row: readonly string[]): string[] => row.map((cell) => display(cell));
+  const summary = groups.map(({ group, state, identity, identity_id: id, last_turn: last }) =>
+    shown([group, state, identity, id, last === null ? "none" : timeOf(last.finished)]),
+  );
+  const turns = groups.flatMap(({ group, turns: each }) =>
+    each.map(({ consumer, state, started, reason }) => shown([group, consumer, state, timeOf(started), reason])),
+  );
+  const first = table(["Group", "State", "Identity", "Identity ID", "Last Healthy Turn"], summary);
+  return turns.length === 0 ? first : `${first}\n\n${table(["Group", "Instance", "Turn", "Started", "Reason"], turns)}`;
+}
+
+function timeOf(timestamp: string): string {
+  return timestamp.replace(/\.\d{1,9}Z$/, "Z");
+}

@@ -1,0 +1,220 @@
+/** Lets the instances of a group restart or reload in turn (docs/clients/rollouts.md). */
+import { CallError, type JsonObject, linkedController, onAbort } from "@strongroom/client/http";
+import { asError, sleep } from "@strongroom/runtime";
+import type { Delivery } from "../delivery.ts";
+import type { DeliveryParts } from "../types.ts";
+import { awaitHealth } from "./health.ts";
+import type { GroupSettings, HealthProbe, RolloutSettings } from "./settings.ts";
+import { type Answer, insist, isUnknownPath, Turn, type TurnParts } from "./turn.ts";
+
+export interface RolloutChange {
+  /** Names the files or the program that change. Changes with the same name never overlap. */
+  readonly name: string;
+  /** Aborts if the change is no longer wanted. It has no effect once the change has begun. */
+  readonly signal: AbortSignal;
+  /** Returns how long the credentials that the application holds stay valid. */
+  readonly validForMs: () => number;
+  /** The longest time that the change itself may take. */
+  readonly durationMs: number;
+  /** Replaces the splay of the settings. */
+  readonly splayMs?: number | undefined;
+}
+
+interface RolloutEvent {
+  readonly level: "info" | "warn" | "error";
+  /** A sentence for the log, in lower case and without a full stop. */
+  readonly message: string;
+}
+
+interface RolloutParts extends Omit<DeliveryParts, "http"> {
+  readonly delivery: Pick<Delivery, "call" | "consumerName">;
+  readonly probe: HealthProbe;
+  /** An event is not repeated until another one has occurred. */
+  readonly onEvent: (event: RolloutEvent) => void;
+}
+
+/** The pause between two requests for a turn is a tenth of the time waited, within these bounds. */
+const POLL_MS = { min: 400, max: 10_000 } as const;
+/** How often a waiting instance looks at the end of its credentials. */
+const LOOK_MS = 250;
+const ASK_MS = { usual: 5000, urgent: 1000 } as const;
+/** A change that replaces another one within this time continues its delay. */
+const CONTINUES_MS = 10_000;
+const CLOSE_MS = 3000;
+/** An instance stops waiting at most this long before its credentials end, or up to twice as long. */
+const RESERVE_MS_MAX = 120_000;
+
+/** The wait for one change. */
+interface Wait {
+  /** The time of the next request, or of the end of the delay. */
+  dueMs: number;
+  seenMs: number;
+  longestValidMs: number;
+  readonly startMs: number;
+  /** From 1 to 2, so that instances whose credentials end together do not restart together. */
+  readonly spread: number;
+}
+
+export class Rollout {
+  readonly #settings: RolloutSettings;
+  readonly #parts: RolloutParts;
+  readonly #turnParts: TurnParts;
+  readonly #stop = linkedController();
+  readonly #closed = linkedController();
+  readonly #turns = new Map<string, Turn>();
+  readonly #waits = new Map<string, Wait>();
+  /** The turns whose change has begun, and that have no result yet. */
+  readonly #begun = new Set<Turn>();
+  /** True once the cluster has served a request. A refusal can then no longer mean an earlier release. */
+  #isSupported = false;
+  #lastMessage = "";
+
+  /** Joins the group in the background. */
+  constructor(settings: RolloutSettings, parts: RolloutParts) {
+    this.#settings = settings;
+    this.#parts = parts;
+    this.#turnParts = {
+      ...parts,
+      closed: this.#closed.signal,
+      call: (verb, data, deadlineMs) => this.#call(verb, data, deadlineMs),
+      onError: ({ message }) => this.#note("warn", `a request about the rollout failed: ${message}`),
+    };
+    if (settings.group !== undefined) void insist(this.#turnParts, () => this.#call("join", {}));
+  }
+
+  /**
+   * Waits for a turn, calls `apply`, waits until the instance is healthy, and gives the turn back. An unhealthy instance
+   * stops the rollout, but is no error. Throws the error of `apply`, and the reason of the change's signal.
+   */
+  async inTurn(change: RolloutChange, apply: () => Promise<void>): Promise<void> {
+    const { group } = this.#settings;
+    const turn = this.#turns.get(change.name) ?? new Turn(this.#turnParts);
+    this.#turns.set(change.name, turn);
+    const answer = await this.#wait(turn, change);
+    if (group === undefined || answer === "unsupported") return apply();
+    this.#begun.add(turn);
+    try {
+      await apply();
+    } catch (error) {
+      if (!change.signal.aborted || error !== change.signal.reason) this.#finish(turn, "the restart or reload failed");
+      else if (this.#begun.delete(turn)) turn.giveBack({ result: "unused" });
+      throw error;
+    }
+    this.#finish(turn, await awaitHealth(this.#parts, group, this.#stop.signal));
+  }
+
+  /**
+   * Lets no more changes begin, and sends the last results. A change that has begun fails with `reason`: a supervisor may be stopping
+   * the instance because the new value has broken it. Call it while the delivery still has its token.
+   */
+  async close(reason = "the instance was stopped in its turn"): Promise<void> {
+    this.#stop.abort();
+    for (const turn of this.#begun) this.#finish(turn, reason);
+    for (const turn of this.#turns.values()) turn.giveBack({ result: "unused" });
+    const cancel = this.#parts.timers.after(CLOSE_MS, () => this.#closed.abort());
+    await Promise.all([...this.#turns.values()].map((turn) => turn.settled));
+    cancel();
+    this.#closed.abort();
+  }
+
+  /** Resolves when the change may begin, with the cluster's last answer. */
+  async #wait(turn: Turn, change: RolloutChange): Promise<Answer | undefined> {
+    const { clock, timers, random } = this.#parts;
+    const { group } = this.#settings;
+    const wait = this.#waitFor(change);
+    const { signal } = change;
+    try {
+      for (;;) {
+        if (this.#stop.signal.aborted) await new Promise((resolve) => onAbort(signal, () => resolve(undefined)));
+        signal.throwIfAborted();
+        wait.seenMs = clock.monotonicMs();
+        const spareMs = spareTimeMs(wait, change.validForMs());
+        if (spareMs > 0 && wait.seenMs < wait.dueMs) {
+          await sleep(timers, Math.ceil(Math.min(LOOK_MS, spareMs, wait.dueMs - wait.seenMs)), signal);
+          continue;
+        }
+        const answer = group === undefined ? "granted" : await this.#ask(turn, group, change, spareMs);
+        if (signal.aborted || this.#stop.signal.aborted) continue;
+        if (spareMs <= 0 || answer === "granted" || answer === "unsupported") {
+          this.#waits.delete(change.name);
+          return answer;
+        }
+        const pauseMs = Math.min(POLL_MS.max, Math.max(POLL_MS.min, Math.round((wait.seenMs - wait.startMs) / 10)));
+        wait.dueMs = clock.monotonicMs() + pauseMs / 2 + random.below(pauseMs);
+      }
+    } catch (error) {
+      turn.giveBack({ result: "unused" });
+      throw error;
+    }
+  }
+
+  /** A secret that changes often must not restart the delay each time. */
+  #waitFor({ name, splayMs = this.#settings.splayMs }: RolloutChange): Wait {
+    const { clock, random } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const earlier = this.#waits.get(name);
+    if (earlier !== undefined && nowMs - earlier.seenMs < CONTINUES_MS) return earlier;
+    const dueMs = nowMs + (splayMs > 0 ? random.below(Math.ceil(splayMs)) : 0);
+    const wait = { dueMs, seenMs: nowMs, startMs: dueMs, longestValidMs: 0, spread: 1 + random.below(1000) / 1000 };
+    this.#waits.set(name, wait);
+    this.#lastMessage = "";
+    if (dueMs > nowMs) this.#note("info", `the secrets have changed: waiting ${((dueMs - nowMs) / 1000).toFixed(1)} s`);
+    return wait;
+  }
+
+  /** Undefined if the cluster did not answer. An urgent request only tells the others that this instance is away. */
+  async #ask(turn: Turn, group: GroupSettings, change: RolloutChange, spareMs: number): Promise<Answer | undefined> {
+    const urgent = spareMs <= 0;
+    const timeout =
+      Math.ceil(Math.min(change.durationMs, 86_400_000) / 1000) + Math.floor(group.healthTimeoutMs / 1000);
+    const deadlineMs = Math.ceil(Math.max(ASK_MS.urgent, Math.min(ASK_MS.usual, spareMs)));
+    if (urgent) this.#note("warn", "the old credentials end soon or have ended: not waiting for a turn");
+    try {
+      const terms = { max_unavailable: group.maxUnavailable, timeout: Math.max(1, timeout), urgent };
+      const answer = await turn.ask(terms, deadlineMs);
+      if (answer === "waiting") this.#note("info", `waiting for a turn in the group ${group.name}`);
+      if (answer === "stopped") this.#note("warn", `the rollout of ${group.name} has stopped: keeping the old secrets`);
+      return answer;
+    } catch (error) {
+      if (!this.#stop.signal.aborted) this.#turnParts.onError(asError(error));
+      return undefined;
+    }
+  }
+
+  #finish(turn: Turn, reason: string | undefined): void {
+    if (!this.#begun.delete(turn)) return;
+    turn.giveBack(reason === undefined ? { result: "healthy" } : { result: "failed", reason });
+    if (reason === undefined) this.#note("info", "the instance is healthy, and its turn is over");
+    else this.#note("error", `stopping the rollout of ${this.#settings.group?.name}: ${reason}`);
+  }
+
+  async #call(verb: string, more: JsonObject, deadlineMs: number = ASK_MS.usual): Promise<JsonObject | undefined> {
+    const { delivery } = this.#parts;
+    const data = { group: this.#settings.group?.name ?? "", ...delivery.consumerName, ...more };
+    const limits = { signal: this.#closed.signal, deadlineMs };
+    try {
+      const body = await delivery.call({ method: "POST", path: `sys/rollouts/${verb}`, data }, limits);
+      this.#isSupported = true;
+      return body;
+    } catch (error) {
+      const isOlder = error instanceof CallError && error.subcode === "older_cluster";
+      if (!isOlder && (this.#isSupported || !isUnknownPath(error))) throw error;
+      this.#note("warn", "the cluster is older than 0.4.0 and keeps no turns: this instance will not wait");
+      return undefined;
+    }
+  }
+
+  #note(level: RolloutEvent["level"], message: string): void {
+    if (message !== this.#lastMessage) this.#parts.onEvent({ level, message });
+    this.#lastMessage = message;
+  }
+}
+
+/**
+ * Returns how much longer an instance can wait. Its reserve is at most a third of the credentials' time, because a lease
+ * that is renewed always has more left than that.
+ */
+function spareTimeMs(wait: Wait, validMs: number): number {
+  if (Number.isFinite(validMs)) wait.longestValidMs = Math.max(wait.longestValidMs, validMs);
+  return validMs - Math.min(wait.longestValidMs / 6, RESERVE_MS_MAX) * wait.spread;
+}

@@ -1,0 +1,90 @@
+/** The requests for one turn. A result that the cluster has not received is sent again until it has. */
+import { CallError, isInvalidToken, type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
+import { asError, backoffMs, randomUuid, sleep } from "@strongroom/runtime";
+import type { DeliveryParts } from "../types.ts";
+
+/** `unsupported`: the cluster has no turns. */
+export type Answer = "granted" | "waiting" | "stopped" | "unsupported";
+export type Result = { readonly result: "healthy" | "unused" } | { readonly result: "failed"; readonly reason: string };
+
+export interface TurnParts extends Omit<DeliveryParts, "http"> {
+  /** Calls `sys/rollouts/VERB` for this instance and its group. Resolves with undefined if the cluster has no turns. */
+  readonly call: (verb: string, data: JsonObject, deadlineMs?: number) => Promise<JsonObject | undefined>;
+  /** Aborts when nothing may be sent any more. */
+  readonly closed: AbortSignal;
+  readonly onError: (error: Error) => void;
+}
+
+const BACKOFF_MS_MAX = 5000;
+
+export class Turn {
+  readonly #parts: TurnParts;
+  /** The ID stays, so that a later success clears an earlier failure. */
+  readonly #id: string;
+  /** False if the last answer was a refusal. A request without an answer may have been granted. */
+  #mayBeHeld = false;
+  #owed: Result | undefined;
+  #sending: Promise<void> | undefined;
+
+  constructor(parts: TurnParts) {
+    this.#parts = parts;
+    this.#id = randomUuid(parts.entropy);
+  }
+
+  /** Resolves when no result is owed, or nothing may be sent any more. */
+  get settled(): Promise<void> {
+    return Promise.resolve(this.#sending);
+  }
+
+  /** Throws `CallError` and `ResponseError`. */
+  async ask(terms: JsonObject, deadlineMs: number): Promise<Answer> {
+    // The last result would give the new turn back.
+    if (this.#owed !== undefined) return "waiting";
+    this.#mayBeHeld = true;
+    const body = await this.#parts.call("take", { ...terms, turn: this.#id }, deadlineMs);
+    const state = body === undefined ? "unsupported" : (body["data"] as JsonObject | undefined)?.["state"];
+    if (state !== "granted" && state !== "waiting" && state !== "stopped" && state !== "unsupported") {
+      throw new ResponseError("sys/rollouts/take returned no state");
+    }
+    this.#mayBeHeld = state === "granted";
+    return state;
+  }
+
+  giveBack(result: Result): void {
+    if (result.result === "unused" && !this.#mayBeHeld) return;
+    this.#mayBeHeld = false;
+    this.#owed = result;
+    this.#sending ??= this.#send();
+  }
+
+  async #send(): Promise<void> {
+    const sendOwed = async (): Promise<void> => {
+      const owed = this.#owed;
+      await this.#parts.call("finish", { ...owed, turn: this.#id });
+      if (this.#owed === owed) this.#owed = undefined;
+    };
+    do await insist(this.#parts, sendOwed);
+    while (this.#owed !== undefined && !this.#parts.closed.aborted);
+    this.#sending = undefined;
+  }
+}
+
+/** Repeats `attempt` until it succeeds, or nothing may be sent any more. */
+export async function insist(parts: TurnParts, attempt: () => Promise<unknown>): Promise<void> {
+  for (let failures = 0; ; failures++) {
+    try {
+      await attempt();
+      return;
+    } catch (error) {
+      if (parts.closed.aborted) return;
+      parts.onError(asError(error));
+      await sleep(parts.timers, backoffMs(parts, { failures, maxMs: BACKOFF_MS_MAX }), parts.closed);
+    }
+  }
+}
+
+/** An earlier release checks the token's policies before it finds that the path does not exist. */
+export function isUnknownPath(error: unknown): boolean {
+  if (!(error instanceof CallError) || isInvalidToken(error) || error.code === "namespace_not_found") return false;
+  return [403, 404, 405].includes(replyOf(error)?.status ?? 0);
+}

@@ -1,0 +1,128 @@
+/** Rollouts of `run` and the agent, and `render`, against a server. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { STRONGROOM } from "../../guarantees/server-process.ts";
+import { DevServer } from "../dev-process.ts";
+import { AgentProcess, template } from "./agent-process.ts";
+import { LISTENER } from "./agent-world.ts";
+
+const SOON = { timeout: 90_000, interval: 100 };
+const home = mkdtempSync(join(tmpdir(), "strongroom-rollout-e2e-"));
+let server: DevServer;
+
+beforeAll(async () => {
+  server = await DevServer.start(home);
+  await server.ask("POST", "sys/policies/acl/app", { policy: 'path "secret/data/+" { capabilities = ["read"] }' });
+  await server.ask("POST", "auth/token/create", { id: "app-token", policies: ["app"], period: "1h" });
+  writeFileSync(join(home, "token"), "app-token");
+}, 120_000);
+afterAll(async () => {
+  await server.close();
+  rmSync(home, { recursive: true });
+});
+
+const put = (name: string, v: string) => server.ask("POST", `secret/data/${name}`, { data: { v } });
+const read = (name: string): string => (existsSync(join(home, name)) ? readFileSync(join(home, name), "utf8") : "");
+const stateOf = async (name: string): Promise<unknown> => {
+  const { groups } = await server.ask<{ groups: { state: string }[] }>("GET", `sys/rollouts?group=${name}`);
+  return groups[0]?.state;
+};
+
+function start(args: readonly string[], token = "app-token") {
+  const env = { ...CHILD_ENVIRONMENT, HOME: home, VAULT_ADDR: server.address, VAULT_TOKEN: token };
+  const child = spawn(process.execPath, [STRONGROOM, ...args], { env, cwd: home });
+  const output = { out: "", err: "" };
+  child.stdout.on("data", (chunk: Buffer) => (output.out += chunk.toString()));
+  child.stderr.on("data", (chunk: Buffer) => (output.err += chunk.toString()));
+  const ended = once(child, "close").then(([code]) => ({ code, ...output }));
+  onTestFinished(async () => {
+    child.kill();
+    await ended;
+  });
+  return { output, ended };
+}
+
+describe("a rollout", { timeout: 240_000 }, () => {
+  it("restarts the programs of run one at a time, and stops at a value that ends one", async () => {
+    await put("web", "1");
+    const script = `[ $v = bad ] && exit 3; trap 'rm up-$0; echo down >>events; exit' TERM
+      sleep 0.3; echo up >>events; echo $v >up-$0; while kill -0 $PPID; do sleep 0.1; done`;
+    const flags = ["run", "-on-change=restart", "-group=web", "-min-healthy-time=0s"];
+    const names = ["a", "b", "c"];
+    const runs = names.map((name) =>
+      start([...flags, `-health-command=test -e up-${name}`, "secret/web", "--", "sh", "-c", script, name]),
+    );
+    const values = () => names.map((name) => read(`up-${name}`).trim()).sort();
+    await expect.poll(values, SOON).toEqual(["1", "1", "1"]);
+    await put("web", "2");
+    await expect.poll(values, SOON).toEqual(["2", "2", "2"]);
+    expect(read("events").trim().split("\n").join(" ")).toBe("up up up down up down up down up");
+    await expect.poll(() => stateOf("web"), SOON).toBe("idle");
+
+    await put("web", "bad");
+    await expect.poll(() => runs.filter(({ output }) => output.err.includes("has stopped")).length, SOON).toBe(2);
+    expect(values()).toEqual(["", "2", "2"]);
+    const { out } = await start(["rollout", "status", "web"], "root").ended;
+    expect(out).toMatch(/web +stopped .*failed .*the program ended with exit code 3/s);
+    await put("web", "3");
+    expect((await start(["rollout", "resume", "web"], "root").ended).out).toContain("Resumed");
+    await expect.poll(values, SOON).toEqual(["", "3", "3"]);
+  });
+
+  it("keeps the files of the other agents after a failed reload, and goes on when a new value repairs it", async () => {
+    await put("api", "1");
+    const value = '{{ with secret "secret/api" }}{{ .Data.data.v }}{{ end }}';
+    const login = `vault { address = "${server.address}" }
+auto_auth { method "token_file" { config = { token_file_path = "../token" } } }
+rollout { group = "api", min_healthy_time = "0s", health_timeout = "2s", health_command = "! grep bad loaded" }\n`;
+    const exec = `env_template "V" { contents = ${JSON.stringify(value)} }
+exec { command = "printf $V >loaded; while kill -0 $PPID; do sleep 0.1; done" }`;
+    const agents = [template("out", value, 'command = "cp out loaded"'), exec].map((target, index) => {
+      const folder = join(home, `agent-${index}`);
+      mkdirSync(folder);
+      const agent = new AgentProcess(folder, `${login}${LISTENER}${target}`);
+      onTestFinished(async () => void (await agent.stop()));
+      return agent;
+    });
+    const loaded = () => agents.map((agent) => agent.read("loaded")).sort();
+    await expect.poll(loaded, SOON).toEqual(["1", "1"]);
+    await put("api", "bad");
+    await expect.poll(() => agents.some(({ log }) => log.includes("has stopped")), SOON).toBe(true);
+    expect(loaded()).toEqual(["1", "bad"]);
+    const waiting = agents.find((agent) => agent.read("loaded") === "1");
+    expect(waiting?.read("out")).not.toBe("bad");
+    const health = await fetch(`${waiting?.url}/agent/v1/health`);
+    expect([health.status, await health.json()]).toMatchObject([200, { templates: [{ state: "waiting" }] }]);
+    await put("api", "2");
+    await expect.poll(loaded, SOON).toEqual(["2", "2"]);
+    await expect.poll(() => stateOf("api"), SOON).toBe("idle");
+
+    writeFileSync(join(home, "agent-0/agent.hcl"), `${login}${LISTENER}${template("more", value)}`);
+    agents[0]?.signal("SIGHUP");
+    await agents[0]?.logged("changes that need a restart of the agent: changed=template");
+  });
+});
+
+describe("render", { timeout: 120_000 }, () => {
+  it("prints or writes the whole result, and nothing after a failure", async () => {
+    await put("one", "hunter2");
+    const text = '{{ (secret "secret/one").Data.data.v }}{{ with optionalSecret "secret/none" }}!{{ end }}';
+    writeFileSync(join(home, "good.tpl"), `${text}{{ "k" | writeToFile "side" "" "" "0600" }}`);
+    writeFileSync(join(home, "bad.tpl"), `${text}\n{{ secret "secret/none" }}`);
+    expect(await start(["render", "-dry-run", "good.tpl"]).ended).toMatchObject({ code: 0, out: "hunter2" });
+    expect(read("side")).toBe("");
+    expect(await start(["render", "-out=result", "good.tpl"]).ended).toEqual({ code: 0, out: "", err: "" });
+    const failed = await start(["render", "-out=result", "bad.tpl"]).ended;
+    expect(failed).toMatchObject({ code: 1, out: "", err: expect.stringMatching(/line 2.*no secret exists/) });
+    expect([read("result"), read("side"), statSync(join(home, "result")).mode & 0o777]).toEqual([
+      "hunter2",
+      "k",
+      0o600,
+    ]);
+  });
+});
