@@ -1,8 +1,8 @@
 /** One instance of `shop.ts` under `strongroom run`, which is started again when it ends, as by a service manager. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { STRONGROOM } from "../guarantees/server-process.ts";
 
 const RESTART_MS = 3000;
@@ -25,7 +25,7 @@ export class ShopInstance {
     this.name = name;
     this.port = port;
     const turns = ["-group=shop", `-health-url=http://127.0.0.1:${port}/health`, "-min-healthy-time=2s"];
-    const program = [process.execPath, join(import.meta.dirname, "shop.ts")];
+    const program = [process.execPath, fileURLToPath(import.meta.resolve("./shop.ts"))];
     const args = [STRONGROOM, "run", ...flags, "-on-change=restart", ...turns, ...SECRETS, "--", ...program];
     this.#ended = this.#keepRunning(args, { ...env, PORT: String(port), STRONGROOM_CONSUMER_INSTANCE: name });
   }

@@ -50,7 +50,7 @@ export interface Change {
   /** Aborts if a newer value arrives, or the agent stops, before the change is applied. */
   readonly signal: AbortSignal;
   /** The time for which the credentials that the application holds stay valid. */
-  validForMs(): number;
+  readonly validForMs: () => number;
 }
 
 /**

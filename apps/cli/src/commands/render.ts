@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
 import { auth, CallError, ResponseError } from "@strongroom/delivery";
 import { asError, StrongroomError } from "@strongroom/runtime";
@@ -19,7 +19,11 @@ Credentials that the template requests are real, also with -dry-run. Their lease
   flags: {
     ...CONNECTION_FLAGS,
     out: { kind: "string", value: "FILE", help: "Replace this file atomically, instead of printing." },
-    perms: { kind: "string", value: "MODE", help: "Mode of the file of -out.", default: "0600" },
+    perms: {
+      kind: "string",
+      value: "MODE",
+      help: "Mode of the file of -out. Default: that of the existing file, or 0600.",
+    },
     "dry-run": { kind: "switch", help: "Print the result, and only name the files that would be written." },
     "error-on-missing-key": { kind: "switch", help: "Fail for a missing key, instead of printing <no value>." },
     "left-delimiter": { kind: "string", value: "TEXT", help: "Text that opens an action.", default: "{{" },
@@ -46,7 +50,9 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     let isInUse = false;
     try {
       const { bytes, files } = await renderOnce(delivery, settings, environment);
-      const own = out === undefined ? [] : [{ path: out, bytes, mode: Number.parseInt(perms, 8) }];
+      const keepsMode = flags.perms === undefined && out !== undefined && existsSync(out);
+      const mode = keepsMode ? undefined : Number.parseInt(perms, 8);
+      const own = out === undefined ? [] : [{ path: out, bytes, mode }];
       for (const each of [...files, ...own]) {
         if (isDry) terminal.error(`Would write ${each.path}.\n`);
         else writeOutput({ ...each, createsDirectories: true });

@@ -44,7 +44,7 @@ describe("turns", () => {
   it("never exceed max_unavailable, and none begins after a failure", async () => {
     const step = fc.tuple(
       fc.constantFrom("take", "take", "healthy", "failed", "unused", "resume"),
-      fc.constantFrom(..."abcd"),
+      fc.constantFrom("a", "b", "c", "d"),
     );
     let run = 0;
     const property = fc.asyncProperty(
@@ -81,7 +81,7 @@ describe("turns", () => {
   });
 
   it("go to one of several instances that ask at once", async () => {
-    const answers = await Promise.all([..."abcdef"].map((name) => take(name)));
+    const answers = await Promise.all(["a", "b", "c", "d", "e", "f"].map((name) => take(name)));
     expect(answers.filter((answer) => answer === "granted")).toHaveLength(1);
   });
 
