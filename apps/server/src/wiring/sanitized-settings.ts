@@ -2,6 +2,9 @@
 import type { JsonMembers } from "@strongroom/core";
 import type { ListenerSettings, NodeSettings } from "../settings/settings.ts";
 
+/** Vault shows the times of lockouts in this unit. 0 stands for the default. */
+const NANOSECONDS = 1e9;
+
 export function sanitizedSettings(settings: NodeSettings): JsonMembers {
   const seals = settings.seal.keyServices.map(({ type, name, disabled }) => ({ type, name, disabled }));
   return {
@@ -10,6 +13,13 @@ export function sanitizedSettings(settings: NodeSettings): JsonMembers {
     cluster_name: settings.clusterName,
     default_lease_ttl: settings.leaseTtls.defaultLeaseTtlSeconds,
     max_lease_ttl: settings.leaseTtls.maxLeaseTtlSeconds,
+    user_lockout_configs: Object.entries(settings.userLockout).map(([type, lockout]) => ({
+      type,
+      lockout_threshold: lockout.thresholdCount ?? 0,
+      lockout_duration: (lockout.durationSeconds ?? 0) * NANOSECONDS,
+      lockout_counter_reset: (lockout.counterResetSeconds ?? 0) * NANOSECONDS,
+      disable_lockout: lockout.disabled === true,
+    })),
     log_level: settings.logLevel,
     log_format: settings.logFormat,
     enable_ui: settings.ui === true,

@@ -161,6 +161,11 @@ export class GroupStore {
     return { direct, inherited };
   }
 
+  /** True if the group was deleted, and entities may still have its id. */
+  awaitsSweep(tx: Transaction, id: string): boolean {
+    return this.#rows.view(tx).get(DELETED + id) !== undefined;
+  }
+
   /** Removes a deleted group from entities that were its members; without any, forgets the group. */
   sweep(tx: Transaction, groupId: string, entityIds: readonly string[]): void {
     const view = this.#rows.view(tx);

@@ -51,6 +51,19 @@ describe("restore", () => {
     expect(await mount.data("GET data/a")).toMatchObject({ data: { n: 1 } });
   });
 
+  it("adds later versions with their times, only if they follow the current one", async () => {
+    const mount = new KvMount();
+    const version = { created_time: "2026-01-13T00:00:00Z", deletion_time: "2099-01-01T00:00:00Z", destroyed: false };
+    const later = (number: number) =>
+      mount.ask("POST restore/a", { continues: true, versions: { [number]: { ...version, data: { n: number } } } });
+    expect((await later(1)).error).toContain("do not continue");
+    await mount.ask("POST restore/a", SECRET);
+    for (const number of [12, 14]) expect((await later(number)).error).toContain("do not continue");
+    expect((await later(13)).status).toBe(204);
+    expect(await mount.data("GET data/a")).toMatchObject({ data: { n: 13 }, metadata: { ...version, version: 13 } });
+    expect(await mount.data("GET metadata/a")).toMatchObject({ oldest_version: 11, custom_metadata: { owner: "a" } });
+  });
+
   it.each([
     [{ versions: { "1": {}, "3": {} } }, "the version before 3 is missing"],
     [{ versions: { "0": {} } }, "maps numbers to objects"],

@@ -1,8 +1,19 @@
 /** `restore/<path>`: writes a secret that another server had, with the numbers and times of its versions. */
-import { definePath, invalid, type JsonNode, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
+import {
+  definePath,
+  invalid,
+  type JsonNode,
+  type LogicalResponse,
+  type PathDefinition,
+  type RequestContext,
+  refused,
+  withWarnings,
+} from "@strongroom/logical";
+import { requireCapability } from "./capabilities.ts";
 import { announce } from "./changes.ts";
 import { replaceCustomMetadata } from "./custom-metadata.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
+import { KvRows } from "./kv-rows.ts";
 import { checkMaxVersions } from "./retention.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { limitWarnings, type StoredVersion, storeVersions } from "./store-versions.ts";
@@ -18,6 +29,11 @@ export const pathRestore: PathDefinition = definePath({
       description:
         "The versions by number, without gaps: created_time, deletion_time and destroyed as in the secret's metadata, and data. A " +
         "version without data is stored as destroyed.",
+    },
+    continues: {
+      type: "bool",
+      description: "Add the versions to an existing secret. The first must follow its current one. Its settings stay.",
+      default: false,
     },
     created_time: { type: "string", description: "When the secret was created; now by default." },
     updated_time: { type: "string", description: "When the secret was changed; now by default." },
@@ -36,12 +52,14 @@ export const pathRestore: PathDefinition = definePath({
       handler(context, _request, given) {
         const key = secretKey(given);
         const versions = parseVersions(given.get("versions"));
+        const updatedMs = timeOf(given.get("updated_time"), "updated_time") || context.nowMs;
+        if (given.get("continues")) return addVersions(context, { key, versions, updatedMs });
         const custom = given.get("custom_metadata");
         const first = versions[0]?.number ?? 1;
         const metadata = {
           ...newKeyMetadata(context.nowMs),
           createdMs: timeOf(given.get("created_time"), "created_time") || context.nowMs,
-          updatedMs: timeOf(given.get("updated_time"), "updated_time") || context.nowMs,
+          updatedMs,
           currentVersion: first + versions.length - 1,
           oldestVersion: first > 1 ? first : 0,
           maxVersions: checkMaxVersions(given.get("max_versions")),
@@ -60,12 +78,30 @@ export const pathRestore: PathDefinition = definePath({
   },
   synopsis: "Writes a secret of another server with its history.",
   description:
-    "The secret must not exist, and the token needs create on its data/ and metadata/. The limits of the mount apply. The " +
-    "next version gets the number after the last one given.",
+    "The secret must not exist, and the token needs create on its data/ and metadata/. With continues, it must exist, and " +
+    "the token needs update on its data/. The limits of the mount apply. The next version gets the number after the last one given.",
 });
 
 interface GivenVersion extends StoredVersion {
   readonly number: number;
+}
+
+/** Throws `LogicalError` unless the first version follows the current one, which makes the write a check-and-set. */
+function addVersions(
+  context: RequestContext,
+  { key, versions, updatedMs }: { key: string; versions: readonly GivenVersion[]; updatedMs: number },
+): LogicalResponse {
+  const { others, mount } = context;
+  const data = { folder: `${mount.path}data/`, name: key, shownAs: key };
+  if (others !== undefined) requireCapability(others, "update", data);
+  const before = KvRows.of(context).metadata(key);
+  if (before === undefined || versions[0]?.number !== before.currentVersion + 1) {
+    throw refused(`the versions do not continue those of ${mount.path}${key}`);
+  }
+  const metadata = { ...before, updatedMs };
+  const stored = storeVersions(context, context, { kind: "later", key, metadata, versions, how: "restore" });
+  announce(context, { name: key, operation: "data-write", before, after: stored.metadata });
+  return withWarnings({ kind: "empty" }, limitWarnings(stored));
 }
 
 /** Ascending. Throws `LogicalError`. */

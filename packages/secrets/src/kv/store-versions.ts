@@ -42,6 +42,16 @@ interface History {
   readonly shownAs?: string | undefined;
 }
 
+/** The versions that another server has added to a restored secret. The policies have been checked. */
+interface LaterVersions {
+  readonly kind: "later";
+  readonly key: string;
+  /** The metadata before the write. */
+  readonly metadata: KeyMetadata;
+  readonly versions: readonly StoredVersion[];
+  readonly how: WriteOperation;
+}
+
 export interface Stored {
   readonly metadata: KeyMetadata;
   /** The number of given versions with data that the mount's `max_versions` left out. */
@@ -54,9 +64,13 @@ export interface Stored {
  * Writes to the mount `target`, and drops the versions beyond its limit. Returns undefined, and writes nothing, for a
  * history whose name is taken. Throws `LogicalError`.
  */
-export function storeVersions(context: Writer, target: Mounted, write: NextVersion): Stored;
+export function storeVersions(context: Writer, target: Mounted, write: LaterVersions | NextVersion): Stored;
 export function storeVersions(context: Writer, target: Mounted, write: History): Stored | undefined;
-export function storeVersions(context: Writer, target: Mounted, write: History | NextVersion): Stored | undefined {
+export function storeVersions(
+  context: Writer,
+  target: Mounted,
+  write: History | LaterVersions | NextVersion,
+): Stored | undefined {
   const { others, nowMs } = context;
   const { key, metadata } = write;
   const rows = KvRows.of(target);
@@ -68,8 +82,6 @@ export function storeVersions(context: Writer, target: Mounted, write: History |
     const authors = withAuthor(metadata.authors, authorOf(context, write.how), range);
     return append(rows, key, { ...metadata, updatedMs: nowMs, authors }, [version], versionsKept(config, metadata));
   }
-  if (others !== undefined) requireCreate(others, target, write);
-  if (rows.metadata(key) !== undefined) return undefined;
   // The secret's own lifetime may be younger than its versions, so only the mount's is imposed on them.
   const outlives = ({ record }: StoredVersion): boolean =>
     config.deleteVersionAfterSeconds > 0 &&
@@ -78,6 +90,15 @@ export function storeVersions(context: Writer, target: Mounted, write: History |
   const versions = write.versions.map((one) =>
     outlives(one) ? { ...one, record: { ...one.record, deletedMs } } : one,
   );
+  const kept = historyKept(config, metadata);
+  const shortened = write.versions.slice(-kept).filter(outlives).length;
+  if (write.kind === "later") {
+    const range = { firstVersion: metadata.currentVersion + 1, oldestVersion: metadata.versions.first };
+    const authors = withAuthor(metadata.authors, authorOf(context, write.how), range);
+    return { ...append(rows, key, { ...metadata, authors }, versions, versionsKept(config, metadata)), shortened };
+  }
+  if (others !== undefined) requireCreate(others, target, write);
+  if (rows.metadata(key) !== undefined) return undefined;
   const before = metadata.currentVersion - versions.length;
   const authors =
     write.how === "move"
@@ -89,11 +110,7 @@ export function storeVersions(context: Writer, target: Mounted, write: History |
     currentVersion: before,
     versions: new VersionTable(before + 1, new Uint8Array(0)),
   };
-  const kept = historyKept(config, metadata);
-  return {
-    ...append(rows, key, empty, versions, kept),
-    shortened: write.versions.slice(-kept).filter(outlives).length,
-  };
+  return { ...append(rows, key, empty, versions, kept), shortened };
 }
 
 /** Throws `LogicalError` permission_denied unless the token could write the secret and its settings by hand. */

@@ -5,6 +5,7 @@ import { celIssuePaths } from "./cel/path-issue.ts";
 import { celRolePaths } from "./cel/path-roles.ts";
 import { certPaths } from "./certificates/path-cert.ts";
 import { certListPaths } from "./certificates/path-certs.ts";
+import { pathImportCertificate } from "./certificates/path-import.ts";
 import { configPaths } from "./config/path-config.ts";
 import { issuePaths } from "./issuance/path-issue.ts";
 import { signPaths } from "./issuance/path-sign.ts";
@@ -20,7 +21,7 @@ import { rootPaths } from "./issuers/path-root.ts";
 import { signIntermediatePaths } from "./issuers/path-sign-intermediate.ts";
 import { signSelfIssuedPaths } from "./issuers/path-sign-self-issued.ts";
 import { CRL_ROTATION } from "./revocation/crl-rotation.ts";
-import { crlPaths } from "./revocation/path-crl.ts";
+import { crlPaths, pathAdvanceCrls } from "./revocation/path-crl.ts";
 import { ocspPaths } from "./revocation/path-ocsp.ts";
 import { revokePaths } from "./revocation/path-revoke.ts";
 import { signCrlPaths } from "./revocation/path-sign-crl.ts";
@@ -50,6 +51,8 @@ const SHARED_PATHS = [
   ...celIssuePaths,
   ...certPaths,
   ...certListPaths,
+  pathImportCertificate,
+  pathAdvanceCrls,
   ...revokePaths,
   ...signCrlPaths,
   ...ocspPaths,

@@ -234,7 +234,7 @@ export function newGroup(
   };
 }
 
-function typeOf(given: string, known: Group | undefined): Group["type"] {
+export function typeOf(given: string, known: Group | undefined): Group["type"] {
   if (given !== "" && given !== "internal" && given !== "external") {
     throw new LogicalError("invalid_request", `invalid group type ${JSON.stringify(given)}`);
   }

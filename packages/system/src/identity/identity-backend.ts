@@ -5,6 +5,7 @@ import { entityAliasPaths } from "./entity-alias.ts";
 import { entityMergePath } from "./entity-merge.ts";
 import { groupPaths } from "./group.ts";
 import { groupAliasPaths } from "./group-alias.ts";
+import { importIdentityPaths } from "./import-identity.ts";
 import { lookupPaths } from "./lookup.ts";
 import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
 import { mfaMethodPaths } from "./mfa-method.ts";
@@ -24,6 +25,7 @@ export function identityPaths(
     entityAliasPaths,
     groupPaths,
     groupAliasPaths,
+    importIdentityPaths,
     mfaMethodPaths,
     mfaTotpPaths,
     mfaProviderPaths,

@@ -32,12 +32,17 @@ export const LOG_START: Cut = Array.from({ length: LANES }, () => 0);
 
 const HEAD = new JsonRow<Lane>("the head of a CRL's log", { format: 1 });
 
-export function appendEntry({ storage, nowMs }: WriteContext, authority: string, serial: string): Slot {
+export function appendEntry(
+  { storage, nowMs }: WriteContext,
+  authority: string,
+  serial: string,
+  revokedMs: number = nowMs,
+): Slot {
   const lane = Number.parseInt(serial.slice(-2), 16) % LANES;
   const path = lanePath(authority, lane);
   const { count, firstPage, appendedMs } = readLane(storage, path);
   const page = pagePath(path, pageOf(count));
-  storage.put(page, concatBytes([storage.get(page) ?? Uint8Array.of(FORMAT), crlEntry(serial, nowMs)]));
+  storage.put(page, concatBytes([storage.get(page) ?? Uint8Array.of(FORMAT), crlEntry(serial, revokedMs)]));
   HEAD.write(storage, `${path}/head`, { count: count + 1, firstPage, appendedMs: Math.max(appendedMs, nowMs) });
   return { lane, index: count };
 }

@@ -47,6 +47,20 @@ export async function rotateCrls(work: EngineTransactions, kind?: CrlKind): Prom
   });
 }
 
+/**
+ * Publishes complete CRLs whose numbers exceed those that another server has signed with the same keys (RFC 5280 §5.2.3).
+ * The numbers jump to the time in milliseconds, which grows faster than any server's count.
+ */
+export async function advanceCrls(work: EngineTransactions): Promise<void> {
+  const cuts = await work.read((storage) =>
+    allAuthorities(storage).map((id) => [id, logEnd(storage, id).cut] as const),
+  );
+  await work.write((storage) => {
+    const nowMs = Math.floor(work.nowMs());
+    for (const [authority, cut] of cuts) publish({ storage, nowMs }, authority, "complete", cut, nowMs);
+  });
+}
+
 function dueKind(storage: RowReader, authority: string, nowMs: number): CrlKind | undefined {
   const editions = currentEditions(storage, authority);
   const { complete, delta } = dueTimes(storage, editions);

@@ -42,10 +42,16 @@ export function crlNumber({ publications, cut }: Edition): number {
  * Publishes an edition that covers the log at least up to `upTo`. The cut may come from an earlier transaction: reading it
  * here would conflict with every concurrent revocation.
  */
-export function publish({ storage, nowMs }: WriteContext, authority: string, kind: CrlKind, upTo: Cut): void {
+export function publish(
+  { storage, nowMs }: WriteContext,
+  authority: string,
+  kind: CrlKind,
+  upTo: Cut,
+  lowestNumber = 0,
+): void {
   const { complete, delta } = readEditions(storage, authority);
   const edition = {
-    publications: delta.publications + 1,
+    publications: Math.max(delta.publications + 1, lowestNumber),
     thisUpdateMs: Math.max(nowMs, delta.thisUpdateMs),
     cut: delta.cut.map((count, lane) => Math.max(count, upTo[lane] ?? 0)),
   };

@@ -8,7 +8,7 @@ import {
 } from "@strongroom/logical";
 import { certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
 import { findIssuer, ISSUER_REF, requireIssuer } from "../issuers/issuer-row.ts";
-import { rotateCrls } from "./crl-rotation.ts";
+import { advanceCrls, rotateCrls } from "./crl-rotation.ts";
 import type { CrlKind } from "./crl-state.ts";
 import type { SignedCrl, SignedCrls } from "./signed-crls.ts";
 
@@ -80,6 +80,26 @@ function rotatePath(kind: CrlKind): PathDefinition {
     description: "They get a new number and lifetime, and cover all revocations so far.",
   });
 }
+
+export const pathAdvanceCrls: PathDefinition = definePath({
+  pattern: "crl/advance",
+  fields: {},
+  operations: {
+    update: {
+      summary: "Publish CRLs with numbers above those of an earlier server.",
+      handler: () => ({
+        kind: "effect",
+        async run(work) {
+          await advanceCrls(work);
+          return { kind: "empty" };
+        },
+      }),
+    },
+  },
+  synopsis: "Raises the numbers of the CRLs.",
+  description:
+    "The numbers continue at the current time in milliseconds. After an import or a restore, verifiers then prefer these CRLs to the ones that they have.",
+});
 
 const NOT_MODIFIED: LogicalResponse = { kind: "raw", status: 304, body: new Uint8Array(0) };
 

@@ -30,13 +30,14 @@ export function revocationOf(
 export function recordRevocation(
   context: WriteContext,
   { serial, authority, notAfterMs }: CertificateFacts,
+  revokedMs: number = Math.floor(context.nowMs),
 ): Revocation {
   const earlier = readRevocation(context.storage, serial);
   if (earlier?.authority === authority) return earlier;
   if (earlier !== undefined)
     throw refused("a certificate of another issuer with this serial number is already revoked");
-  const slot = appendEntry(context, authority, serial);
-  const revocation = { serial, authority, notAfterMs, revokedMs: Math.floor(context.nowMs), slot };
+  const slot = appendEntry(context, authority, serial, revokedMs);
+  const revocation = { serial, authority, notAfterMs, revokedMs, slot };
   ROW.write(context.storage, serialPath("revoked", serial), revocation);
   return revocation;
 }

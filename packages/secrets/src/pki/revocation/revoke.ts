@@ -43,7 +43,8 @@ export function revokeLeased(storage: LogicalStorage, { internal }: HeldLease, n
     recordRevocation({ storage, nowMs }, facts);
 }
 
-async function identify(storage: RowReader, der: Uint8Array): Promise<StoredCertificate> {
+/** Finds the authority of a certificate. Throws `LogicalError` unless an issuer of the mount signed it. */
+export async function identify(storage: RowReader, der: Uint8Array): Promise<StoredCertificate> {
   const { serial, notAfterMs } = await parseCertificate(der);
   const stored = readCertificate(storage, serial);
   if (stored !== undefined) {
