@@ -37,7 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "client", "cloud"],
-  transfer: ["runtime", "logical", "policy", "client"],
+  transfer: ["runtime", "logical", "policy", "client", "x509"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit", "backup"],
   system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],

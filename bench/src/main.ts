@@ -13,6 +13,7 @@ import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { fleetBench } from "./fleet.ts";
 import { identityBench } from "./identity.ts";
+import { importBench } from "./import.ts";
 import { kubernetesBench } from "./kubernetes.ts";
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   "audit-search": auditSearchBench,
   "audit-signing": auditSigningBench,
   identity: identityBench,
+  import: importBench,
   kubernetes: kubernetesBench,
   leaks: leaksBench,
   leases: leasesBench,

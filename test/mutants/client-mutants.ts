@@ -4,6 +4,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/move";
+const IDENTITY = "packages/system/src/identity/import-identity";
 
 const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });
 const move = (unit: string) => ({ file: `${MOVE}/${unit}.ts`, test: `${MOVE}/guard.test.ts` });
@@ -66,6 +67,12 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
       "if (false) this.closed",
     ],
     [
+      "import-lengthens-lifetimes",
+      "a login arrives whose tokens last longer here",
+      "if (looser.length > 0) this.closed",
+      "if (false) this.closed",
+    ],
+    [
       "import-ignores-lost-limits",
       "a policy arrives without its limit on parameters",
       "if (limits(before).some((limit) => !limits(after).includes(limit))) return true;",
@@ -98,6 +105,20 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
       "import-ignores-lost-alias",
       "a login escapes the restrictions of its entity",
       "!isLinked && (isDisabled || this.#isRestricted(principal))",
+      "false",
+    ],
+  ]),
+  ...mutantsOf({ file: `${IDENTITY}.ts`, test: `${IDENTITY}.test.ts` }, [
+    [
+      "tenant-chooses-id",
+      "a tenant takes the ID of another one's client",
+      "bearer.entry.namespaceId !== undefined",
+      "false",
+    ],
+    [
+      "group-inherits-members",
+      "an imported group gets the members of a deleted one",
+      "groups.awaitsSweep(tx, id)",
       "false",
     ],
   ]),

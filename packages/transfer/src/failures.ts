@@ -1,6 +1,9 @@
 /** The items of a transfer that failed. A refused item does not stop the others; without the server nothing works. */
 import { checkPath, LocalError, RemoteError } from "@strongroom/client/commands";
 
+/** These refusals have the status of an unavailable server, but concern only one of its namespaces. */
+const CLOSED_NAMESPACE: ReadonlySet<string> = new Set(["namespace_locked", "namespace_sealed"]);
+
 /** A server responded with an error. */
 export class RefusedError extends RemoteError {
   /** One line for a list of failures. */
@@ -35,7 +38,8 @@ export class Failures {
     try {
       return await work();
     } catch (error) {
-      if (!(error instanceof RemoteError) || error.status === 0 || error.status >= this.#unavailable) throw error;
+      if (!(error instanceof RemoteError) || error.status === 0) throw error;
+      if (error.status >= this.#unavailable && !CLOSED_NAMESPACE.has(error.refusal?.code ?? "")) throw error;
       this.reasons.set(path, error instanceof RefusedError ? error.reason : error.message);
       return undefined;
     }

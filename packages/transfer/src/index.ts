@@ -4,7 +4,7 @@ export type { Source, Target } from "./items.ts";
 export { inventoryOf, UNAVAILABLE } from "./move/inventory.ts";
 export { put } from "./move/kind.ts";
 export { move, planMove } from "./move/move.ts";
-export { movePlanReport, moveReport } from "./move/move-report.ts";
+export { deletionsText, movePlanReport, moveReport } from "./move/move-report.ts";
 export { PacedApi } from "./paced-api.ts";
 export { listed, outcomeReport, planReport, reasonLines } from "./report.ts";
 export { Selection } from "./selection.ts";

@@ -36,6 +36,8 @@ export interface VersionedSecret {
   readonly delete_version_after: string;
   readonly custom_metadata: Body | null;
   readonly versions: Readonly<Record<string, Version>>;
+  /** The names of further settings with a value, which no copy has. */
+  readonly lost?: readonly string[];
 }
 
 export interface Version {
@@ -102,8 +104,10 @@ export interface Target {
    * newest versions.
    */
   putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]>;
-  /** Is told of each secret that is equal at both ends. */
-  verified?(path: string, digest: string): void;
+  /** True if neither end has changed the secret since it was last verified. It is then not read. */
+  isUnchanged?(mount: KvMount, name: string): Promise<boolean>;
+  /** Is told of each secret that is equal at both ends, with the copy and the `stampOf` of the original. */
+  verified?(path: string, copy: Secret, original: Stamp): void;
   /** Completes the transfer, and returns what was stored for comparison. A file records `missing`. */
   finish(missing: readonly LeftOut[]): Promise<Source>;
 }
@@ -122,4 +126,28 @@ export function digestOf(secret: Secret): string {
           versions: Object.fromEntries(Object.entries(secret.versions).map(([n, { data }]) => [n, data ?? null])),
         };
   return createHash("sha256").update(canonicalJson(parts)).digest("base64");
+}
+
+/** Stands for the state of a secret at one server. */
+export interface Stamp {
+  /** Changes with each write. For a secret with versions, it follows from the metadata alone. */
+  readonly hash: string;
+  /** The time at which the first of the versions with data deletes itself, which changes no metadata. */
+  readonly expiresMs: number;
+  /** The secret has settings that no copy has, which each transfer reports. */
+  readonly isLossy: boolean;
+}
+
+export function stampOf(secret: Secret): Stamp {
+  if ("data" in secret) return { hash: digestOf(secret), expiresMs: Number.POSITIVE_INFINITY, isLossy: false };
+  const all = Object.entries(secret.versions);
+  const versions = all.map(([number, one]) => [number, one.created_time, one.deletion_time, one.destroyed]);
+  const deletions = all.flatMap(([, { data, deletion_time }]) => (data && Date.parse(deletion_time)) || []);
+  return {
+    hash: createHash("sha256")
+      .update(canonicalJson({ ...secret, versions }))
+      .digest("base64"),
+    expiresMs: Math.min(...deletions),
+    isLossy: secret.lost !== undefined,
+  };
 }

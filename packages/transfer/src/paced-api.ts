@@ -1,8 +1,10 @@
 /** The client of a transfer. It sends at most a certain number of requests a second, since the server has other work. */
 import { type Api, type ApiRequest, type ApiResponse, apiPath, RemoteError } from "@strongroom/client/commands";
-import { sleep } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { RefusedError } from "./failures.ts";
+import { Pace } from "./pace.ts";
+
+const TOO_MANY_REQUESTS = 429;
 
 interface Server {
   readonly address: string;
@@ -21,9 +23,10 @@ export class PacedApi implements Api {
   readonly namespace: string;
   readonly #api: Api;
   readonly #server: Server;
-  #nextMs = 0;
+  readonly #pace: Pace;
 
-  constructor(api: Api, server: Server) {
+  constructor(api: Api, server: Server, pace: Pace = new Pace(server.rate, { clock: nodeClock, timers: nodeTimers })) {
+    this.#pace = pace;
     this.#api = api;
     this.#server = server;
     this.address = server.address;
@@ -31,15 +34,18 @@ export class PacedApi implements Api {
     this.inNamespace = this.namespace !== "";
   }
 
-  async send(request: ApiRequest): Promise<ApiResponse> {
-    await this.#awaitTurn();
-    return this.#api.send(request);
+  send(request: ApiRequest): Promise<ApiResponse> {
+    return this.#paced(() => this.#api.send({ ...request, isPaced: true }));
   }
 
   /** Throws `RefusedError` for an error of the server. */
-  async call(request: ApiRequest, accepted?: readonly number[]): Promise<ApiResponse> {
-    await this.#awaitTurn();
-    return this.#api.call(request, accepted).catch((error: unknown) => {
+  call(request: ApiRequest, accepted: readonly number[] = []): Promise<ApiResponse> {
+    const send = (): Promise<ApiResponse> =>
+      this.#api.call({ ...request, isPaced: true }, accepted).catch((error: unknown) => {
+        if (!(error instanceof RemoteError) || error.status !== TOO_MANY_REQUESTS) throw error;
+        return { status: error.status, refusal: error.refusal, text: "", json: undefined };
+      });
+    return this.#paced(send).catch((error: unknown) => {
       throw error instanceof RemoteError && error.refusal
         ? new RefusedError(error, this.reasonOf(request, error))
         : error;
@@ -54,11 +60,19 @@ export class PacedApi implements Api {
     return status === 403 ? `${method} ${path}: ${reason}. ${this.#server.tokenAdvice}` : reason;
   }
 
-  async #awaitTurn(): Promise<void> {
-    const { rate } = this.#server;
-    const nowMs = nodeClock.monotonicMs();
-    const startMs = Math.max(nowMs, this.#nextMs);
-    this.#nextMs = startMs + (rate === 0 ? 0 : 1000 / rate);
-    if (startMs > nowMs) await sleep(nodeTimers, startMs - nowMs);
+  /** Repeats a request while the server refuses it for its rate. */
+  async #paced(send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+    for (;;) {
+      const turn = await this.#pace.awaitTurn();
+      const response = await send();
+      if (response.status !== TOO_MANY_REQUESTS) {
+        this.#pace.accepted();
+        return response;
+      }
+      if (!this.#pace.refused(turn, response.refusal?.retryAfterMs)) {
+        const message = `${this.address} has refused all requests for ten minutes with the status 429. Raise its rate limit quota, and repeat the command.`;
+        throw new RemoteError(message, 0);
+      }
+    }
   }
 }

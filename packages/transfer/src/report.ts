@@ -29,14 +29,15 @@ export function planReport(plan: Plan, table: Table, others: readonly Counts[] =
 
 /** `reasons` says why a path is different. */
 export function outcomeReport(
-  plan: Plan,
+  planned: Plan,
   outcome: Outcome,
   {
-    complete = isComplete(plan, outcome),
+    complete = isComplete(planned, outcome),
     reasons,
   }: { readonly complete?: boolean; readonly reasons?: ReadonlyMap<string, string> } = {},
 ): Report {
-  const { verified, different, failed, warnings } = outcome;
+  const { verified, unchanged, different, failed, warnings } = outcome;
+  const plan = { ...planned, leftOut: [...planned.leftOut, ...outcome.lost] };
   const created = (kind: Entry["kind"]): string[] =>
     plan.entries
       .filter(({ entry, state }) => entry.kind === kind && state === "absent" && !failed.has(entry.path))
@@ -45,6 +46,7 @@ export function outcomeReport(
   const data = {
     complete,
     verified,
+    unchanged,
     different,
     failed: Object.fromEntries(failed),
     ...leftOutData(plan),
@@ -57,6 +59,7 @@ export function outcomeReport(
       complete
         ? `${verified} settings and secrets are equal at both ends.\n`
         : `The copy is incomplete. ${verified} settings and secrets were verified, but not those below.\n`,
+      unchanged === 0 ? "" : `${unchanged} of the secrets have not changed at either end since an earlier import.\n`,
       listed(
         "Different, and kept as they were",
         different.map((path) => (reasons?.has(path) ? `${path}: ${reasons.get(path)}` : path)),

@@ -24,10 +24,23 @@ export function outlineOf(api: PacedApi, selection: Selection): Promise<Outline>
 
 /** The names of all secrets in a mount. A folder that cannot be listed is added to `unread`. */
 export async function secretNames(api: PacedApi, mount: KvMount, unread: Failures): Promise<readonly string[]> {
+  const all = await scannedNames(api, mount);
+  if (all !== undefined) return all;
   const found = await scan(api, kvPath(mount, "metadata", ""), {
     attempt: (folder, list) => unread.attempt(mount.path + folder, list),
   });
   return (found.body.data?.["keys"] ?? []) as readonly string[];
+}
+
+/** The names of all secrets in a mount, from one request. Undefined if the server or the token cannot scan. */
+export async function scannedNames(api: PacedApi, mount: KvMount): Promise<readonly string[] | undefined> {
+  const { status, json } = await api.send({
+    method: "GET",
+    path: kvPath(mount, "metadata", ""),
+    query: { scan: "true" },
+  });
+  const keys = json?.data?.["keys"];
+  return status === 200 && Array.isArray(keys) ? keys.map(String).sort() : undefined;
 }
 
 class OutlineReader {

@@ -10,11 +10,15 @@ import {
   type Version,
   type VersionedSecret,
 } from "./items.ts";
+import { otherSettings } from "./move/settings.ts";
 import type { PacedApi } from "./paced-api.ts";
 import type { Selection } from "./selection.ts";
 import { outlineOf } from "./server-outline.ts";
 
 type Body = Readonly<Record<string, unknown>>;
+
+/** The members of a secret's metadata that are no settings. */
+const COMPUTED = ["current_version", "oldest_version", "current_metadata_version", "last_updated_by"];
 
 export class ServerSource implements Source {
   readonly #api: PacedApi;
@@ -32,22 +36,29 @@ export class ServerSource implements Source {
   }
 
   async secret(mount: KvMount, name: string): Promise<Secret | undefined> {
-    if (!mount.versioned) {
-      const { status, json } = await this.#get(kvPath(mount, "data", name));
-      return status === 404 ? undefined : { name, data: json?.data ?? {} };
+    const secret = await this.withoutVersions(mount, name);
+    if (secret === undefined || "data" in secret) return secret;
+    const versions: Record<string, Version> = {};
+    for (const [number, version] of Object.entries(secret.versions)) {
+      // The response for a deleted version has no data.
+      const found = version.destroyed ? undefined : await this.#get(kvPath(mount, "data", name), { version: number });
+      const data = found?.json?.data?.["data"] as Body | null | undefined;
+      versions[number] = { ...version, ...(data && { data }) };
     }
+    return { ...secret, versions };
+  }
+
+  /** Reads a secret with one request. If it has versions, they lack their data. */
+  async withoutVersions(mount: KvMount, name: string): Promise<Secret | undefined> {
     const { status, json } = await this.#get(kvPath(mount, "metadata", name));
     if (status === 404) return undefined;
+    if (!mount.versioned) return { name, data: json?.data ?? {} };
     const metadata = json?.data as unknown as Omit<VersionedSecret, "name">;
-    const versions: Record<string, Version> = {};
-    for (const [number, { created_time, deletion_time, destroyed }] of Object.entries(metadata.versions ?? {})) {
-      // The response for a deleted version has no data.
-      const found = destroyed ? undefined : await this.#get(kvPath(mount, "data", name), { version: number });
-      const data = found?.json?.data?.["data"] as Body | null | undefined;
-      versions[number] = { created_time, deletion_time, destroyed, ...(data && { data }) };
-    }
     const { created_time, updated_time, max_versions, cas_required, delete_version_after, custom_metadata } = metadata;
-    return {
+    const versions = Object.entries(metadata.versions ?? {}).map(
+      ([number, { created_time, deletion_time, destroyed }]) => [number, { created_time, deletion_time, destroyed }],
+    );
+    const secret = {
       name,
       created_time,
       updated_time,
@@ -55,8 +66,10 @@ export class ServerSource implements Source {
       cas_required,
       delete_version_after,
       custom_metadata,
-      versions,
+      versions: Object.fromEntries(versions) as VersionedSecret["versions"],
     };
+    const lost = otherSettings(json?.data ?? {}, [...Object.keys(secret), ...COMPUTED]);
+    return { ...secret, ...(lost.length > 0 && { lost }) };
   }
 
   #get(path: string, query: NonNullable<ApiRequest["query"]> = {}): Promise<ApiResponse> {

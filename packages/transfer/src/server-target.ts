@@ -14,6 +14,7 @@ import {
 } from "./items.ts";
 import type { PacedApi } from "./paced-api.ts";
 import { predictedRefusal } from "./refusals.ts";
+import { scannedNames } from "./server-outline.ts";
 import { ServerSource } from "./server-source.ts";
 
 const PASSWORD_BYTES = 32;
@@ -60,6 +61,8 @@ export class ServerTarget implements Target {
         `The mount ${mount.path} exists with another type or KV version. Move it with \`strongroom secrets move\`, or leave it out with -only.`,
       );
     }
+    const all = await scannedNames(this.#api, mount);
+    if (all !== undefined) return new Set(all);
     const { body } = await scan(this.#api, kvPath(mount, "metadata", ""));
     return new Set((body.data?.["keys"] ?? []) as readonly string[]);
   }
@@ -92,24 +95,17 @@ export class ServerTarget implements Target {
       if (!exists) await this.#put(kvPath(mount, "data", secret.name), secret.data);
       return [];
     }
-    if (this.#restores && !exists) {
-      const { name, ...body } = secret;
-      const request = { method: "PUT", path: kvPath(mount, "restore", name), body: JSON.stringify(body) } as const;
-      // 413: the versions are too large for one request.
-      const { status, json } = await this.#api.call(request, [404, 405, 413]);
-      if (status < 300) return json?.warnings ?? [];
-      if (status !== 413) this.#restores = false;
-    }
-    const current = exists ? await this.#continuable(mount, secret) : 0;
-    if (current !== undefined) await this.#writeVersions(mount, secret, current);
-    return [];
+    if (!exists) return this.#create(mount, secret);
+    const current = await this.#continuable(mount, secret);
+    if (current === 0) await this.#put(kvPath(mount, "metadata", secret.name), settingsOf(secret));
+    return current === undefined ? [] : this.#continue(mount, secret, current);
   }
 
   /** Makes the secret `found` equal to `secret`. Its versions stay if the source continues them. */
-  protected async replaceSecret(mount: KvMount, secret: Secret, found: Secret): Promise<void> {
+  protected async replaceSecret(mount: KvMount, secret: Secret, found: Secret): Promise<readonly string[]> {
     if ("data" in secret || "data" in found) {
       await this.#put(kvPath(mount, "data", secret.name), "data" in secret ? secret.data : {});
-      return;
+      return [];
     }
     const path = kvPath(mount, "metadata", secret.name);
     const continues = Object.entries(found.versions).every(([number, { data }]) => {
@@ -118,29 +114,63 @@ export class ServerTarget implements Target {
         ? Number(number) <= lastVersion(secret)
         : canonicalJson(data ?? null) === canonicalJson(wanted);
     });
-    if (continues) await this.#put(path, settingsOf(secret));
-    else await this.#api.call({ method: "DELETE", path });
-    await this.#writeVersions(mount, secret, continues ? lastVersion(found) : 0);
+    if (!continues) {
+      await this.#api.call({ method: "DELETE", path });
+      return this.#create(mount, secret);
+    }
+    await this.#put(path, settingsOf(secret));
+    return this.#continue(mount, secret, lastVersion(found));
   }
 
   async finish(): Promise<Source> {
     return new ServerSource(this.#api);
   }
 
-  /**
-   * Writes version after version, so that they keep their numbers. An existing secret gets the versions that it lacks after
-   * an interruption or a change at the source, but only if those that it has are the same.
-   */
+  async #create(mount: KvMount, secret: VersionedSecret): Promise<readonly string[]> {
+    const { name, lost: _, ...body } = secret;
+    const warnings = await this.#restore(kvPath(mount, "restore", name), body, []);
+    if (warnings !== undefined) return warnings;
+    await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
+    await this.#writeVersions(mount, secret, 0);
+    await this.#destroyGone(mount, secret);
+    return [];
+  }
+
+  /** Adds the versions after `current`, which the secret lacks after an interruption or a change at the source. */
+  async #continue(mount: KvMount, secret: VersionedSecret, current: number): Promise<readonly string[]> {
+    const numbers = Array.from({ length: Math.max(0, lastVersion(secret) - current) }, (_, i) => current + 1 + i);
+    const versions = Object.fromEntries(numbers.map((number) => [number, secret.versions[number] ?? {}]));
+    const body = { continues: true, versions, updated_time: secret.updated_time };
+    // Releases before 0.4.0 respond with 400, and a token without sudo gets 403.
+    const warnings =
+      numbers.length === 0 ? [] : await this.#restore(kvPath(mount, "restore", secret.name), body, [400, 403]);
+    if (warnings === undefined) await this.#writeVersions(mount, secret, current);
+    await this.#destroyGone(mount, secret);
+    return warnings ?? [];
+  }
+
+  /** Writes versions with their times. Returns the warnings, or undefined if they must be written one by one. */
+  async #restore(path: string, body: object, refusals: readonly number[]): Promise<readonly string[] | undefined> {
+    if (!this.#restores) return undefined;
+    const request = { method: "PUT", path, body: JSON.stringify(body) } as const;
+    // 413: the versions are too large for one request.
+    const { status, json } = await this.#api.call(request, [404, 405, 413, ...refusals]);
+    if (status === 404 || status === 405) this.#restores = false;
+    return status < 300 ? (json?.warnings ?? []) : undefined;
+  }
+
+  /** Writes version after version, so that they keep their numbers. */
   async #writeVersions(mount: KvMount, secret: VersionedSecret, current: number): Promise<void> {
-    const path = (section: string): string => kvPath(mount, section, secret.name);
-    const { versions } = secret;
-    if (current === 0) await this.#put(path("metadata"), settingsOf(secret));
+    const path = kvPath(mount, "data", secret.name);
     const last = lastVersion(secret);
     for (let number = current + 1; number <= last; number++) {
-      await this.#put(path("data"), { data: versions[number]?.data ?? {}, options: { cas: number - 1 } });
+      await this.#put(path, { data: secret.versions[number]?.data ?? {}, options: { cas: number - 1 } });
     }
-    const gone = Object.entries(versions).filter(([, { data }]) => data === undefined);
-    if (gone.length > 0) await this.#put(path("destroy"), { versions: gone.map(([number]) => Number(number)) });
+  }
+
+  async #destroyGone(mount: KvMount, { name, versions }: VersionedSecret): Promise<void> {
+    const gone = Object.entries(versions).flatMap(([number, { data }]) => (data === undefined ? Number(number) : []));
+    if (gone.length > 0) await this.#put(kvPath(mount, "destroy", name), { versions: gone });
   }
 
   /** The number of versions that were written before. Undefined if the secret is another one. */

@@ -1,4 +1,5 @@
 /** Transfers what a source has to a target: a plan, the work, and the comparison of both ends. Never replaces anything. */
+import { forEachAtOnce } from "./at-once.ts";
 import { Failures } from "./failures.ts";
 import {
   digestOf,
@@ -8,11 +9,14 @@ import {
   type Outline,
   type Secret,
   type Source,
+  type Stamp,
+  stampOf,
   type Target,
 } from "./items.ts";
 import type { Selection } from "./selection.ts";
 
-const AT_ONCE = 8;
+/** Checks are small, and should reach the rate also at a distant server. */
+const CHECKS_AT_ONCE = 32;
 const DEFAULT_POLICY_PATH = "sys/policies/acl/default";
 
 /** Begins to show how many of `total` steps are done. */
@@ -33,6 +37,10 @@ export interface Plan extends Pick<Outline, "leftOut" | "notExported" | "unread"
 export interface Outcome {
   /** Paths of settings and secrets. */
   readonly verified: number;
+  /** The verified secrets whose versions were not read, since neither end has changed them. */
+  readonly unchanged: number;
+  /** The settings of secrets that did not arrive. Such a secret does not count as verified. */
+  readonly lost: readonly LeftOut[];
   /** Exists at the target with other contents, and was kept. */
   readonly different: readonly string[];
   /** The reason of each failure, by path. It includes what the plan could not read. */
@@ -42,8 +50,8 @@ export interface Outcome {
 }
 
 /** True if all that was asked for, and that the source hands out, is at the target. */
-export function isComplete({ leftOut }: Plan, { different, failed }: Outcome): boolean {
-  return leftOut.every(({ unexportable }) => unexportable) && different.length + failed.size === 0;
+export function isComplete({ leftOut }: Plan, { different, failed, lost }: Outcome): boolean {
+  return leftOut.every(({ unexportable }) => unexportable) && different.length + failed.size + lost.length === 0;
 }
 
 /** Plans the copy of the selection. Throws `LocalError` if a selected part does not exist. */
@@ -95,11 +103,13 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
     if (state === "absent") await failures.attempt(entry.path, () => target.putEntry(entry));
   }
   const total = plan.mounts.reduce((sum, { names }) => sum + names.length, 0);
-  const digests = new Map<string, string>();
+  const unchanged = await unchangedSecrets(target, plan, progress);
+  const originals = new Map<string, Original>();
   const warnings = new Map<string, string>();
-  const writing = progress("Transferring", total);
+  const writing = progress("Transferring", total - unchanged.size);
   for (const { mount, names, existing } of plan.mounts) {
-    await forEachAtOnce(source.secrets(mount, names), async ({ name, read }) => {
+    const changed = names.filter((name) => !unchanged.has(mount.path + name));
+    await forEachAtOnce(source.secrets(mount, changed), async ({ name, read }) => {
       const path = mount.path + name;
       await failures.attempt(path, async () => {
         const secret = await read();
@@ -109,7 +119,8 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
         }
         const changes = [...lossesOf(secret), ...(await target.putSecret(mount, secret, existing.has(name)))];
         if (changes.length > 0) warnings.set(path, changes.join(" "));
-        digests.set(path, digestOf(secret));
+        const lost = "data" in secret ? undefined : secret.lost;
+        originals.set(path, { digest: digestOf(secret), stamp: stampOf(secret), lost: lost ?? [] });
       });
       writing.add();
     });
@@ -118,11 +129,41 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
   const failed = [...failures.reasons.keys()];
   const unread = failed.length === 0 ? [] : [{ what: "paths", names: failed, reason: "They could not be read" }];
   const stored = await target.finish([...plan.leftOut, ...unread]);
-  return {
-    ...(await verify(stored, plan, { target, digests, failures, progress })),
-    failed: failures.reasons,
-    warnings,
+  const { verified, different } = await verify(stored, plan, { target, originals, failures, progress });
+  const lossy = [...originals].filter(([, { lost }]) => lost.length > 0);
+  const lost = [...Map.groupBy(lossy, ([, original]) => original.lost.join(", "))].map(([settings, secrets]) => ({
+    what: `${settings} of secrets`,
+    names: secrets.map(([path]) => path).sort(),
+    reason: "The secrets are copied without it",
+  }));
+  const counts = { verified: verified + unchanged.size, unchanged: unchanged.size };
+  return { ...counts, different, lost, failed: failures.reasons, warnings };
+}
+
+/** What is kept of a secret between its transfer and its verification. */
+interface Original {
+  readonly digest: string;
+  readonly stamp: Stamp;
+  readonly lost: readonly string[];
+}
+
+/** The paths of the secrets that need no transfer. A secret whose check fails is transferred, which reports the reason. */
+async function unchangedSecrets(target: Target, { mounts }: Plan, progress: Progress): Promise<ReadonlySet<string>> {
+  const unchanged = new Set<string>();
+  const isUnchanged = target.isUnchanged?.bind(target);
+  if (isUnchanged === undefined) return unchanged;
+  const copied = mounts.flatMap(({ mount, names, existing }) =>
+    names.filter((name) => existing.has(name)).map((name) => ({ mount, name })),
+  );
+  const bar = progress("Looking for changes", copied.length);
+  const check = async ({ mount, name }: (typeof copied)[number]): Promise<void> => {
+    if (await new Failures().attempt(mount.path + name, () => isUnchanged(mount, name)))
+      unchanged.add(mount.path + name);
+    bar.add();
   };
+  await forEachAtOnce(copied, check, CHECKS_AT_ONCE);
+  bar.end();
+  return unchanged;
 }
 
 function lossesOf(secret: Secret): readonly string[] {
@@ -137,12 +178,12 @@ async function verify(
   plan: Plan,
   done: {
     readonly target: Target;
-    readonly digests: ReadonlyMap<string, string>;
+    readonly originals: ReadonlyMap<string, Original>;
     readonly failures: Failures;
     readonly progress: Progress;
   },
 ): Promise<Pick<Outcome, "different" | "verified">> {
-  const { target, digests, failures, progress } = done;
+  const { target, originals, failures, progress } = done;
   const different = plan.entries.filter(({ state }) => state === "different").map(({ entry }) => entry.path);
   let verified = 0;
   for (const { entry, state } of plan.entries) {
@@ -150,16 +191,17 @@ async function verify(
     if ((await target.stateOf(entry)) === "same") verified++;
     else different.push(entry.path);
   }
-  const bar = progress("Verifying", digests.size);
+  const bar = progress("Verifying", originals.size);
   for (const { mount, names } of plan.mounts) {
-    const expected = names.filter((name) => digests.has(mount.path + name));
+    const expected = names.filter((name) => originals.has(mount.path + name));
     const unverified = new Set(expected);
     await forEachAtOnce(stored.secrets(mount, expected), async ({ name, read }) => {
       const secret = await failures.attempt(mount.path + name, read);
-      if (secret !== undefined && digestOf(secret) === digests.get(mount.path + name)) {
+      const original = originals.get(mount.path + name);
+      if (secret !== undefined && digestOf(secret) === original?.digest) {
         unverified.delete(name);
-        target.verified?.(mount.path + name, digestOf(secret));
-        verified++;
+        target.verified?.(mount.path + name, secret, original.stamp);
+        if (original.lost.length === 0) verified++;
       }
       bar.add();
     });
@@ -167,25 +209,4 @@ async function verify(
   }
   bar.end();
   return { verified, different };
-}
-
-/** Throws the first error, after the calls under way. */
-async function forEachAtOnce<T>(items: AsyncIterable<T>, work: (item: T) => Promise<void>): Promise<void> {
-  const iterator = items[Symbol.asyncIterator]();
-  let stopped = false;
-  const worker = async (): Promise<void> => {
-    while (!stopped) {
-      const { done, value } = await iterator.next();
-      if (done === true) return;
-      try {
-        await work(value);
-      } catch (error) {
-        stopped = true;
-        throw error;
-      }
-    }
-  };
-  const results = await Promise.allSettled(Array.from({ length: AT_ONCE }, worker));
-  const failure = results.find((result) => result.status === "rejected");
-  if (failure !== undefined) throw failure.reason;
 }

@@ -1,6 +1,7 @@
 /** The commands `import` and `export`, which differ in the direction. */
 
 import {
+  deletionsText,
   ExportFileSource,
   ExportFileTarget,
   type FileKeys,
@@ -74,7 +75,7 @@ const EXIT_ACCESS_GAINED = 3;
 const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN or prompted for, and the passphrase for a file from VAULT_PASSPHRASE.`;
 
 const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
-  import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command.
+  import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, certificates with their revocations, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command: it reads only the secrets that have changed.
 
 It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
 
@@ -83,8 +84,8 @@ The exit code is 3 if a client gained access, and 2 if anything that was asked f
 ${REMOTE}
 
   strongroom import -plan https://old-vault:8200
-  strongroom import https://old-vault:8200
-  strongroom import -replace https://old-vault:8200`,
+  strongroom import -keep-ids https://old-vault:8200
+  strongroom import -keep-ids -replace -delete https://old-vault:8200`,
   export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. To continue after an interruption, repeat the command.
 
 Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for fails or differs; -only asks for less.
@@ -97,8 +98,14 @@ ${REMOTE}
   strongroom export backup.age`,
 };
 
-const REPLACE_FLAG = {
+const IMPORT_FLAGS = {
   replace: { kind: "switch", help: "Also bring changes to what an earlier import copied, unless it was changed here." },
+  delete: {
+    kind: "switch",
+    help: "Like -replace, and also delete the copies of what the source has deleted. Lists them first, and asks at a terminal.",
+  },
+  yes: { kind: "switch", help: "Do not ask before -delete." },
+  "keep-ids": { kind: "switch", help: "Give new entities and groups the IDs that they have at the source." },
 } as const;
 
 export function transferCommand(kind: Kind): Command {
@@ -106,7 +113,7 @@ export function transferCommand(kind: Kind): Command {
   return defineCommand({
     usage: `[options] (URL | FILE)`,
     description: DESCRIPTIONS[kind],
-    flags: (imports ? { ...FLAGS, ...REPLACE_FLAG } : FLAGS) as typeof FLAGS & typeof REPLACE_FLAG,
+    flags: (imports ? { ...FLAGS, ...IMPORT_FLAGS } : FLAGS) as typeof FLAGS & typeof IMPORT_FLAGS,
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
       const [place = ""] = positional;
@@ -120,14 +127,18 @@ export function transferCommand(kind: Kind): Command {
         ? transferApi({ ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }, rate)
         : undefined;
       if (imports && remote !== undefined) {
-        const plan = await planMove({ source: remote, target: own, replace: flags.replace }, new Selection(flags.only));
+        const options = { replace: flags.replace || flags.delete, deletes: flags.delete, keepIds: flags["keep-ids"] };
+        const plan = await planMove({ source: remote, target: own, ...options }, new Selection(flags.only));
         if (flags.plan) return print(context, format, movePlanReport(plan, table));
         if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
+        else context.terminal.error(deletionsText(plan));
+        if (deletionsText(plan) !== "" && !flags.yes) await confirmDeletions(context);
         const { report, complete, gained } = moveReport(plan, await move(plan, progress));
         await print(context, format, report);
         return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
       }
-      if (flags.replace) throw new LocalError("-replace needs a server as the source, not a file.");
+      const misplaced = (["replace", "delete", "keep-ids"] as const).find((name) => flags[name]);
+      if (misplaced !== undefined) throw new LocalError(`-${misplaced} needs a server as the source, not a file.`);
       // The plan of an export writes no file.
       const keys = remote === undefined && (imports || !flags.plan) ? await fileKeys(context, kind, flags) : {};
       const source: Source = imports ? new ExportFileSource(place, keys) : new ServerSource(own);
@@ -143,9 +154,17 @@ export function transferCommand(kind: Kind): Command {
       const outcome = await transfer(source, target, plan, progress);
       await print(context, format, outcomeReport(plan, outcome));
       // Scheduled exports rely on the exit code, so what an export never contains does not change it.
-      return isComplete(imports ? plan : { ...plan, leftOut: [] }, outcome) ? EXIT.ok : EXIT.remote;
+      const complete = imports
+        ? isComplete(plan, outcome)
+        : isComplete({ ...plan, leftOut: [] }, { ...outcome, lost: [] });
+      return complete ? EXIT.ok : EXIT.remote;
     },
   });
+}
+
+async function confirmDeletions({ terminal }: Context): Promise<void> {
+  const answer = (await terminal.ask?.('Delete these here? Type "yes": ')) ?? "yes";
+  if (answer.trim() !== "yes") throw new LocalError("Nothing was changed.");
 }
 
 /** The timeout and the retries apply to both servers. The other settings describe this one only. */

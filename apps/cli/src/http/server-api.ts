@@ -155,6 +155,7 @@ export class ServerApi implements Api {
       signal,
       silenceMs: timeoutMs || undefined,
       insists: true,
+      isPaced: request.isPaced,
       onFailure: failures.push.bind(failures),
     };
     const reply = await this.#caller
@@ -177,7 +178,7 @@ export class ServerApi implements Api {
     const headers: Record<string, string> = { ...Object.fromEntries(given), "X-Vault-Request": "true" };
     const credential = own.token ?? token;
     if (credential !== undefined) headers["X-Vault-Token"] = checkedToken(credential);
-    if (namespace !== undefined) headers["X-Vault-Namespace"] = namespace;
+    if (namespace !== undefined && own.inRoot !== true) headers["X-Vault-Namespace"] = namespace;
     if (wrapTtl !== undefined && own.preflight !== true) headers["X-Vault-Wrap-TTL"] = wrapTtl;
     if (body !== undefined) {
       headers["Content-Type"] = method === "PATCH" ? "application/merge-patch+json" : "application/json";

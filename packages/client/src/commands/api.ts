@@ -23,6 +23,10 @@ export interface ApiRequest {
   readonly wrapTtl?: string;
   /** Accepts a successful response that is not JSON, such as a certificate. */
   readonly anyContent?: boolean;
+  /** Goes to the root namespace, whichever the connection names. */
+  readonly inRoot?: true;
+  /** The caller slows down after the status 429, so the request is not repeated for it. */
+  readonly isPaced?: true;
   /** Closes the connection. */
   readonly signal?: AbortSignal | undefined;
 }

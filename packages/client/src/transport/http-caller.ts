@@ -44,6 +44,8 @@ export interface OpenOptions extends CallOptions {
    * and a read after 500.
    */
   readonly insists?: boolean;
+  /** Returns a response with the status 429 at once, to a caller that slows down by itself. */
+  readonly isPaced?: boolean | undefined;
   /** Receives the error of each failed attempt. */
   readonly onFailure?: (error: CallError) => void;
 }
@@ -203,10 +205,19 @@ function notRepeated(cause: CallError): UnavailableError {
 /** Returns what a response means for the next attempt, where that differs from its meaning for `call`. */
 function kindOf(
   reply: RawReply,
-  { insists, awaitsUnseal, write, target }: OpenOptions & { awaitsUnseal?: true; write: boolean; target: string },
+  {
+    insists,
+    isPaced,
+    awaitsUnseal,
+    write,
+    target,
+  }: OpenOptions & { awaitsUnseal?: true; write: boolean; target: string },
 ): Failure["kind"] | undefined {
   const { status } = reply;
   if (target.startsWith("/v1/sys/health")) return "final";
+  if (status === 429 && isPaced) return "final";
+  // Only a person lifts a lock.
+  if (insists && status === 503 && refusalOf(reply).code === "namespace_locked") return "final";
   if (insists && (status === 412 || (status === 500 && !write))) return "clean";
   if (!insists && (status === 429 || NODE_STATE.test(target))) return "final";
   return awaitsUnseal && status === 503 && refusalOf(reply).code === "sealed" ? "clean" : undefined;

@@ -34,6 +34,7 @@ const OLDER: readonly (readonly [status: number, text: RegExp, code: string, sub
   [403, /^preflight/, "permission_denied", "hidden_mount"],
   [404, /^namespace not found$/, "namespace_not_found"],
   [503, /^Vault is sealed$/, "sealed"],
+  [503, /namespace has been locked/, "namespace_locked"],
   [503, /namespace.{0,300}sealed/i, "namespace_sealed"],
 ];
 /** Releases before 0.4.0 put these codes in front of the message. */

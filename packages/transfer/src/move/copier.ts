@@ -6,10 +6,11 @@ import { predictedRefusal } from "../refusals.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, put, without } from "./kind.ts";
+import { LoginEntities } from "./login-entities.ts";
 import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
 import type { ImportRecord } from "./record.ts";
-import { differences, isSet, normal } from "./settings.ts";
-import { AUTH_MOUNTS, MOUNTS, POLICY } from "./system-kinds.ts";
+import { command, differences, isSet, normal } from "./settings.ts";
+import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { mayRestrict, Writable } from "./writable.ts";
 
 /**
@@ -35,6 +36,8 @@ export interface Ends {
   readonly to: Inventory;
   readonly record: ImportRecord;
   readonly replace: boolean;
+  /** New entities and groups get the IDs that they have at the source. */
+  readonly keepIds: boolean;
 }
 
 export interface CopyOptions {
@@ -66,6 +69,9 @@ export class Copier {
   readonly #paths = new Map<string, string>();
   readonly #claimed = new Set<string>();
   readonly #byKey = new Map<string, string[]>();
+  readonly #loginEntities: LoginEntities;
+  /** The paths of the objects that the source no longer has, by the paths of their copies. */
+  readonly #formerPaths = new Map<string, string>();
   readonly #mounts = new Map<string, Item>();
   /** Why the static roles of a mount wait. Each attempt with a wrong password brings the account closer to a lockout. */
   readonly #waiting = new Map<string, string>();
@@ -75,20 +81,35 @@ export class Copier {
     this.#plans = plans;
     this.#writable = new Writable(ends.target);
     this.ids = new Ids([...ends.from.items.values()].flatMap(({ id }) => id ?? []));
+    this.#loginEntities = new LoginEntities(ends.to.items, ends.record);
+    for (const [path, imported] of ends.record.entries()) {
+      if (!ends.from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
+    }
     for (const item of ends.to.items.values()) {
       if (item.kind.byId)
         this.#byKey.set(keyOf(item, item.body), [...(this.#byKey.get(keyOf(item, item.body)) ?? []), item.path]);
     }
     for (const item of ends.from.items.values()) {
       if (isMount(item.kind)) this.#mounts.set(mountPathOf(item), item);
-      const earlier = ends.record.get(item.path)?.path;
-      if (earlier !== undefined && ends.to.items.has(earlier)) this.#pair(item, earlier);
+      // An object that has kept its ID has the same path at both ends.
+      const earlier = ends.record.get(item.path)?.path ?? item.path;
+      if (item.kind.byId && ends.to.items.has(earlier)) this.#pair(item, earlier);
     }
   }
 
   /** The counterpart of an object of the source. */
   found(item: Item): Item | undefined {
     return this.#ends.to.items.get(item.kind.byId ? (this.#paths.get(item.path) ?? "") : item.path);
+  }
+
+  /** True if no client has written to an object of the destination: it is as its server or a login has made it. */
+  isUntouched(found: Item): boolean {
+    return isDefaultOf(found, found.body) || this.#isBlank(found) || this.#loginEntities.of(found) !== undefined;
+  }
+
+  /** True if an object of the destination is as the import has left it. `path` is the one at the source. */
+  isAsImported(found: Item, path: string): boolean {
+    return this.#ends.record.get(path)?.digest === this.#digest(found);
   }
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
@@ -106,7 +127,7 @@ export class Copier {
     const { kind } = item;
     const { record, to } = this.#ends;
     const translated = this.ids.translate(without(item.body, [...(kind.computed ?? []), kind.id ?? ""]));
-    const found = this.#match(item, translated.body);
+    const found = this.match(item, translated.body);
     if (
       isMount(kind) &&
       found !== undefined &&
@@ -136,9 +157,11 @@ export class Copier {
     if (restricting.length > 0) {
       return { state: "withheld", reason: `Strongroom lacks its settings ${restricting.join(", ")}` };
     }
-    const unread = [...to.unread, ...to.unknown].find(([path]) => `${item.path}/`.startsWith(`${path}/`));
+    const unread = [...to.unread, ...to.unknown].find(([path]) =>
+      `${item.path}/`.startsWith(path.endsWith("/") ? path : `${path}/`),
+    );
     if (unread !== undefined) return { state: "failed", reason: unread[1] };
-    const kept = this.#keeps(item, found, options);
+    const kept = this.#keeps(item, found, wanted.body, options);
     if (kept !== undefined) return { state: "different", reason: kept, partial };
     if (options.withhold !== undefined) return { state: "withheld", reason: options.withhold };
     if (!this.#plans) return this.#write(item, found, { ...wanted, partial });
@@ -149,12 +172,26 @@ export class Copier {
     return refusal === undefined ? { state: found ? "changed" : "new" } : { state: "failed", reason: refusal };
   }
 
-  #match(item: Item, body: Body): Item | undefined {
+  /** Finds the counterpart of an object that has not been copied yet. `body` has the destination's IDs. */
+  match(item: Item, body: Body = item.body): Item | undefined {
     if (item.kind.byId !== undefined && !this.#paths.has(item.path)) {
       const path = this.#byKey.get(keyOf(item, { ...item.body, ...body }))?.find((each) => !this.#claimed.has(each));
-      if (path !== undefined) this.#pair(item, path);
+      if (path !== undefined) {
+        this.#pair(item, path);
+        this.#succeed(item, path);
+      }
     }
     return this.found(item);
+  }
+
+  /** An object that the source has deleted and created again takes over the copy of its predecessor. */
+  #succeed(item: Item, path: string): void {
+    const { record, from } = this.#ends;
+    const former = this.#formerPaths.get(path);
+    const imported = record.get(former ?? "");
+    if (former === undefined || imported === undefined || from.unread.has(former)) return;
+    record.set(former, undefined);
+    record.set(item.path, { ...imported, path });
   }
 
   #pair(item: Item, path: string): void {
@@ -197,19 +234,22 @@ export class Copier {
   }
 
   /** The reason for which the destination stays as it is. */
-  #keeps(item: Item, found: Item | undefined, { force = false }: CopyOptions): string | undefined {
+  #keeps(item: Item, found: Item | undefined, wanted: Body, { force = false }: CopyOptions): string | undefined {
     const { record, replace } = this.#ends;
     const earlier = record.get(item.path);
     if (found === undefined) return earlier === undefined ? undefined : "it was deleted here";
+    const fields = differences(found.body, wanted).join(", ");
     if (earlier === undefined) {
-      const isUntouched = isDefaultOf(item, found.body) || this.#isBlank(found);
-      return isUntouched ? undefined : "it was made here";
+      if (this.isUntouched(found) || isBegun(item, found, wanted)) return undefined;
+      // Deleting a mount or a key would destroy data.
+      const remedy = item.kind.write ? "" : `. To take the source's: ${command("delete", found.path)}`;
+      return `it was made here, and differs in ${fields}${remedy}`;
     }
-    if (earlier.digest !== this.#digest(found)) return "it was changed here";
+    if (!this.isAsImported(found, item.path)) return `it was changed here, and ${found.path} differs in ${fields}`;
     if (item.kind.replacesAll && item.kind.secrets?.(item.body).length) {
-      return "it was changed at the source, and writing it would remove its secret here";
+      return `the source has changed ${fields}, and writing it would remove its secret here`;
     }
-    return replace || force || earlier.partial ? undefined : "it was changed at the source; -replace brings the change";
+    return replace || force || earlier.partial ? undefined : `it differs in ${fields}; -replace brings the change`;
   }
 
   /** True if a single object still has the settings that its mount was created with. */
@@ -226,8 +266,14 @@ export class Copier {
     );
     const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
     let id: unknown;
+    if (found !== undefined && kind === ENTITY_ALIASES)
+      await this.#loginEntities.adopt(target, found, body["canonical_id"]);
     if (kind.write !== undefined) id = await kind.write({ source, target, item, body, found });
-    else {
+    else if (found === undefined && kind.withId !== undefined && this.#ends.keepIds) {
+      id = item.id;
+      await put(target, item.mount + kind.withId.path, { id, ...pick(body, kind.withId.fields) });
+      await put(target, item.path, body);
+    } else {
       const request = { ...body, ...kind.fixed, ...placeholders, ...(kind.pauses && isFirst && { paused: true }) };
       const data = await put(target, found?.path ?? creationPath(item), request);
       id = data["id"] ?? data["method_id"];
@@ -288,7 +334,7 @@ export class Copier {
   }
 
   #digest({ path, kind, body }: Item): string {
-    const settings = Object.entries(without(body, [...(kind.computed ?? []), "last_update_time"]));
+    const settings = Object.entries(without(kind.own?.(body) ?? body, [...(kind.computed ?? []), "last_update_time"]));
     const set = settings.filter(([, value]) => isSet(value)).map(([name, value]) => [name, normal(value, name)]);
     return this.#ends.record.digest(path, Object.fromEntries(set));
   }
@@ -300,6 +346,15 @@ function isMount(kind: Kind): boolean {
 
 function isDefaultOf({ kind, name }: Item, body: Body): boolean {
   return kind.isDefault?.(body, name) ?? (name === "" && !Object.values(body).some(isSet));
+}
+
+/** True if `found` is what an import leaves that is interrupted between the two requests for one object. */
+function isBegun({ kind, id }: Item, found: Item, wanted: Body): boolean {
+  if (kind === ENTITY_ALIASES) {
+    return found.body["canonical_id"] === wanted["canonical_id"] && !isSet(found.body["custom_metadata"]);
+  }
+  const others = without(found.body, [...(kind.withId?.fields ?? []), ...(kind.computed ?? [])]);
+  return kind.withId !== undefined && found.id === id && !Object.values(others).some(isSet);
 }
 
 function creationPath({ kind, mount, path }: Item): string {

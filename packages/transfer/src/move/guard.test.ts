@@ -128,6 +128,18 @@ describe("Guard", () => {
     expect(guardOf([READ_ALL, DENY, principal], only).hazardOf(principal)).toContain(hazard);
   });
 
+  it.each<[Body, string | undefined]>([
+    [{ max_lease_ttl: 7200 }, "max_lease_ttl"],
+    [{ lockout_threshold: 5 }, "lockout_threshold"],
+    [{ lockout_duration: 60 }, "lockout_duration"],
+    [{ lockout_disable: true }, "lockout_disable"],
+    [{ max_lease_ttl: 60, lockout_threshold: 1, lockout_duration: 9000 }, undefined],
+  ])("closes a mount that has %j here: %s", (settings, looser) => {
+    const body = { max_lease_ttl: 3600, lockout_threshold: 2, lockout_duration: 900, lockout_disable: false };
+    const guard = guardOf([], { there: [{ ...MOUNT, body }], here: [{ ...MOUNT, body: { ...body, ...settings } }] });
+    expect(guard.objection(user())).toBe(looser && `sys/auth/userpass has a looser ${looser} here`);
+  });
+
   it("closes the mount of a restricted entity whose alias is missing", () => {
     const objection = (policies: readonly string[]): string | undefined => {
       const guard = guardOf([READ_ALL, DENY, MOUNT, entity({ policies })], { there: [ALIAS] });

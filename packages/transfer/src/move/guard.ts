@@ -2,6 +2,7 @@
 import type { Policy } from "@strongroom/policy";
 import { AccessModel, accessOf, parsed, policiesOf } from "./access-model.ts";
 import type { Copies, Ends } from "./copier.ts";
+import { looserSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
@@ -41,12 +42,15 @@ export class Guard {
       const [match, namespace, mount] = ACCESS_RULES.exec(path) ?? [];
       if (match !== undefined) this.closed.set(namespace ?? mount ?? "", `${path} could not be read`);
     }
-    for (const item of ends.from.items.values()) if (item.kind.stage === "identity") this.note(item);
+    for (const item of ends.from.items.values())
+      if (item.kind.stage === "identity" || item.kind === AUTH_MOUNTS) this.note(item);
   }
 
   /** Closes what `item` restricts, if it did not arrive. */
   note(item: Item): void {
     if (this.#arrived(item)) return;
+    const looser = item.kind === AUTH_MOUNTS ? looserSettings(this.#copier.found(item)?.body ?? {}, item.body) : [];
+    if (looser.length > 0) this.closed.set(mountPathOf(item), `${item.path} has a looser ${looser.join(", ")} here`);
     const reason = `${item.path} is not the same here`;
     if (item.kind.restricts)
       this.closed.set(item.mount === `${item.namespace}sys/` ? item.namespace : item.mount, reason);

@@ -27,9 +27,9 @@ export class Ids {
     return this.#forward.get(String(source));
   }
 
-  /** True if the text names an object of the source by its ID. */
+  /** True if the text names an object of the source by an ID that it does not have at the destination. */
   occurIn(text: string): boolean {
-    return (text.match(ID) ?? []).some((id) => this.#known.has(id));
+    return (text.match(ID) ?? []).some((id) => this.#known.has(id) && this.#forward.get(id) !== id);
   }
 
   /** Translates a policy, or a path that a policy names. */

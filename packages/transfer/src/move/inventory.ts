@@ -55,12 +55,13 @@ export async function readItem(api: PacedApi, kind: Kind, place: Place, selected
   // A namespace also lists the MFA methods of the root, which are not its own.
   if (data["namespace_id"] === "root" && (api.inNamespace || place.namespace !== "")) return undefined;
   const more = await kind.more?.((inMount) => get(api, mount + inMount), name, data);
-  return itemOf(kind, place, { ...data, ...more }, selected);
+  return itemOf(kind, place, { ...data, ...more, ...(await kind.inherited?.(api, place, data)) }, selected);
 }
 
 function itemOf(kind: Kind, { namespace, mount, name, path }: Place, data: Body, selected: boolean): Item {
   const id = kind.id === undefined ? undefined : String(data[kind.id]);
-  return { kind, namespace, mount, name, path, id, selected, body: withoutOlderNames(kind.body?.(data) ?? data) };
+  const body = withoutOlderNames(kind.body?.(data) ?? data);
+  return { kind, namespace, mount, name, path, id, selected, body, lost: kind.lost?.(data) ?? [] };
 }
 
 class InventoryReader {
@@ -88,8 +89,8 @@ class InventoryReader {
       whole;
     const judgesAccess =
       whole || this.#selection.mayInclude((place) => /(?:^|\/)(?:auth|identity|policies)(?:\/|$)/.test(place));
-    await this.#mounts(namespace, MOUNTS, selects);
-    if (judgesAccess) await this.#mounts(namespace, AUTH_MOUNTS, selects);
+    await this.#mounts(namespace, MOUNTS, selects, whole);
+    if (judgesAccess) await this.#mounts(namespace, AUTH_MOUNTS, selects, whole);
     const builtIn = [
       ["identity/", "identity/", IDENTITY_KINDS],
       [POLICIES, "sys/", [POLICY]],
@@ -109,6 +110,7 @@ class InventoryReader {
   async #namespaces(namespace: string, { whole, listed }: { whole: boolean; listed: boolean }): Promise<void> {
     const folder = `${namespace}sys/namespaces`;
     const failures = listed ? this.#unread : new Failures(undefined, UNAVAILABLE);
+    if (listed) this.#covered.add(`${folder}/`);
     for (const key of strings((await failures.attempt(folder, () => get(this.#api, folder, "LIST")))?.["keys"])) {
       const [child, name] = [namespace + key, key.slice(0, -1)];
       const all = this.#selection.includes(child) || whole;
@@ -119,17 +121,19 @@ class InventoryReader {
     }
   }
 
-  async #mounts(namespace: string, kind: Kind, selects: (place: string) => boolean): Promise<void> {
+  async #mounts(namespace: string, kind: Kind, selects: (place: string) => boolean, whole: boolean): Promise<void> {
+    const isWhole = whole || this.#selection.isEverything;
     const prefix = kind === AUTH_MOUNTS ? "auth/" : "";
     const { table, denied } = await mountTable(this.#api, kind === AUTH_MOUNTS ? "auth" : "secret", namespace);
-    if (denied !== undefined && this.#selection.isEverything) this.#unread.reasons.set(denied.path, denied.reason);
+    if (denied !== undefined && isWhole) this.#unread.reasons.set(denied.path, denied.reason);
     for (const [at, info] of table) {
       const isToken = prefix !== "" && at === "token/";
       if (BUILT_IN.test(info.type) && !isToken) continue;
       const selected = selects(prefix + at);
       const name = at.slice(0, -1);
       const place = { namespace, mount: `${namespace}sys/`, name, path: `${namespace}sys/${kind.path}${name}` };
-      const item = itemOf(kind, place, { ...info }, selected);
+      const inherited = selected && this.#reads(kind) ? await kind.inherited?.(this.#api, place, { ...info }) : {};
+      const item = itemOf(kind, place, { ...info, ...inherited }, selected);
       this.inventory.items.set(item.path, item);
       if (!selected) continue;
       const [type, mount] = [String(item.body["type"]), mountPathOf(item)];
@@ -139,7 +143,7 @@ class InventoryReader {
       const kinds = isToken ? [TOKEN_ROLES] : (prefix === "" ? ENGINE_KINDS : AUTH_KINDS).get(type);
       for (const each of kinds ?? []) await this.#kind(each, { namespace, mount }, true);
     }
-    if (denied === undefined && this.#selection.isEverything) this.#covered.add(`${namespace}sys/${kind.path}`);
+    if (denied === undefined && isWhole) this.#covered.add(`${namespace}sys/${kind.path}`);
   }
 
   async #kind(kind: Kind, at: Pick<Place, "mount" | "namespace">, selected: boolean): Promise<void> {
@@ -169,5 +173,9 @@ class InventoryReader {
     const failures = selected ? this.#unread : this.#unknown;
     const item = await failures.attempt(place.path, () => readItem(this.#api, kind, place, selected));
     if (item !== undefined) this.inventory.items.set(item.path, item);
+    // The MFA methods that a namespace lists may be those of the root.
+    else if (place.name !== "" && !kind.path.startsWith("mfa/method/") && !failures.reasons.has(place.path)) {
+      failures.reasons.set(place.path, "the server lists it, but does not show it");
+    }
   }
 }

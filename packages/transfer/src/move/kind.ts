@@ -26,10 +26,20 @@ export interface Kind {
   readonly body?: (data: Body) => Body;
   /** Reads settings that other endpoints have. */
   readonly more?: (read: (pathInMount: string) => Promise<Body | undefined>, name: string, data: Body) => Promise<Body>;
+  /** Reads what the object inherits from its server, so that `body` has the settings that are in effect. */
+  readonly inherited?: (api: PacedApi, place: Place, data: Body) => Promise<Body>;
+  /** The settings that were written to the object, without those that it inherits. */
+  readonly own?: (body: Body) => Body;
+  /** The names of the settings in a response that have a value, and that `body` drops. */
+  readonly lost?: (data: Body) => readonly string[];
   /** The field with an ID that the server chooses, and that other objects refer to. */
   readonly id?: string;
   /** Objects are listed by their IDs. They are created at `path`, and recognized by `key` at the other end. */
   readonly byId?: { readonly path: string; readonly key: (body: Body) => unknown };
+  /** Creates an object with the ID that it has at the source, from these of its fields. */
+  readonly withId?: { readonly path: string; readonly fields: readonly string[] };
+  /** The path that deletes an object, if it is not the object's own. */
+  readonly deletionPath?: (item: Place) => string;
   /** True for the settings that a server has before an operator changes them. */
   readonly isDefault?: (body: Body, name: string) => boolean;
   /** The fields that a server never hands out. */
@@ -69,6 +79,8 @@ export interface Item extends Place {
   readonly id: string | undefined;
   /** False if `-only` excludes the object, which is then read only to judge access. */
   readonly selected: boolean;
+  /** The names of the settings that have a value, and that `body` lacks. */
+  readonly lost?: readonly string[];
 }
 
 export interface Write {

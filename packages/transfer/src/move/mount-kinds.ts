@@ -1,6 +1,6 @@
 /** The kinds of objects in each type of secrets engine and auth method. */
 import { type Body, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
-import { command, isSet, writeCommand } from "./settings.ts";
+import { command, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
 const settings = (path: string, more?: Partial<Kind>): Kind => ({ what: "settings", path, ...more });
@@ -101,47 +101,52 @@ const ISSUER_SETTINGS = [
   "ocsp_servers",
 ];
 
-const PKI: readonly Kind[] = [
-  {
-    what: "issuers",
-    path: "issuers/",
-    id: "issuer_id",
-    byId: { path: "issuers/import/cert", key: ({ certificate }) => String(certificate).trim() },
-    computed: ["has_key"],
-    more: async (read, name) => {
-      const data = (await read(`issuer/${name}`)) ?? {};
-      const usage = String(data["usage"]).split(",").sort().join();
-      return { ...pick(data, ["certificate", "issuer_id", ...ISSUER_SETTINGS]), usage, has_key: isSet(data["key_id"]) };
-    },
-    obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
-    write: async ({ target, item, body, found }) => {
-      const imported = found
-        ? {}
-        : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"] });
-      const id = found?.id ?? Object.keys(imported["mapping"] ?? {})[0];
-      await put(target, `${item.mount}issuer/${id}`, pick(body, ISSUER_SETTINGS));
-      return id;
-    },
-    credential: (body, { mount }) =>
-      body["has_key"] === true
-        ? `The issuer signs nothing without its private key: ${writeCommand(`${mount}keys/import`, {}, ["pem_bundle"])}`
-        : undefined,
+export const ISSUERS: Kind = {
+  what: "issuers",
+  path: "issuers/",
+  id: "issuer_id",
+  byId: { path: "issuers/import/cert", key: ({ certificate }) => String(certificate).trim() },
+  computed: ["has_key"],
+  deletionPath: ({ mount, name }) => `${mount}issuer/${name}`,
+  more: async (read, name) => (await read(`issuer/${name}`)) ?? {},
+  lost: ({ manual_chain: chain, revocation_signature_algorithm: algorithm }) => [
+    ...(isSet(chain) ? ["manual_chain"] : []),
+    // The other algorithms are those that follow from the key.
+    ...(/PSS|SHA(?:384|512)WithRSA/.test(String(algorithm)) ? ["revocation_signature_algorithm"] : []),
+  ],
+  body: (data) => {
+    const usage = String(data["usage"]).split(",").sort().join();
+    return { ...pick(data, ["certificate", "issuer_id", ...ISSUER_SETTINGS]), usage, has_key: isSet(data["key_id"]) };
   },
+  obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
+  write: async ({ target, item, body, found }) => {
+    const imported = found
+      ? {}
+      : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"] });
+    const id = found?.id ?? Object.keys(imported["mapping"] ?? {})[0];
+    await put(target, `${item.mount}issuer/${id}`, pick(body, ISSUER_SETTINGS));
+    return id;
+  },
+  credential: (body, { mount }) =>
+    body["has_key"] === true
+      ? `The issuer signs nothing without its private key: ${writeCommand(`${mount}keys/import`, {}, ["pem_bundle"])}`
+      : undefined,
+};
+
+/** The certificates of a mount are copied by `certificates.ts`. */
+const PKI: readonly Kind[] = [
+  ISSUERS,
   ...["issuers", "urls", "cluster", "crl", "auto-tidy"].map((name) => settings(`config/${name}`)),
   roles("roles/", {
     body: (data) => ({ ...data, signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0) }),
   }),
   roles("cel/roles/", { what: "CEL roles" }),
   settings("config/acme"),
-  manual(
-    "revoked certificates",
-    "certs/revoked/",
-    (_body, { mount }) =>
-      `Only an issuer with its key revokes. Then repeat for each: ${writeCommand(`${mount}revoke`, {}, ["certificate"])}`,
-  ),
   unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
   unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),
 ];
+
+const KV_SETTINGS = ["max_versions", "cas_required", "delete_version_after"];
 
 /** The kinds of each secrets engine, by type. The secrets of `kv` are transferred separately. */
 export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
@@ -164,7 +169,7 @@ export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
   ],
   [
     "kv",
-    [settings("config", { body: (data) => pick(data, ["max_versions", "cas_required", "delete_version_after"]) })],
+    [settings("config", { body: (data) => pick(data, KV_SETTINGS), lost: (data) => otherSettings(data, KV_SETTINGS) })],
   ],
   ["ldap", LDAP],
   ["openldap", LDAP],

@@ -4,61 +4,104 @@ import { listed, outcomeReport, type PlanReport, planReport, type Report, reason
 import { isComplete, type Plan } from "../transfer.ts";
 import type { Difference } from "./compare-access.ts";
 import type { Copier, Ends, State } from "./copier.ts";
+import type { Deletion } from "./deletions.ts";
+import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, without } from "./kind.ts";
 import { UNREADABLE } from "./mount-kinds.ts";
 import type { MoveOutcome, MovePlan } from "./move.ts";
-import { secretKey } from "./recorded-target.ts";
 import { command, isSet, writeCommand } from "./settings.ts";
-import { MOUNTS } from "./system-kinds.ts";
+import { AUTH_MOUNTS, MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
+const STILL_HERE = "Deleted at the source, and still here. -delete removes those that are as imported";
 
-export function movePlanReport({ ends, copier, secrets }: MovePlan, table: Table): PlanReport {
+export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
+  const { ends, copier, secrets, certificates } = plan;
   const counted = Map.groupBy(having(ends, copier, "new", "changed", "equal", "different"), ({ kind }) => kind.what);
   const counts = [...counted].map(([what, items]) => {
     const created = items.filter(({ path }) => copier.results.get(path)?.state === "new").length;
     return { what, new: created, existing: items.length - created };
   });
-  const report = planReport(withSettings(secrets, ends, copier), table, counts);
+  for (const { mount, revoked, issued, existing } of certificates) {
+    counts.push({ what: `certificates in ${mount}`, new: revoked.length + issued.length, existing });
+  }
+  const unread = new Map([...secrets.unread, ...certificates.flatMap((one) => [...one.unread])]);
+  const report = planReport(withSettings({ ...secrets, unread }, ends, copier), table, counts);
   const changed = having(ends, copier, "changed").map(({ path }) => path);
   const kept = reasons(ends, copier, "different");
   const credentials = credentialsOf(ends, copier);
+  const doomed = doomedBy(plan);
+  const staying = plan.deletions.filter(({ kept: reason }) => !plan.deletes || reason !== undefined);
+  const uncompared = notCompared(ends, copier);
   const data = {
     ...report.body.data,
     will_change: changed,
+    will_delete: doomed.map(({ path }) => path),
+    deleted_at_source: staying.map(({ path }) => path),
     different: Object.fromEntries(kept),
+    not_compared: Object.fromEntries(uncompared),
     credentials: Object.fromEntries(credentials),
   };
+  const actions = listed("Will change", changed) + deletionsText(plan);
   const text = (): string =>
-    report.table() + listed("Will change", changed) + listed("Different, and will be kept", reasonLines(kept));
-  return { body: { data }, table: text, preview: () => report.preview() + listed("Will change", changed) };
+    report.table() +
+    actions +
+    listed("Different, and will be kept", reasonLines(kept)) +
+    listed(STILL_HERE, staying.map(deletionLine)) +
+    listed("Not compared", reasonLines(uncompared));
+  return { body: { data }, table: text, preview: () => report.preview() + actions };
+}
+
+/** Lists all that the import will delete. Empty if that is nothing. */
+export function deletionsText(plan: MovePlan): string {
+  return listed("Will delete, as the source has", doomedBy(plan).map(deletionLine), ALL);
+}
+
+function doomedBy({ deletions, deletes }: MovePlan): readonly Deletion[] {
+  return deletes ? deletions.filter(({ kept }) => kept === undefined) : [];
+}
+
+function deletionLine({ item, path, kept }: Deletion): string {
+  const isContainer = item?.kind.stage === "mount" || item?.kind.stage === "namespace";
+  const note = kept === undefined ? (isContainer ? ", with all in it" : "") : `: ${kept}`;
+  return labelOf(item, path) + note;
 }
 
 export function moveReport(
-  { ends, secrets: secretsPlan }: MovePlan,
-  { copier, secrets, access, disabled, exposed }: MoveOutcome,
+  { ends, secrets: secretsPlan, deletions }: MovePlan,
+  { copier, secrets, certificates, deleter, access, disabled, exposed }: MoveOutcome,
 ): { readonly report: Report; readonly complete: boolean; readonly gained: boolean } {
-  const plan = withSettings(secretsPlan, ends, copier);
+  const plan = withSettings({ ...secretsPlan, leftOut: certificates.leftOut }, ends, copier);
   const nameOf = (path: string): string => labelOf(ends.from.items.get(path), path);
   const withheld = new Map([
     ...reasons(ends, copier, "withheld"),
-    ...[...disabled].map(([path, hazard]) => [nameOf(path), `It is disabled here, because ${hazard}`] as const),
+    ...[...disabled].map(([path, reason]) => [nameOf(path), reason] as const),
   ]);
   const kept = reasons(ends, copier, "different");
-  const removed = removedAtSource(ends, secretsPlan);
+  const removed = deletions.filter(({ path }) => !deleter.deleted.has(path));
   const usable = new Map([
     ...exposed,
-    ...removed.logins.map((path) => [path, "it was deleted at the source"] as const),
+    ...removed.filter(({ login }) => login).map(({ path }) => [path, "it was deleted at the source"] as const),
   ]);
   const equal = having(ends, copier, "equal");
+  const uncompared = notCompared(ends, copier);
+  const isWhole = (item: Item): boolean =>
+    !disabled.has(item.path) && !uncompared.has(item.path) && lostOf(item, ends, copier).length === 0;
   const renamed = secretsPlan.mounts.flatMap(({ mount, names }) =>
     names.filter((name) => copier.ids.occurIn(name)).map((name) => mount.path + name),
   );
   const outcome = {
-    verified: secrets.verified + equal.filter(({ path }) => !disabled.has(path)).length,
+    ...secrets,
+    verified: secrets.verified + equal.filter(isWhole).length,
     different: [...kept.keys(), ...secrets.different],
-    failed: new Map([...plan.unread, ...reasons(ends, copier, "failed"), ...secrets.failed]),
+    failed: new Map([
+      ...plan.unread,
+      ...reasons(ends, copier, "failed"),
+      ...certificates.failed,
+      ...deleter.failures.reasons,
+      ...secrets.failed,
+    ]),
     warnings: new Map([
       ...secrets.warnings,
       ...renamed.map((path) => [path, "Its name has the ID of an object that has another ID here."] as const),
@@ -68,7 +111,11 @@ export function moveReport(
     ]),
   };
   const gained = access.gains.length + usable.size > 0;
-  const complete = isComplete(plan, outcome) && withheld.size + removed.all.length === 0 && !gained;
+  // Credentials of unknown lifetime may last far longer here. KV has none, and a server's lockouts need a token of its root.
+  const hidesLifetimes = equal.some(
+    (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
+  );
+  const complete = isComplete(plan, outcome) && withheld.size + removed.length === 0 && !gained && !hidesLifetimes;
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
   const credentials = credentialsOf(ends, copier);
   const paused = [...ends.from.items.values()]
@@ -81,7 +128,10 @@ export function moveReport(
     roles_without_secret_ids: paths(({ body }) => body["bind_secret_id"] === true),
     reasons: Object.fromEntries(kept),
     withheld: Object.fromEntries(withheld),
-    deleted_at_source: removed.all,
+    deleted_at_source: removed.map(({ path }) => path),
+    deleted: [...deleter.deleted],
+    not_compared: Object.fromEntries(uncompared),
+    certificates: certificates.copied,
     credentials: Object.fromEntries(credentials),
     paused,
     access: { ...access, unrestricted: Object.fromEntries(usable) },
@@ -89,19 +139,24 @@ export function moveReport(
   const line = ({ subject, path, capabilities }: Difference): string =>
     `${subject}: ${capabilities.join(", ")} on ${path}`;
   const subjects = access.by_source + access.by_evaluator;
+  const isPartial = uncompared.size + ends.from.unread.size > 0;
+  const verdict = gained ? "" : ` None gained access${isPartial ? " in what was compared" : ""}.`;
   const table = (): string =>
     [
       base.table(),
+      certificates.copied === 0 ? "" : `\n${certificates.copied} certificates were copied, with their revocations.\n`,
+      listed("Not compared", reasonLines(uncompared)),
+      listed("Deleted here, as at the source", [...deleter.deleted]),
       listed("Withheld, so that no client gains access. Remove the cause, and import again", reasonLines(withheld)),
-      listed("Deleted at the source, and still here", removed.all),
+      listed(STILL_HERE, removed.map(deletionLine)),
       listed("Credentials to enter again, unless you did so after an earlier import", reasonLines(credentials), ALL),
       listed(`Static roles that do not rotate until \`${command("cut-over")}\``, paused),
       subjects === 0
         ? ""
-        : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${gained ? "" : " None gained access."}\n`,
+        : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${verdict}\n`,
       listed("Access lost", access.losses.map(line)),
       listed("ERROR: access gained", access.gains.map(line)),
-      listed("ERROR: logins that work here without a restriction of the source", reasonLines(usable)),
+      listed("ERROR: logins and issuers that work here without a restriction of the source", reasonLines(usable)),
     ].join("");
   return { report: { body: { data }, table }, complete, gained };
 }
@@ -139,12 +194,43 @@ function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
     const unexportable = items.every(({ kind }) => kind.unexportable);
     return { what, names, reason: reason.join(" "), ...(unexportable && { unexportable }) };
   });
-  for (const { path } of having(ends, copier, "equal")) {
-    const names = copier.results.get(path)?.lost ?? [];
-    if (names.length > 0) leftOut.push({ what: `settings of ${path}`, names, reason: "Strongroom does not have them" });
+  for (const item of having(ends, copier, "new", "changed", "equal", "default")) {
+    const names = lostOf(item, ends, copier);
+    const reason = names.includes("id")
+      ? "It was created here with another ID. To keep the source's, delete it and sys/import-record, and import again"
+      : "The copy does not have them";
+    if (names.length > 0) leftOut.push({ what: `settings of ${labelOf(item, item.path)}`, names, reason });
   }
+  leftOut.push(...secrets.leftOut);
   const refused = new Map([...secrets.refused, ...reasons(ends, copier, "failed")]);
   return { ...secrets, leftOut, refused, unread: new Map([...ends.from.unread, ...secrets.unread]) };
+}
+
+/** The settings of an object that its copy lacks. */
+function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly string[] {
+  const hasOtherId = keepIds && item.kind.withId !== undefined && (copier.found(item) ?? item).id !== item.id;
+  return [...(copier.results.get(item.path)?.lost ?? []), ...(item.lost ?? []), ...(hasOtherId ? ["id"] : [])];
+}
+
+/** The settings of a mount whose effect at the source is unknown. */
+function unknownOf({ kind, body }: Item): readonly string[] {
+  return kind.inherited === undefined ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
+}
+
+/** What the import could not look at although it may matter, with the reasons. What it should have copied is listed as failed. */
+function notCompared(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
+  const mounts = having(ends, copier, "new", "changed", "equal", "default", "different").flatMap((item) => {
+    const names = unknownOf(item);
+    const hidden = [
+      ...(names.some((name) => LIFETIMES.includes(name))
+        ? [`${item.namespace}sys/mounts/${mountPathOf(item).slice(item.namespace.length)}tune`]
+        : []),
+      ...(names.some((name) => !LIFETIMES.includes(name)) ? ["sys/config/state/sanitized"] : []),
+    ];
+    const reason = `It inherits ${names.join(", ")} from the source's configuration, and ${hidden.join(" and ")} did not show that`;
+    return names.length === 0 ? [] : [[item.path, reason] as const];
+  });
+  return new Map([...mounts, ...ends.from.unknown, ...ends.to.unknown, ...ends.to.unread]);
 }
 
 /** The command for each credential that the source does not hand out, by the path here. */
@@ -172,29 +258,4 @@ function credentialsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> 
       credentials.set(mountPathOf(item) + path, writeCommand(mountPathOf(item) + path, {}, fields));
   }
   return credentials;
-}
-
-/** What an earlier import brought, the source no longer has, and the destination still has. */
-function removedAtSource(
-  { from, to, record }: Ends,
-  secrets: Plan,
-): { all: readonly string[]; logins: readonly string[] } {
-  const unread = [...from.unread.keys(), ...secrets.unread.keys()];
-  const wasRead = (path: string): boolean => !unread.some((each) => path.startsWith(each));
-  const objects = record
-    .entries()
-    .filter(([path, { base = "" }]) => from.covered.has(base) && !from.items.has(path) && wasRead(path))
-    .map(([path, imported]) => ({ path, ...imported }))
-    .filter(({ path }) => to.items.has(path));
-  const gone = secrets.mounts.flatMap(({ mount, names, existing }) => {
-    const atSource = new Set(names);
-    return [...existing].filter((name) => !atSource.has(name)).map((name) => mount.path + name);
-  });
-  return {
-    all: [
-      ...objects.map(({ path }) => path),
-      ...gone.filter((path) => record.get(secretKey(path)) !== undefined && wasRead(path)),
-    ],
-    logins: objects.filter(({ login }) => login).map(({ path }) => path),
-  };
 }

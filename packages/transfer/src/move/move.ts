@@ -7,14 +7,27 @@ import type { Selection } from "../selection.ts";
 import { secretNames } from "../server-outline.ts";
 import { ServerSource } from "../server-source.ts";
 import { type Outcome, type Plan, type Progress, planTransfer, transfer } from "../transfer.ts";
+import {
+  type CertificatesOutcome,
+  copyCertificates,
+  type MountCertificates,
+  planCertificates,
+} from "./certificates.ts";
 import { type AccessReport, compareAccess } from "./compare-access.ts";
 import { Copier, type Ends } from "./copier.ts";
+import { comesFirst, Deleter, type Deletion, planDeletions } from "./deletions.ts";
 import { Guard } from "./guard.ts";
 import { inventoryOf } from "./inventory.ts";
-import { type Item, pick, put, type Stage } from "./kind.ts";
+import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
+import { ISSUERS } from "./mount-kinds.ts";
 import { ImportRecord } from "./record.ts";
 import { RecordedTarget } from "./recorded-target.ts";
 import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
+
+export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" | "keepIds"> {
+  /** Applies the source's deletions. */
+  readonly deletes: boolean;
+}
 
 export interface MovePlan {
   readonly ends: Ends;
@@ -22,25 +35,29 @@ export interface MovePlan {
   /** Has the state of each object, as far as it is known without writing. */
   readonly copier: Copier;
   readonly secrets: Plan;
+  readonly certificates: readonly MountCertificates[];
+  /** What the source has deleted. It is deleted here only with `deletes`. */
+  readonly deletions: readonly Deletion[];
+  readonly deletes: boolean;
 }
 
 export interface MoveOutcome {
   readonly copier: Copier;
   readonly secrets: Outcome;
+  readonly certificates: CertificatesOutcome;
+  readonly deleter: Deleter;
   readonly access: AccessReport;
-  /** The entities that arrived disabled, with the reasons. */
+  /** The entities that arrived disabled, and the issuers that publish nothing, with sentences that say why. */
   readonly disabled: ReadonlyMap<string, string>;
-  /** The logins that work here although a restriction is missing, with the reasons. */
+  /** The logins and issuers that work here although a restriction is missing, with the reasons. */
   readonly exposed: ReadonlyMap<string, string>;
 }
 
 const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "setting", "login", "last"];
 
 /** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
-export async function planMove(
-  { source, target, replace }: { readonly source: PacedApi; readonly target: PacedApi; readonly replace: boolean },
-  selection: Selection,
-): Promise<MovePlan> {
+export async function planMove({ deletes, ...options }: MoveOptions, selection: Selection): Promise<MovePlan> {
+  const { source, target } = options;
   const from = await inventoryOf(source, selection);
   selection.requireMatches();
   const to = await inventoryOf(target, selection);
@@ -50,7 +67,7 @@ export async function planMove(
   }
   const record = new ImportRecord(target, name);
   await record.read();
-  const ends = { source, target, from, to, record, replace };
+  const ends = { ...options, from, to, record };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 
@@ -59,14 +76,21 @@ export async function planMove(
   for (const mount of from.kvMounts) mounts.push({ mount, names: await secretNames(source, mount, unread) });
   const outline = { entries: [], mounts, leftOut: [], unread: unread.reasons, notExported: [] };
   const listed: Pick<Source, "outline"> = { outline: async () => outline };
-  return { ends, selection, copier, secrets: await planTransfer(listed, new RecordedTarget(ends), selection) };
+  const secrets = await planTransfer(listed, new RecordedTarget(ends), selection);
+  const [certificates, deletions] = [await planCertificates(ends), await planDeletions(ends, copier, secrets)];
+  return { ends, selection, copier, secrets, certificates, deletions, deletes };
 }
 
 /** Throws the error that ended the work early. After that, the same command continues. */
-export async function move({ ends, selection, secrets: plan }: MovePlan, progress: Progress): Promise<MoveOutcome> {
+export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutcome> {
+  const { ends, selection } = plan;
+  const deletions = plan.deletes ? plan.deletions : [];
   const { record } = ends;
   const copier = new Copier(ends, { plans: false });
-  const bar = progress("Copying settings", ends.from.items.size - itemsOf(ends, "last").length);
+  const bar = progress(
+    "Copying settings",
+    ends.from.items.size - itemsOf(ends, "last").length + deletions.filter(({ kept }) => kept === undefined).length,
+  );
   const run = async (
     stage: Stage,
     copy: (item: Item) => Promise<unknown> = (item) => copier.copy(item),
@@ -83,6 +107,8 @@ export async function move({ ends, selection, secrets: plan }: MovePlan, progres
     // A new namespace has objects of its own, such as the policy `default`.
     for (const [path, item] of (await inventoryOf(ends.target, selection)).items) ends.to.items.set(path, item);
   }
+  const deleter = new Deleter(ends, deletions);
+  await deleter.run(comesFirst, () => bar.add());
   await run("mount");
   // An entity that an earlier run disabled stays so until the guard has judged it.
   const staysDisabled = (item: Item): boolean => item.kind === ENTITIES && record.get(item.path)?.partial === true;
@@ -95,7 +121,7 @@ export async function move({ ends, selection, secrets: plan }: MovePlan, progres
   await run("alias");
   guard.closeLoopholes();
   await run("setting", async (item) => {
-    await copier.copy(item);
+    await copier.copy(item, { override: isSilent(item, ends, copier) ? silenced(item) : undefined });
     guard.note(item);
   });
   await keepCaseOfNames(ends, copier);
@@ -107,12 +133,41 @@ export async function move({ ends, selection, secrets: plan }: MovePlan, progres
     const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
     if (objection !== undefined && isUsable) exposed.set(item.path, objection);
   });
+  await deleter.run(
+    (deletion) => !comesFirst(deletion),
+    () => bar.add(),
+  );
   bar.end();
 
-  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan, progress);
+  const certificates = await copyCertificates(ends, copier, plan.certificates, progress);
+  for (const issuer of itemsOf(ends, "setting").filter(({ kind }) => kind === ISSUERS)) {
+    const hazard = certificates.unrevoked.get(issuer.mount);
+    if (copier.found(issuer) === undefined) continue;
+    if (!isSilent(issuer, ends, copier)) {
+      if (hazard !== undefined) exposed.set(issuer.path, hazard);
+    } else if (hazard === undefined) await copier.copy(issuer);
+    else disabled.set(issuer.path, `It signs no CRL and no OCSP response here, because ${hazard}`);
+  }
+  await record.save();
+  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan.secrets, progress);
   await record.save();
   await run("last");
-  return { copier, secrets, disabled, exposed, access: await compareAccess(ends, copier) };
+  return { copier, secrets, certificates, deleter, disabled, exposed, access: await compareAccess(ends, copier) };
+}
+
+/** True for an issuer that the import brings, and whose revocations have not all arrived yet. */
+function isSilent(item: Item, { record }: Ends, copier: Copier): boolean {
+  return item.kind === ISSUERS && (copier.match(item) === undefined || record.get(item.path)?.partial === true);
+}
+
+/** The settings with which an issuer calls no certificate good, even if it has its key. */
+function silenced({ body }: Item): Body {
+  return {
+    usage: String(body["usage"])
+      .split(",")
+      .filter((name) => !/^(?:crl|ocsp)-signing$/.test(name))
+      .join(),
+  };
 }
 
 /** Names a namespace of a cluster, through whichever node it is reached. */
@@ -139,7 +194,7 @@ function itemsOf({ from }: Ends, stage: Stage): readonly Item[] {
 }
 
 /** Disables the entities that would gain access, and enables those for which the reason is gone. */
-async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promise<ReadonlyMap<string, string>> {
+async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promise<Map<string, string>> {
   const disabled = new Map<string, string>();
   const aliases = [...ends.to.items.values()].filter(({ kind }) => kind === ENTITY_ALIASES);
   const inUse = new Set(aliases.map(({ body }) => body["canonical_id"]));
@@ -151,7 +206,8 @@ async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promis
       continue;
     }
     await copier.copy(entity, { override: { disabled: true }, force: !inUse.has(copier.found(entity)?.id) });
-    if (copier.found(entity)?.body["disabled"] === true) disabled.set(entity.path, hazard);
+    if (copier.found(entity)?.body["disabled"] === true)
+      disabled.set(entity.path, `It is disabled here, because ${hazard}`);
   }
   await ends.record.save();
   return disabled;

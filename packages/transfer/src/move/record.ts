@@ -21,6 +21,11 @@ export interface Imported {
   readonly login?: true;
   /** The folder or single object that it was found in; absent for a secret. */
   readonly base?: string;
+  /** The digests of a secret's stamps at the source and at the destination, when it was last verified. */
+  readonly there?: string;
+  readonly here?: string;
+  /** The time in milliseconds at which a version of the secret deletes itself, and the stamps prove nothing any more. */
+  readonly until?: number;
 }
 
 export class ImportRecord {

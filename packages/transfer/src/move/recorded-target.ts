@@ -1,15 +1,41 @@
-/** Writes secrets as `ServerTarget` does, and uses the record to replace those that only the source has changed. */
-import { digestOf, type KvMount, type Secret } from "../items.ts";
+/**
+ * Writes secrets as `ServerTarget` does. With the record it skips those that neither end has changed, and replaces those
+ * that only the source has changed.
+ */
+import { nodeClock } from "@strongroom/runtime/node";
+import { Failures } from "../failures.ts";
+import { digestOf, type KvMount, type Secret, type Stamp, stampOf } from "../items.ts";
 import { ServerSource } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
 import type { Ends } from "./copier.ts";
+import type { ImportRecord } from "./record.ts";
 
 export class RecordedTarget extends ServerTarget {
-  readonly #ends: Pick<Ends, "record" | "replace" | "target">;
+  readonly #ends: Pick<Ends, "record" | "replace" | "source" | "target">;
 
-  constructor(ends: Pick<Ends, "record" | "replace" | "target">) {
+  constructor(ends: Pick<Ends, "record" | "replace" | "source" | "target">) {
     super(ends.target);
     this.#ends = ends;
+  }
+
+  /** A mount in a locked namespace counts as absent. Each write to it then fails with the reason. */
+  override namesIn(mount: KvMount): Promise<ReadonlySet<string> | undefined> {
+    const list = (): Promise<ReadonlySet<string> | undefined> => super.namesIn(mount);
+    return mount.namespace ? new Failures().attempt(mount.path, list) : list();
+  }
+
+  async isUnchanged(mount: KvMount, name: string): Promise<boolean> {
+    const { record, source, target } = this.#ends;
+    const path = mount.path + name;
+    const { there, here, until = Number.POSITIVE_INFINITY } = record.get(secretKey(path)) ?? {};
+    if (there === undefined || nodeClock.wallMs() >= until) return false;
+    const [original, copy] = await Promise.all(
+      [source, target].map(async (api) => {
+        const secret = await new ServerSource(api).withoutVersions(mount, name);
+        return secret && record.digest(path, stampOf(secret).hash);
+      }),
+    );
+    return original === there && copy === here;
   }
 
   override async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
@@ -21,17 +47,30 @@ export class RecordedTarget extends ServerTarget {
     if (earlier === undefined) return super.putSecret(mount, secret, exists);
     if (earlier === record.digest(path, digestOf(secret))) return [];
     const found = await new ServerSource(target).secret(mount, secret.name);
-    const isUntouched = found !== undefined && earlier === record.digest(path, digestOf(found));
-    if (replace && isUntouched) await this.replaceSecret(mount, secret, found);
+    if (replace && found !== undefined && isAsImported(record, path, found)) {
+      return this.replaceSecret(mount, secret, found);
+    }
     // New versions continue only a history that is the same at both ends.
-    else await super.putSecret(mount, secret, exists);
-    return [];
+    return super.putSecret(mount, secret, exists);
   }
 
-  verified(path: string, digest: string): void {
+  verified(path: string, copy: Secret, original: Stamp): void {
     const { record } = this.#ends;
-    record.set(secretKey(path), { digest: record.digest(path, digest) });
+    const stamp = stampOf(copy);
+    const until = Math.min(stamp.expiresMs, original.expiresMs);
+    record.set(secretKey(path), {
+      digest: record.digest(path, digestOf(copy)),
+      here: record.digest(path, stamp.hash),
+      ...(!original.isLossy && { there: record.digest(path, original.hash) }),
+      ...(Number.isFinite(until) && { until }),
+    });
   }
+}
+
+/** True if no client has written to the copy. A version that has deleted itself is no change. */
+export function isAsImported(record: ImportRecord, path: string, copy: Secret): boolean {
+  const { digest, here } = record.get(secretKey(path)) ?? {};
+  return digest === record.digest(path, digestOf(copy)) || here === record.digest(path, stampOf(copy).hash);
 }
 
 /** A secret may have the name of a setting, such as `config`. */

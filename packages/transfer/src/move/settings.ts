@@ -12,6 +12,11 @@ export function differences(found: Body, wanted: Body): readonly string[] {
   });
 }
 
+/** The names of the members that have a value, but for the `known` ones. */
+export function otherSettings(data: Body, known: readonly string[]): readonly string[] {
+  return Object.keys(data).filter((name) => !known.includes(name) && isSet(data[name]));
+}
+
 export function isSet(value: unknown): boolean {
   return normal(value, "") !== undefined;
 }

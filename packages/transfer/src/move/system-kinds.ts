@@ -1,20 +1,22 @@
 /** The kinds of objects in the mounts that every server has: `sys/`, `identity/` and `auth/token/`. */
 import { DEFAULT_POLICY } from "@strongroom/policy";
 import { isEditedDefault } from "../default-policy.ts";
-import { type Body, type Kind, pick, put, strings, without } from "./kind.ts";
-import { command, isSet, writeCommand } from "./settings.ts";
+import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
+import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
+import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
 
+/** The settings of a mount that it does not inherit. */
 const TUNING = [
-  "default_lease_ttl",
-  "max_lease_ttl",
   "listing_visibility",
   "token_type",
-  "user_lockout_config",
   "audit_non_hmac_request_keys",
   "audit_non_hmac_response_keys",
   "passthrough_request_headers",
   "allowed_response_headers",
 ];
+const INHERITED = [...LIFETIMES, ...LOCKOUT];
+/** The names of the inherited settings in the table of mounts. */
+const INHERITABLE = [...LIFETIMES, "user_lockout_config"];
 
 const mounts = (what: string, path: string): Kind => ({
   what,
@@ -22,7 +24,8 @@ const mounts = (what: string, path: string): Kind => ({
   stage: "mount",
   id: "accessor",
   // Of the options, only the version of KV has an effect.
-  computed: ["options"],
+  computed: ["options", "own"],
+  inherited: async (api, place, data) => ({ in_effect: await inEffect(api, place, data) }),
   body: (data) => {
     const config = (data["config"] ?? {}) as Body;
     const type = String(data["type"])
@@ -31,24 +34,48 @@ const mounts = (what: string, path: string): Kind => ({
     const version = (data["options"] as Body | null)?.["version"] === "2" ? "2" : undefined;
     const tuning = Object.fromEntries(TUNING.map((name) => [name, config[name]]));
     if (tuning["token_type"] === "default-service" || type === "token") tuning["token_type"] = undefined;
-    return { type, version, ...pick(data, ["description", "local", "seal_wrap", "options"]), ...tuning };
+    const lifetimes = { ...(data["in_effect"] as Body | undefined), own: pick(config, INHERITABLE) };
+    return { type, version, ...pick(data, ["description", "local", "seal_wrap", "options"]), ...tuning, ...lifetimes };
   },
-  isDefault: (body) => !TUNING.some((name) => isSet(body[name])),
-  write: async ({ target, item, body, found }) => {
-    const seconds = (name: string): Body => ({ [name]: isSet(body[name]) ? `${String(body[name])}s` : "system" });
-    const changed = TUNING.filter((name) => isSet(body[name]) || isSet(found?.body[name]));
-    const cleared = (name: string): unknown =>
-      /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : "";
-    const config = Object.assign(
-      {},
-      ...changed.map((name) => (name.endsWith("_ttl") ? seconds(name) : { [name]: body[name] ?? cleared(name) })),
-    ) as Body;
-    if (found !== undefined)
-      return void (await put(target, `${item.path}/tune`, { ...config, ...pick(body, ["description"]) }));
-    const options = item.body["options"] ?? {};
-    await put(target, item.path, { ...without(body, [...TUNING, "version"]), options, config });
-  },
+  own: ownOfMount,
+  lost: ({ config }) => otherSettings((config ?? {}) as Body, [...TUNING, ...INHERITABLE, "force_no_cache"]),
+  isDefault: (body) => ![...TUNING, ...INHERITABLE].some((name) => isSet(ownOfMount(body)[name])),
+  write: writeMount,
 });
+
+function ownOfMount(body: Body): Body {
+  return { ...without(body, INHERITED), ...(body["own"] as Body | undefined) };
+}
+
+/** A setting that the mount inherits at the source becomes its own here, if it would otherwise have another effect. */
+async function writeMount({ target, item, body, found }: Write): Promise<void> {
+  const changed = TUNING.filter((name) => isSet(body[name]) || isSet(found?.body[name]));
+  const cleared = (name: string): unknown =>
+    /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : "";
+  const config = Object.fromEntries(changed.map((name) => [name, body[name] ?? cleared(name)]));
+  const unlike = (settings: Body): readonly string[] => differences(settings, pick(body, INHERITED));
+  const correcting = (settings: Body): Body => {
+    const names = unlike(settings);
+    // The maximum also caps the default, so the two change together.
+    return tuningFor(body, names.some((name) => LIFETIMES.includes(name)) ? [...names, ...LIFETIMES] : names);
+  };
+  if (found !== undefined) {
+    await put(target, `${item.path}/tune`, { ...config, ...correcting(found.body), ...pick(body, ["description"]) });
+    return;
+  }
+  const own = ownOfMount(item.body);
+  const named = [
+    ...LIFETIMES.filter((name) => isSet(own[name])),
+    ...Object.keys(ownLockout(own["user_lockout_config"])),
+  ];
+  await put(target, item.path, {
+    ...without(body, [...TUNING, ...INHERITED, "version"]),
+    options: item.body["options"] ?? {},
+    config: { ...config, ...tuningFor(body, [...named, ...unlike(standardFor(body))]) },
+  });
+  const correction = correcting(await inEffect(target, item, (await get(target, item.path)) ?? {}));
+  if (isSet(correction)) await put(target, `${item.path}/tune`, correction);
+}
 
 export const MOUNTS: Kind = mounts("mounts", "mounts/");
 export const AUTH_MOUNTS: Kind = mounts("auth methods", "auth/");
@@ -72,6 +99,7 @@ export const POLICY: Kind = {
   stage: "identity",
   // Go writes a time that is not set as the year 1.
   body: ({ policy, expiration }) => ({ policy, ...(Date.parse(String(expiration)) > 0 && { expiration }) }),
+  lost: (data) => otherSettings(pick(data, ["cas_required"]), []),
   isDefault: ({ policy }, name) => name === DEFAULT_POLICY && !isEditedDefault(String(policy)),
   obstacle: ({ expiration }) =>
     typeof expiration === "string"
@@ -152,12 +180,23 @@ const byAlias = (body: Body): unknown => [body["mount_accessor"], body["name"]];
 const ALIAS = ["name", "mount_accessor", "canonical_id"];
 
 export const ENTITIES: Kind = identity("entities", "entity", byName, {
-  body: (data) => pick(data, ["name", "metadata", "policies", "disabled"]),
+  computed: ["made_by_login"],
+  withId: { path: "import/entity", fields: ["name", "disabled"] },
+  body: (data) => ({ ...pick(data, ["name", "metadata", "policies", "disabled"]), made_by_login: isMadeByLogin(data) }),
 });
+
+/** True if the entity is as a login has created it. */
+function isMadeByLogin(data: Body): boolean {
+  const [alias, another] = (data["aliases"] ?? []) as readonly Body[];
+  const settings = [alias?.["custom_metadata"], ...["metadata", "policies", "disabled"].map((name) => data[name])];
+  const isNew = /^entity_[0-9a-f]{8}$/.test(String(data["name"])) && data["creation_time"] === data["last_update_time"];
+  return isNew && alias !== undefined && another === undefined && !settings.some(isSet);
+}
 
 export const GROUPS: Kind = identity("groups", "group", byName, {
   // Logins decide the members of an external group.
   computed: ["login_members"],
+  withId: { path: "import/group", fields: ["name", "type"] },
   body: (data) => ({
     ...pick(data, ["name", "type", "metadata", "policies", "member_group_ids"]),
     [data["type"] === "external" ? "login_members" : "member_entity_ids"]: data["member_entity_ids"],

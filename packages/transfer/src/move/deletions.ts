@@ -1,0 +1,197 @@
+/** Finds what an earlier import has copied and the source has since deleted, and deletes it here on request. */
+import { RemoteError } from "@strongroom/client/commands";
+import { sleep } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
+import { forEachAtOnce } from "../at-once.ts";
+import { Failures } from "../failures.ts";
+import { type KvMount, kvPath } from "../items.ts";
+import { secretNames } from "../server-outline.ts";
+import { ServerSource } from "../server-source.ts";
+import type { Plan } from "../transfer.ts";
+import type { Copier, Ends } from "./copier.ts";
+import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
+import { get, type Item } from "./kind.ts";
+import { isAsImported, secretKey } from "./recorded-target.ts";
+import { NAMESPACES } from "./system-kinds.ts";
+
+const POLL_MS = 250;
+const POLLS_MAX = 240;
+
+export interface Deletion {
+  /** The path of the object or the secret here. */
+  readonly path: string;
+  /** The name of its entry in the record. */
+  readonly key: string;
+  readonly requestPath: string;
+  /** Undefined for a secret. */
+  readonly item?: Item;
+  /** Clients log in with it, or with something in it. */
+  readonly login: boolean;
+  /** The reason for which it must stay. */
+  readonly kept?: string | undefined;
+}
+
+/**
+ * Lists a mount or a namespace as a whole if it has nothing but copies, and otherwise lists the copies in it. The order is
+ * that of deleting. `copier` has matched the objects of both ends.
+ */
+export async function planDeletions(ends: Ends, copier: Copier, secrets: Plan): Promise<readonly Deletion[]> {
+  const { from, to, record } = ends;
+  const unread = [...from.unread.keys(), ...secrets.unread.keys()];
+  const wasRead = (path: string): boolean => !unread.some((each) => path.startsWith(each));
+  const paired = new Set([...from.items.values()].map((item) => copier.found(item)));
+  const keys = new Map(record.entries().map(([key, { path = key }]) => [path, key]));
+  /** The beginnings of the paths in the mounts and namespaces that the source lacks. */
+  const absent: string[] = [];
+  const isAbsent = (path: string): boolean => absent.some((prefix) => path.startsWith(prefix));
+  const found: Deletion[] = [];
+  /** The paths of what an operator or a client has made in those mounts and namespaces. */
+  const own = [...to.unread.keys()];
+  for (const item of to.items.values()) {
+    const key = keys.get(item.path);
+    const wasLookedFor = from.covered.has(item.mount + item.kind.path) && wasRead(key ?? item.path);
+    if (paired.has(item) || !(wasLookedFor || isAbsent(item.path))) continue;
+    const isInside = isAbsent(item.path);
+    if (prefixOf(item) !== undefined) absent.push(prefixOf(item) ?? "");
+    const login = record.get(key ?? "")?.login === true;
+    if (key === undefined) {
+      if (!copier.isUntouched(item)) own.push(item.path);
+    } else if (!isInside || !isPartOfItsMount(item, copier)) {
+      const requestPath = item.kind.deletionPath?.(item) ?? item.path;
+      found.push({ path: item.path, key, requestPath, item, login, kept: keptReason(item, key, copier) });
+    } else if (!copier.isAsImported(item, key)) own.push(item.path);
+  }
+  const failures = new Failures();
+  const candidates = secrets.mounts.map(({ mount, names, existing }) => {
+    const atSource = new Set(names);
+    return { mount, names: [...existing].filter((name) => !atSource.has(name) && wasRead(mount.path + name)) };
+  });
+  for (const mount of to.kvMounts.filter(({ path }) => isAbsent(path))) {
+    candidates.push({ mount, names: [...(await secretNames(ends.target, mount, failures))] });
+  }
+  for (const { mount, names } of candidates) {
+    await forEachAtOnce(names.toSorted().toReversed(), async (name) => {
+      const [path, requestPath] = [mount.path + name, kvPath(mount, "metadata", name)];
+      if (record.get(secretKey(path)) === undefined) return void own.push(path);
+      const isSame = await failures.attempt(path, () => isSecretAsImported(ends, mount, name));
+      found.push({ path, key: secretKey(path), requestPath, login: false, kept: isSame ? undefined : CHANGED });
+    });
+  }
+  own.push(...failures.reasons.keys(), ...found.filter(({ kept }) => kept !== undefined).map(({ path }) => path));
+  return collapsed(found, own).reverse();
+}
+
+/**
+ * True if the deletion only takes access away. The others may lift a restriction, and so wait for the objects that replace
+ * them.
+ */
+export function comesFirst({ item }: Deletion): boolean {
+  return (
+    item === undefined ||
+    prefixOf(item) !== undefined ||
+    item.kind.stage === "alias" ||
+    (item.kind.stage === "login" && !item.kind.restricts)
+  );
+}
+
+export class Deleter {
+  readonly failures: Failures = new Failures(undefined, UNAVAILABLE);
+  readonly deleted: Set<string> = new Set();
+  readonly #ends: Ends;
+  readonly #deletions: readonly Deletion[];
+  /** The objects that each deletion removes. */
+  readonly #removed = new Map<Deletion, readonly Item[]>();
+
+  /** Removes the objects from the destination's inventory at once, so that access is judged as it will be. */
+  constructor(ends: Ends, deletions: readonly Deletion[]) {
+    this.#ends = ends;
+    this.#deletions = deletions.filter(({ kept }) => kept === undefined);
+    const { items } = ends.to;
+    for (const deletion of this.#deletions) {
+      const { item } = deletion;
+      const prefix = item && prefixOf(item);
+      const inside = prefix === undefined ? [] : [...items.values()].filter(({ path }) => path.startsWith(prefix));
+      const removed = item === undefined ? [] : [item, ...inside];
+      this.#removed.set(deletion, removed);
+      for (const { path } of removed) items.delete(path);
+    }
+  }
+
+  async run(test: (deletion: Deletion) => boolean, done: () => void): Promise<void> {
+    const { record, to } = this.#ends;
+    for (const deletion of this.#deletions.filter(test)) {
+      await this.failures.attempt(deletion.path, () => this.#delete(deletion));
+      if (!this.deleted.has(deletion.path))
+        for (const item of this.#removed.get(deletion) ?? []) to.items.set(item.path, item);
+      done();
+    }
+    await record.save();
+  }
+
+  async #delete(deletion: Deletion): Promise<void> {
+    const { record, target } = this.#ends;
+    const { path, key, requestPath, item } = deletion;
+    const namespaces = (this.#removed.get(deletion) ?? []).filter(({ kind }) => kind === NAMESPACES);
+    for (const namespace of namespaces.toReversed()) await this.#deleteNamespace(namespace.path);
+    if (namespaces.length === 0) await target.call({ method: "DELETE", path: requestPath });
+    this.deleted.add(path);
+    record.set(key, undefined);
+    const prefix = item && prefixOf(item);
+    if (prefix === undefined) return;
+    for (const [inside] of record.entries()) if (inside.startsWith(prefix)) record.set(inside, undefined);
+  }
+
+  /** A namespace goes away in the background, and its parent cannot be deleted before that. */
+  async #deleteNamespace(path: string): Promise<void> {
+    const { target } = this.#ends;
+    await target.call({ method: "DELETE", path });
+    for (let polls = 0; (await get(target, path)) !== undefined; polls++) {
+      if (polls === POLLS_MAX) throw new RemoteError(`${path} is still being deleted. Import again later`, 409);
+      await sleep(nodeTimers, POLL_MS);
+    }
+  }
+}
+
+const CHANGED = "it was changed here";
+
+function keptReason(item: Item, key: string, copier: Copier): string | undefined {
+  // An operator deletes a static role at the source in order to cut it over.
+  if (item.kind.pauses && item.body["paused"] !== true) return "it rotates here";
+  return copier.isAsImported(item, key) ? undefined : CHANGED;
+}
+
+/** True for what every mount or namespace has, and what cannot be deleted by itself. */
+function isPartOfItsMount(item: Item, copier: Copier): boolean {
+  if (prefixOf(item) !== undefined) return item.body["type"] === "token";
+  return item.name === ""
+    ? item.kind.stage !== "login"
+    : copier.isUntouched(item) || item.path.endsWith("sys/policies/acl/default");
+}
+
+/** The beginning of the paths in a mount or a namespace. Undefined for another object. */
+function prefixOf(item: Item): string | undefined {
+  return item.kind.stage === "mount" || item.kind === NAMESPACES ? mountPathOf(item) : undefined;
+}
+
+async function isSecretAsImported({ target, record }: Ends, mount: KvMount, name: string): Promise<boolean> {
+  const server = new ServerSource(target);
+  // The record of a release before 0.4.0 has only the digest of all versions.
+  const hasStamp = record.get(secretKey(mount.path + name))?.here !== undefined;
+  const copy = await (hasStamp ? server.withoutVersions(mount, name) : server.secret(mount, name));
+  return copy !== undefined && isAsImported(record, mount.path + name, copy);
+}
+
+/** Keeps each mount or namespace that contains one of `own`, and drops the contents of the others from the list. */
+function collapsed(found: readonly Deletion[], own: readonly string[]): Deletion[] {
+  const judged = found.map((deletion) => {
+    const prefix = deletion.item && prefixOf(deletion.item);
+    if (prefix === undefined) return deletion;
+    const content = own.find((path) => path.startsWith(prefix));
+    const login = deletion.login || found.some((each) => each.login && each.path.startsWith(prefix));
+    return content === undefined
+      ? { ...deletion, login }
+      : { ...deletion, login: false, kept: `it contains ${content}, which is not as imported` };
+  });
+  const whole = judged.flatMap(({ item, kept }) => (kept === undefined && item && prefixOf(item)) || []);
+  return judged.filter(({ path }) => !whole.some((prefix) => path.startsWith(prefix)));
+}
