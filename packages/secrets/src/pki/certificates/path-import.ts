@@ -3,6 +3,7 @@ import { definePath, invalid, type PathDefinition, type RequestContext } from "@
 import { equalBytes } from "@strongroom/runtime";
 import { requireSerial } from "@strongroom/x509";
 import { allIssuers, ISSUER_REF, type Issuer, requireIssuer, writeIssuer } from "../issuers/issuer-row.ts";
+import { canonicalSerial } from "../revocation/path-revoke.ts";
 import { recordRevocation } from "../revocation/revocation-row.ts";
 import { identify } from "../revocation/revoke.ts";
 import { timestampMs } from "../times.ts";
@@ -15,9 +16,17 @@ export const pathImportCertificate: PathDefinition = definePath({
   emptyIsAbsent: true,
   fields: {
     certificate: { type: "string", size: "large", description: "The certificate in PEM." },
-    serial_number: { type: "string", description: "In place of certificate: the serial number of a revoked one." },
+    serial_number: {
+      type: "string",
+      meaning: canonicalSerial,
+      description: "In place of certificate: the serial number of a revoked one.",
+    },
     issuer_ref: { ...ISSUER_REF, description: "The id or name of the issuer, for serial_number." },
-    revocation_time: { type: "string", description: "The time of its revocation in RFC 3339, if it is revoked." },
+    revocation_time: {
+      type: "string",
+      meaning: "time",
+      description: "The time of its revocation in RFC 3339, if it is revoked.",
+    },
   },
   operations: {
     update: {

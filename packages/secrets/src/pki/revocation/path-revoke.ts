@@ -117,7 +117,8 @@ async function revokeNamed(
   return { kind: "data", data: { ...revocationTimes(revocation.revokedMs), state: "revoked" } };
 }
 
-function canonicalSerial(text: string): string {
+/** The form in which parameter rules compare a serial number. */
+export function canonicalSerial(text: string): string {
   const serial = parseSerial(text);
   return serial === undefined ? text : withColons(serial);
 }
