@@ -176,6 +176,8 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "csi",
     "templates",
     "external-secrets",
+    "cluster-external-secrets",
+    "push-secrets",
     "sealed-secrets",
     "controller",
   ],

@@ -48,7 +48,8 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
     [
       "foreign-class-served",
       "a controller serves the stores of another class",
-      " && controller === this.#controllerClass",
+      "classes.some((one) => one === controller)",
+      "true",
     ],
     [
       "namespace-limit-ignored",
@@ -99,7 +100,7 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
     [
       "any-server-allowed",
       "a store names a server that the controller does not allow",
-      "!this.#allowedOrigins.includes(url.origin)",
+      "!allowedOrigins.includes(url.origin)",
       "false",
     ],
     ["login-shared-by-namespaces", "one namespace gets the token of another", "home, provider];", "provider];"],
@@ -136,6 +137,35 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
       "a writer that merges names itself the owner",
       "[MANAGED_LABEL, OWNER_ANNOTATION, CLAIMS_ANNOTATION, ...",
       "[MANAGED_LABEL, CLAIMS_ANNOTATION, ...",
+    ],
+  ]),
+  ...mutantsOf(beside("push-secrets/plan", "push-secrets/push"), [
+    [
+      "push-without-consent",
+      "a tenant pushes through a store that has not consented",
+      "if (!allowed.some(admits)) {",
+      "if (false) {",
+    ],
+    ["push-beside-folder", "consent for a folder covers those whose names begin alike", "{granted}/`", "{granted}`"],
+  ]),
+  ...mutantsOf(beside("push-secrets/push"), [
+    ["push-over-neighbour", "a namespace overwrites what another has pushed", "owner.namespace === namespace", "true"],
+    ["withdraw-foreign", "a PushSecret deletes a secret that it has not pushed", " || !isOwn(remote, pusher)"],
+  ]),
+  ...mutantsOf(beside("cluster-external-secrets/reconciler", "controller/jobs"), [
+    [
+      "tenant-object-replaced",
+      "a ClusterExternalSecret replaces a tenant's own object",
+      "existing !== undefined && parentOf(existing) !== object.metadata.name",
+      "false",
+    ],
+  ]),
+  ...mutantsOf(beside("cluster/reconciler", "controller/jobs"), [
+    [
+      "unlisted-namespace-served",
+      "the controller serves a namespace that is left to another",
+      "onlyNamespaces.includes(namespace)",
+      "true",
     ],
   ]),
   ...mutantsOf(beside("sealed-secrets/definition"), [

@@ -74,6 +74,13 @@ export class Mounts {
     };
   }
 
+  /** Looks up the mount of a path anew. Undefined if the token sees none. */
+  async current(path: string): Promise<Mount | undefined> {
+    return BUILT_IN.test(path)
+      ? undefined
+      : this.#lookups.use(this.#around.stopped, () => this.#lookUp(path), path.split("/")[0]);
+  }
+
   /** The next read below the mount looks it up again, since it may have been moved, or given versions. */
   forget(mount: string): void {
     this.#known.delete(mount);

@@ -1,5 +1,5 @@
 /** The reader of one render. It records what the consumer reads, and returns one version of each source throughout. */
-import { type JsonObject, ResponseError } from "@strongroom/client/http";
+import { type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
 import { assert, trimAround } from "@strongroom/runtime";
 import type { Version } from "./issuer.ts";
 import type { Source } from "./source.ts";
@@ -26,11 +26,11 @@ export class Reading implements Reader {
 
   async secret(path: string, parameters?: JsonObject, options: SecretOptions = {}): Promise<Secret | undefined> {
     const wanted = await this.#parts.sources.mounts.secret(path, parameters, options);
-    return (await this.#read({ ...wanted, once: options.once && wanted.watched === undefined })).secret;
+    return this.#proven({ ...wanted, once: options.once && wanted.watched === undefined }, options);
   }
 
-  async list(path: string): Promise<readonly string[]> {
-    const keys = (await this.#read(await this.#parts.sources.mounts.list(path))).secret?.data["keys"];
+  async list(path: string, options: Pick<SecretOptions, "kvVersion"> = {}): Promise<readonly string[]> {
+    const keys = (await this.#proven(await this.#parts.sources.mounts.list(path), options))?.data["keys"];
     return Array.isArray(keys) ? keys.map(String).sort() : [];
   }
 
@@ -44,6 +44,27 @@ export class Reading implements Reader {
   /** Reads that are still running then hold nothing. */
   end(): void {
     this.#isOver = true;
+  }
+
+  /** Reads a secret. With `kvVersion`, it counts as missing only if the path fits its mount. */
+  async #proven(want: Omit<Want, "scope">, { kvVersion }: SecretOptions): Promise<Secret | undefined> {
+    const { path } = want.request;
+    const checkMount = async (): Promise<void> => {
+      if (kvVersion === undefined) return;
+      const mount = await this.#parts.sources.mounts.current(path);
+      // Other engines have paths like those of version 1, and so has version 2 below data/.
+      const isSpelledOut =
+        mount?.kvVersion === 2 && want.request.query?.["list"] === undefined && path.startsWith(`${mount.path}data/`);
+      if (mount === undefined || (mount.kvVersion ?? 1) === kvVersion || isSpelledOut) return;
+      const actual = mount.kvVersion === undefined ? "is no KV engine" : `has KV version ${mount.kvVersion}`;
+      throw new ResponseError(`the mount ${mount.path} ${actual}, but the path is for version ${kvVersion}`);
+    };
+    const { secret } = await this.#read(want).catch(async (error: unknown) => {
+      if (replyOf(error)?.status === 404) await checkMount();
+      throw error;
+    });
+    if (secret === undefined) await checkMount();
+    return secret;
   }
 
   async #read(want: Omit<Want, "scope">): Promise<Version> {

@@ -26,11 +26,15 @@ export async function request({ session }: Surroundings, wanted: Wanted): Promis
   }
 }
 
-/** A missing mount or namespace, or the error page of a proxy, must not look like a deleted secret. */
+/**
+ * A missing mount or namespace, the error page of a proxy, or the warning about a path that KV version 2 does not have,
+ * must not look like a deleted secret.
+ */
 function isMissing(error: unknown): boolean {
   const reply = replyOf(error);
   const body = reply?.status === 404 ? parseObject(fromUtf8(reply.body)) : undefined;
   const errors = body?.["errors"];
+  if (JSON.stringify(body?.["warnings"] ?? []).includes("versioned K/V")) return false;
   return Array.isArray(errors) ? errors.length === 0 : body !== undefined && "data" in body;
 }
 

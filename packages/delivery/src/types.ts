@@ -93,7 +93,7 @@ export interface Reader {
    */
   secret(path: string, parameters?: JsonObject, options?: SecretOptions): Promise<Secret | undefined>;
   /** Lists the names in a folder, sorted. A path of KV version 2 may omit `metadata/`. A missing folder is empty. */
-  list(path: string): Promise<readonly string[]>;
+  list(path: string, options?: Pick<SecretOptions, "kvVersion">): Promise<readonly string[]>;
   /**
    * Issues a certificate, and the next one before it expires. A new login does not replace it. `existing` is used in
    * place of the first one if it has enough time left.
@@ -110,6 +110,8 @@ export interface SecretOptions {
   readonly isName?: boolean | undefined;
   /** A response without a lease, such as a generated password, is saved and replaced only by `reissue`. Not for KV. */
   readonly once?: boolean | undefined;
+  /** The version of KV that the path is written for. If its mount has another, a missing secret is an error. */
+  readonly kvVersion?: 1 | 2 | undefined;
 }
 
 /** A response of the API. It is shared between consumers, which must not change it. */

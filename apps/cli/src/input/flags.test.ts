@@ -6,6 +6,7 @@ const DECLARATIONS = {
   cas: { kind: "integer", help: "" },
   force: { kind: "switch", help: "" },
   versions: { kind: "list", help: "" },
+  keep: { kind: "string", value: "BOOL", help: "" },
   n: { kind: "integer", help: "" },
   increment: { kind: "string", alias: "i", help: "" },
 } as const;
@@ -33,6 +34,16 @@ describe("parseFlags", () => {
       positional: ["secret/app"],
     });
     expect(parse("-force", "path").positional).toEqual(["path"]);
+  });
+
+  it.each([
+    [["-keep", "path"], "true"],
+    [["path", "-keep"], "true"],
+    [["-keep", "false", "path"], "false"],
+    [["path"], undefined],
+  ])("takes no other argument for the value of a setting that is on or off: %j", (args, keep) => {
+    const { flags, positional } = parse(...args);
+    expect([flags["keep"], positional]).toEqual([keep, ["path"]]);
   });
 
   it("accepts a shorter name for the same flag", () => {

@@ -124,6 +124,9 @@ function checked(args: readonly string[], declarations: FlagDeclarations): strin
     if (reason !== undefined) throw new LocalError(`-${name} is not supported: ${reason}`);
     if (kind === "switch") return value === undefined ? argument : `--${name}=${switchValue(name, value)}`;
     const next = args[i + 1];
+    // A setting that can be on, off or left alone reads like a switch, and must not take the next argument for its value.
+    if (value === undefined && declaration.value === "BOOL" && !/^(?:[01tf]|true|false)$/i.test(next ?? ""))
+      return `--${name}=true`;
     if (value === undefined && (next === undefined || /^-[^\d]/.test(next)))
       throw new LocalError(`Flag -${name} needs a value.`);
     return argument;

@@ -2,25 +2,30 @@
 import { asError, backoffMs, type Logger, type Random, sleep, type Timers } from "@strongroom/runtime";
 import { statusOf } from "./errors.ts";
 import type { KubeApi, Selection } from "./kube-api.ts";
-import { type KubeObject, keyOf, type Resource } from "./objects.ts";
+import { type KubeObject, keyOf, type Resource, versionOf } from "./objects.ts";
 
 export interface InformerParts {
   readonly api: KubeApi;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** Is told whether an informer lacks its objects: it has yet to list them after a failure, or it is refused. */
+  readonly onBlind?: (informer: object, isBlind: boolean) => void;
 }
 
 export interface InformerOptions extends Selection {
   readonly resource: Resource;
   /** Versions to use if the API server does not serve that of `resource`. */
   readonly olderApiVersions?: readonly string[];
+  /** A kind that is not installed, or that the account may not list, counts as empty without a warning. */
+  readonly optional?: boolean;
 }
 
 /** `current` is undefined after a deletion, and `previous` for a new object. A listener must not throw. */
 export type Listener<Item> = (key: string, current: Item | undefined, previous: Item | undefined) => void;
 
 const LONGEST_PAUSE_MS = 5000;
+const OPTIONAL_PAUSE_MS = 300_000;
 
 export class Informer<Item extends KubeObject> {
   readonly #parts: InformerParts;
@@ -55,6 +60,16 @@ export class Informer<Item extends KubeObject> {
     this.#listeners.push(listener);
   }
 
+  /** Calls `listener` for every change of an object but those of its status. */
+  onEdit(listener: (object: Item) => void): void {
+    const editOf = (object: Item | undefined): string | undefined =>
+      object && `${object.metadata.uid} ${object.metadata.deletionTimestamp} ${versionOf(object)}`;
+    this.onChange((_key, current, previous) => {
+      const object = current ?? previous;
+      if (object !== undefined && editOf(current) !== editOf(previous)) listener(object);
+    });
+  }
+
   /** Takes the result of a write before the watch reports it, so that the next reader does not see the old object. */
   remember(item: Item): void {
     if (this.#position !== undefined && isAfter(item.metadata.resourceVersion, this.#position)) this.#advance(item);
@@ -69,14 +84,24 @@ export class Informer<Item extends KubeObject> {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const { timers, logger } = this.#parts;
+    const { timers, logger, onBlind } = this.#parts;
+    const { optional = false } = this.#options;
+    let hasListed = false;
+    let mayNotWatch = false;
     let failures = 0;
     let reported = "";
     while (!signal.aborted) {
+      let isListing = true;
       try {
         this.#position ??= await this.#list();
         this.#listed.resolve();
+        hasListed = true;
+        isListing = false;
+        // An account that may list but not watch stays blind.
+        if (!mayNotWatch) onBlind?.(this, false);
         await this.#watch(this.#position, signal, () => {
+          if (mayNotWatch) onBlind?.(this, false);
+          mayNotWatch = false;
           failures = 0;
           reported = "";
         });
@@ -86,7 +111,13 @@ export class Informer<Item extends KubeObject> {
         const error = asError(thrown);
         // After a broken connection the watch resumes. After an answer, such as 410, the position may be useless.
         if (status !== undefined && status !== 429) this.#position = undefined;
-        if (status === 404) this.#listed.resolve();
+        if (status === 404 || optional) this.#listed.resolve();
+        if (optional && (status === 403 || status === 404)) {
+          await sleep(timers, OPTIONAL_PAUSE_MS, signal);
+          continue;
+        }
+        mayNotWatch = status === 403 && !isListing;
+        if (!optional) onBlind?.(this, status === 403 || (!hasListed && status !== 404));
         if (status !== 410 && error.message !== reported) {
           const message = status === 404 ? "the kind is not installed: see strongroom kubernetes crds" : "cannot watch";
           logger.warn(message, { kind: this.#resource.kind, error });

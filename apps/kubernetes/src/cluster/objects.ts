@@ -1,4 +1,5 @@
 /** What all objects of Kubernetes have in common, and the built-in kinds that several parts use. */
+import { createHash } from "node:crypto";
 
 export type TextMap = Readonly<Record<string, string>>;
 
@@ -16,6 +17,7 @@ export interface Metadata {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly generation?: number;
+  readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly labels?: TextMap;
   readonly annotations?: TextMap;
@@ -65,4 +67,10 @@ export function memberOf<Value>(map: Readonly<Record<string, Value>> | undefined
 /** Formats a time in whole seconds, as the API server stores it. */
 export function timestamp(wallMs: number): string {
   return `${new Date(wallMs).toISOString().slice(0, 19)}Z`;
+}
+
+/** Changes with the spec, the labels and the annotations of an object, and not with its status. */
+export function versionOf({ metadata: { generation = 0, labels = {}, annotations = {} } }: KubeObject): string {
+  const hash = createHash("sha256").update(JSON.stringify([labels, annotations]));
+  return `${generation}-${hash.digest("hex").slice(0, 32)}`;
 }

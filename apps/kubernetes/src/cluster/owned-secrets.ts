@@ -8,6 +8,7 @@ import { SetupError, statusOf } from "./errors.ts";
 import { Informer, type InformerParts } from "./informer.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { type KubeObject, type KubeSecret, keyOf, SECRETS, type TextMap } from "./objects.ts";
+import { Repairs } from "./repairs.ts";
 import { CLAIMS_ANNOTATION, claimsOf, MANAGED_LABEL, OWNER_ANNOTATION, ownerOf, writerOf } from "./secret-claims.ts";
 
 export interface WantedSecret {
@@ -26,6 +27,8 @@ export interface WantedSecret {
   readonly annotations?: TextMap | undefined;
   readonly finalizers?: readonly string[] | undefined;
   readonly immutable?: boolean | undefined;
+  /** Changes with the sources of the data. A new revision is no repair, and never has to wait. */
+  readonly revision?: string;
   /** Allows taking over an existing Secret that has no owner. */
   readonly adopts?: (secret: KubeSecret) => boolean;
   /** Says whether another writer, given as `KIND/NAME`, still exists. The claims of one that is gone are dropped. */
@@ -38,17 +41,25 @@ export type WriteResult =
 
 const MAX_DATA_BYTES = 1024 * 1024;
 const ATTEMPTS = 4;
+const ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
+/** Kubernetes adds these keys to a Secret of that type. */
+const ACCOUNT_TOKEN_KEYS = ["token", "ca.crt", "namespace"];
 
 export class OwnedSecrets {
   /** Has the Secrets with our label. The creator of this object starts it. */
   readonly informer: Informer<KubeSecret>;
+  /** The creator of this object closes it. */
+  readonly repairs: Repairs;
   readonly #api: KubeApi;
+  /** What each writer last wanted, and the version of the Secret that had it, by `NAMESPACE/KIND/NAME`. */
+  readonly #settled = new Map<string, { readonly revision: string; readonly resourceVersion: string }>();
   /** The names of the Secrets of each writer, by `NAMESPACE/KIND/NAME`. */
   readonly #names = new Map<string, Set<string>>();
   readonly #listeners: ((writer: { kind: string; key: string }) => void)[] = [];
 
   constructor(parts: InformerParts, namespace: string | undefined) {
     this.#api = parts.api;
+    this.repairs = new Repairs(parts);
     this.informer = new Informer(parts, { resource: SECRETS, namespace, labelSelector: `${MANAGED_LABEL}=true` });
     this.informer.onChange((_key, current, previous) => this.#changed(current, previous));
   }
@@ -67,11 +78,27 @@ export class OwnedSecrets {
     return [...names].flatMap((name) => this.informer.get(keyOf({ namespace, name })) ?? []);
   }
 
-  /** Writes the Secret if it differs. Throws `SetupError` if it may not be written. No error contains a value. */
+  /** Drops what is remembered of an object that is gone. `key` is `NAMESPACE/NAME`. */
+  forget(kind: string, key: string): void {
+    this.#settled.delete(key.replace("/", `/${kind}/`));
+  }
+
+  /**
+   * Writes the Secret if it differs. Throws `SetupError` if it may not be written, or if its repair has to wait: the
+   * listeners of `onChange` are called after that pause. No error contains a value.
+   */
   async write(writer: KubeObject, wanted: WantedSecret): Promise<WriteResult> {
     const size = [...wanted.data.values()].reduce((sum, value) => sum + value.length, 0);
     if (size > MAX_DATA_BYTES) throw new SetupError(`the data has ${size} bytes, and a Secret holds at most 1 MiB`);
     const target = { namespace: writer.metadata.namespace, name: wanted.name };
+    const { kind, metadata } = writer;
+    const id = keyOf({ namespace: metadata.namespace, name: writerOf(writer) });
+    const revision = `${metadata.uid} ${metadata.generation} ${wanted.revision}`;
+    const settled = this.#settled.get(id);
+    const settle = (secret: KubeSecret): KubeSecret => {
+      this.#settled.set(id, { revision, resourceVersion: secret.metadata.resourceVersion });
+      return secret;
+    };
     let existing = this.informer.get(keyOf(target));
     for (let attempt = 1; ; attempt++) {
       // A new Secret is created without looking first. If one exists, that fails and the next attempt reads it.
@@ -80,13 +107,24 @@ export class OwnedSecrets {
       }
       if (existing === undefined && wanted.mode === "merged") return { outcome: "missing" };
       const next = nextSecret(writer, wanted, existing);
-      if (existing !== undefined && isSame(existing, next)) return { outcome: "unchanged", secret: existing };
+      if (existing !== undefined && isSame(existing, next)) return { outcome: "unchanged", secret: settle(existing) };
+      const isRepair = settled?.revision === revision && settled.resourceVersion !== existing?.metadata.resourceVersion;
+      if (isRepair) {
+        const part =
+          existing === undefined
+            ? ""
+            : isDeepStrictEqual(existing.data, next.data)
+              ? "the metadata of "
+              : "the data of ";
+        this.repairs.admit(id, `${part}the Secret "${wanted.name}"`, () => this.#notify(kind, keyOf(metadata)));
+      }
       try {
         const secret = await (existing === undefined
           ? this.#api.create<KubeSecret>(SECRETS, { namespace: target.namespace }, next)
           : this.#api.replace<KubeSecret>(SECRETS, target, next));
         this.informer.remember(secret);
-        return { outcome: existing === undefined ? "created" : "updated", secret };
+        if (isRepair) this.repairs.count(id);
+        return { outcome: existing === undefined ? "created" : "updated", secret: settle(secret) };
       } catch (error) {
         if (attempt === ATTEMPTS || ![404, 409].includes(statusOf(error) ?? 0)) throw withoutValues(error, wanted);
       }
@@ -97,7 +135,12 @@ export class OwnedSecrets {
   async delete(writer: KubeObject, secret: KubeSecret): Promise<boolean> {
     if (ownerOf(secret) !== writerOf(writer)) return false;
     await this.#api.delete(SECRETS, secret.metadata);
+    this.forget(writer.kind, keyOf(writer.metadata));
     return true;
+  }
+
+  #notify(kind: string, key: string): void {
+    for (const listener of this.#listeners) listener({ kind, key });
   }
 
   #changed(current: KubeSecret | undefined, previous: KubeSecret | undefined): void {
@@ -109,7 +152,7 @@ export class OwnedSecrets {
       if (claims.has(writer)) this.#names.set(id, names.add(name));
       else if (names.delete(name) && names.size === 0) this.#names.delete(id);
       const [kind = "", writerName = ""] = writer.split("/");
-      for (const listener of this.#listeners) listener({ kind, key: keyOf({ namespace, name: writerName }) });
+      this.#notify(kind, keyOf({ namespace, name: writerName }));
     }
   }
 }
@@ -131,7 +174,8 @@ function nextSecret(writer: KubeObject, wanted: WantedSecret, existing: KubeSecr
   if (rival !== undefined) throw new SetupError(`${rival[0]} already writes one of these keys of the Secret "${name}"`);
 
   const isKept = (key: string): boolean =>
-    mode === "merged" ? old?.data.includes(key) !== true : others.some(([, claim]) => claim.data.includes(key));
+    (type === ACCOUNT_TOKEN && ACCOUNT_TOKEN_KEYS.includes(key)) ||
+    (mode === "merged" ? old?.data.includes(key) !== true : others.some(([, claim]) => claim.data.includes(key)));
   const data = Object.fromEntries([
     ...Object.entries(existing?.data ?? {}).filter(([key]) => wanted.keepsKeys === true || isKept(key)),
     ...[...wanted.data].map(([key, value]) => [key, Buffer.from(value).toString("base64")] as const),

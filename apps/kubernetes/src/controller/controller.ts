@@ -8,16 +8,17 @@ import { KubeApi } from "../cluster/kube-api.ts";
 import { LeaderElection } from "../cluster/leader-election.ts";
 import { OwnedSecrets } from "../cluster/owned-secrets.ts";
 import { type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
-import type { Reconciler } from "../cluster/reconciler.ts";
-import { externalSecrets } from "../external-secrets/external-secrets.ts";
-import type { SyncOptions } from "../external-secrets/options.ts";
+import type { Reconciler, Term } from "../cluster/reconciler.ts";
 import { type SealingOptions, startSealing } from "../sealed-secrets/sealed-secrets.ts";
 import { leaderGauge } from "./controller-metrics.ts";
+import { type JobOptions, storeJobs } from "./jobs.ts";
 
-export interface ControllerOptions extends ProgramOptions, AccessOptions, SyncOptions {
+export interface ControllerOptions extends ProgramOptions, AccessOptions, Omit<JobOptions, "sealedSecrets"> {
   /** Holds the Lease and the saved state. Default: the namespace of the pod or of the context. */
   readonly namespace?: string | undefined;
-  readonly watchNamespace?: string | undefined;
+  readonly onlyNamespaces?: readonly string[] | undefined;
+  /** With false, only SealedSecrets are served. */
+  readonly externalSecrets?: boolean | undefined;
   readonly leaseSeconds: number;
   /** SealedSecrets are served only with this. */
   readonly sealing?: SealingOptions | undefined;
@@ -35,7 +36,19 @@ export function runController(options: ControllerOptions): Promise<void> {
         "the controller's name must be a DNS label: at most 63 lower-case letters, digits and hyphens",
       );
     }
-    const reconcilers = [externalSecrets(options)];
+    const { externalSecrets = true, watchNamespace, onlyNamespaces } = options;
+    const reconcilers = externalSecrets
+      ? [storeJobs({ ...options, sealedSecrets: options.sealing !== undefined })]
+      : [];
+    // A leader that cannot list its objects serves none of them.
+    const blind = new Set<object>();
+    let hasApiServer = false;
+    const report = (): void => program.setReady(hasApiServer && blind.size === 0);
+    const onBlind = (informer: object, isBlind: boolean): void => {
+      if (isBlind) blind.add(informer);
+      else blind.delete(informer);
+      report();
+    };
     const access = await findAccess(options, program.clock);
     const namespace = options.namespace ?? access.namespace;
     const leader = leaderGauge(program.metrics);
@@ -46,44 +59,45 @@ export function runController(options: ControllerOptions): Promise<void> {
       identity: `${hostname()}_${toHex(program.entropy.bytes(8))}`,
       durationSeconds: options.leaseSeconds,
       onRound(outcome) {
-        program.setReady(outcome !== "unknown");
+        hasApiServer = outcome !== "unknown";
+        report();
         leader.set(election.isHeld ? 1 : 0);
       },
     });
-    const setting = { program, access, election, reconcilers, namespace, watchNamespace: options.watchNamespace };
+    const setting = { program, access, election, reconcilers, namespace, watchNamespace, onlyNamespaces, onBlind };
     const sealing = options.sealing && (await startSealing(options.sealing, program));
     if (sealing) reconcilers.push(sealing.reconciler);
     try {
-      await election.run((signal) => lead(setting, signal), program.stop);
+      await election.run((signal) => lead(setting, signal).finally(() => blind.clear()), program.stop);
     } finally {
       await sealing?.close();
     }
   });
 }
 
-interface Setting {
+interface Setting extends Pick<Term, "watchNamespace" | "onlyNamespaces" | "onBlind"> {
   readonly program: Program;
   readonly access: Access;
   readonly election: LeaderElection;
   readonly namespace: string;
-  readonly watchNamespace: string | undefined;
   readonly reconcilers: readonly Reconciler[];
 }
 
 async function lead(setting: Setting, signal: AbortSignal): Promise<void> {
-  const { program, access, election, reconcilers, namespace, watchNamespace } = setting;
+  const { program, access, election, reconcilers, ...scope } = setting;
   let hasEnded = false;
   const api = new KubeApi(access, () => {
     if (hasEnded || !election.isHeld) throw new NotLeaderError("this replica has not renewed its Lease in time");
   });
-  const parts = { ...program, api };
-  const secrets = new OwnedSecrets(parts, watchNamespace);
+  const parts = { ...program, ...scope, api };
+  const secrets = new OwnedSecrets(parts, scope.watchNamespace);
   await secrets.informer.start(signal);
   if (signal.aborted) return;
-  const term = { ...parts, events: new EventRecorder(parts), secrets, namespace, watchNamespace, signal };
+  const term = { ...parts, events: new EventRecorder(parts), secrets, signal };
   try {
     await Promise.all(reconcilers.map((reconcile) => reconcile(term)));
   } finally {
     hasEnded = true;
+    secrets.repairs.close();
   }
 }

@@ -15,6 +15,8 @@ export interface VolumeFile {
 const MAX_BYTES = 4 * 1024 * 1024;
 /** Room for a file's mode and version. */
 const FILE_OVERHEAD_BYTES = 64;
+/** The one GET that makes a new lasting value each time. Others read a state, or a code that expires. */
+const PASSWORD = /(?:^|\/)sys\/policies\/password\/[^/]{1,512}\/generate(?:\?|$)/;
 
 /** Errors name the object and contain no value. */
 export async function readFiles(reader: Reader, objects: readonly SecretObject[]): Promise<VolumeFile[]> {
@@ -23,7 +25,8 @@ export async function readFiles(reader: Reader, objects: readonly SecretObject[]
   for (const object of objects) {
     const { name, path, method, args } = object;
     try {
-      const secret = await reader.secret(path, args, { method, exact: true, once: method === "PUT" });
+      const once = method === "PUT" || PASSWORD.test(path);
+      const secret = await reader.secret(path, args, { method, exact: true, once });
       if (secret === undefined) throw new SetupError("there is no secret");
       const contents = decode(textOf(secret, object.key), object);
       size += contents.length + 2 * Buffer.byteLength(name) + FILE_OVERHEAD_BYTES;

@@ -5,12 +5,13 @@ import { Pattern } from "@strongroom/template/regexp";
 import { SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeObject, keyOf } from "../cluster/objects.ts";
-import type { Term } from "../cluster/reconciler.ts";
+import { type Term, whyOutside } from "../cluster/reconciler.ts";
 import { conform, type Definition } from "../cluster/schema.ts";
 import { CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS, SECRET_STORES } from "./definitions.ts";
 import { at, newBudget } from "./limits.ts";
 import type { OptionalSources } from "./options.ts";
 import { passwordGeneratorOf } from "./password/password-source.ts";
+import { referencesOf } from "./plan.ts";
 import { providerOf } from "./provider.ts";
 import type { Custom, GeneratorSpec, Provider, SourceReference, StoreSpec } from "./specs.ts";
 
@@ -29,7 +30,10 @@ export interface Source {
 /** The source is gone, or the namespace may not use it. Credentials that came from it are no longer renewed. */
 export class NoAccessError extends SetupError {}
 
+/** external-secrets has this class unless it is given another. */
+const DEFAULT_CLASS = "default";
 const CHECK_MS = 60_000;
+const SOURCE_KINDS = [SECRET_STORES, CLUSTER_SECRET_STORES, GENERATORS, PASSWORDS].map(({ resource }) => resource.kind);
 const NAMESPACES = { apiVersion: "v1", kind: "Namespace", plural: "namespaces" };
 
 export class Catalog {
@@ -37,6 +41,7 @@ export class Catalog {
   readonly informers: ReadonlyMap<string, Informer<Custom>>;
   /** Undefined if only one namespace is served. */
   readonly namespaces: Informer<KubeObject> | undefined;
+  readonly #term: Term;
   readonly #controllerClass: string;
   readonly #providers: readonly string[];
   readonly #checked = new WeakMap<Custom, Source>();
@@ -49,6 +54,7 @@ export class Catalog {
     this.informers = new Map(kinds.map((definition) => [definition.resource.kind, informerOf(definition)]));
     this.namespaces =
       namespace === undefined ? new Informer(term, { resource: NAMESPACES, metadataOnly: true }) : undefined;
+    this.#term = term;
     this.#controllerClass = controllerClass;
     this.#providers = openBaoProvider ? ["vault", "openBao"] : ["vault"];
   }
@@ -57,12 +63,34 @@ export class Catalog {
     await Promise.all([...this.informers.values(), this.namespaces].map(async (informer) => informer?.start(signal)));
   }
 
-  /** True for an object with a provider of this controller and with this controller's class. */
-  serves({ kind, spec }: Custom): boolean {
-    const { controller = "", provider } = isRecord(spec) ? spec : {};
-    if (kind === PASSWORDS.resource.kind) return this.informers.has(kind);
-    const hasProvider = isRecord(provider) && this.#providers.some((name) => isRecord(provider[name]));
-    return (hasProvider || kind === GENERATORS.resource.kind) && controller === this.#controllerClass;
+  /** True for a store or generator with a provider of this controller and with this controller's class. */
+  serves(source: Custom): boolean {
+    return this.whyLeft(source) === undefined;
+  }
+
+  /**
+   * Says why this controller leaves a store, a generator or an object that names them alone, or returns undefined if it
+   * serves the object. One whose store is missing may be another controller's, so only the controller without a class
+   * speaks for it, or one that `wasServed` it.
+   */
+  whyLeft(
+    object: Custom,
+    given: { readonly references?: readonly SourceReference[]; readonly wasServed?: boolean } = {},
+  ): string | undefined {
+    const outside = whyOutside(this.#term, object);
+    if (outside !== undefined) return outside;
+    if (SOURCE_KINDS.includes(object.kind)) return this.#whySourceIsLeft(object);
+    const { references = referencesOf(object), wasServed = false } = given;
+    const { namespace = "" } = object.metadata;
+    const owners = this.ownersOf(references, namespace);
+    if (owners.includes("ours")) return undefined;
+    if (!owners.includes("other"))
+      return this.#controllerClass === "" || wasServed ? undefined : "its store does not exist";
+    const foreign = references.find((reference) => this.ownerOf(reference, namespace) === "other");
+    if (foreign === undefined) return "a Password alone belongs to the controller without a class";
+    const kind = foreign.kind || "SecretStore";
+    const source = this.#find(foreign, namespace);
+    return `the ${kind} "${foreign.name}": ${source ? this.whyLeft(source) : this.#whyKindIsLeft(kind)}`;
   }
 
   /** Says whose source a reference names. That of a source that does not exist is unknown. */
@@ -106,6 +134,27 @@ export class Catalog {
     const source = this.#checked.get(object) ?? sourceOf(object);
     this.#checked.set(object, source);
     return source;
+  }
+
+  #whySourceIsLeft({ kind, spec }: Custom): string | undefined {
+    if (!this.informers.has(kind)) return this.#whyKindIsLeft(kind);
+    if (kind === PASSWORDS.resource.kind) return undefined;
+    const { controller = "", provider } = isRecord(spec) ? spec : {};
+    const names = Object.keys(isRecord(provider) ? provider : {});
+    const hasProvider = isRecord(provider) && this.#providers.some((name) => isRecord(provider[name]));
+    if (!hasProvider && kind !== GENERATORS.resource.kind) {
+      return names.includes("openBao")
+        ? "its provider needs -openbao-provider"
+        : `its provider "${names.join(", ")}" is not vault`;
+    }
+    const classes = this.#controllerClass === "" ? ["", DEFAULT_CLASS] : [this.#controllerClass];
+    if (classes.some((one) => one === controller)) return undefined;
+    return `its spec.controller is ${JSON.stringify(controller)}, and -controller-class is "${this.#controllerClass}"`;
+  }
+
+  #whyKindIsLeft(kind: string): string {
+    if (kind === PASSWORDS.resource.kind) return "its kind needs -password-generator";
+    return SOURCE_KINDS.includes(kind) ? "it is outside -watch-namespace" : "its kind is not supported";
   }
 
   #find({ kind, name = "" }: SourceReference, namespace: string): Custom | undefined {

@@ -23,6 +23,7 @@ export function collect({ entries, target }: Plan, fetched: ReadonlyMap<string, 
       const found = fetched.get(entry.field)?.members;
       if (found !== undefined) return [...valuesOf(entry, found, tools)];
       if (target.deletionPolicy !== "Retain") return [];
+      if (entry.kind === "find") throw new SetupError(`the folder "${entry.find.path ?? ""}" has no secret`);
       throw new SetupError(`the secret "${"remote" in entry ? entry.remote.key : ""}" does not exist`);
     }),
   );

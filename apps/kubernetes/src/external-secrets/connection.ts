@@ -29,6 +29,7 @@ export interface ConnectionParts {
   readonly onFault: (source: Source) => void;
 }
 
+const RECONNECT_MS = 30_000;
 const MAX_CHECKS_BETWEEN_LOGINS = 64;
 
 export class Connection {
@@ -47,6 +48,8 @@ export class Connection {
   #delivery: Delivery | undefined;
   #probe: Probe | undefined;
   #announcedFault: string | undefined;
+  #announcedWatch: boolean | undefined;
+  #watchedAtMs = Number.NEGATIVE_INFINITY;
   #reported = "";
   #checkedAtMs = 0;
   #wasDenied = false;
@@ -55,7 +58,6 @@ export class Connection {
   /** `home` is the namespace of the references that name none. Throws `SetupError`. */
   constructor(parts: ConnectionParts, { id, source, home }: { id: string; source: Source; home: string }) {
     const { kind, metadata } = source.object;
-    checkHeaders(source.provider);
     this.id = id;
     this.#parts = parts;
     this.#source = source;
@@ -68,6 +70,14 @@ export class Connection {
   /** Says why no change arrives, or is undefined if nothing is known to be wrong. */
   get fault(): string | undefined {
     return this.#probe?.fault;
+  }
+
+  /** Says whether a watch brings changes. One that reconnects within a check counts. `onFault` reports a new answer. */
+  isWatched(): boolean {
+    const nowMs = this.#parts.term.clock.monotonicMs();
+    if (this.#delivery?.status.watches) this.#watchedAtMs = nowMs;
+    this.#announcedWatch = nowMs - this.#watchedAtMs <= Math.max(this.checkIntervalMs, RECONNECT_MS);
+    return this.#announcedWatch;
   }
 
   /** Returns the delivery, which may not have logged in yet. Throws if the certificates cannot be read. */
@@ -89,7 +99,9 @@ export class Connection {
     const nowMs = this.#parts.term.clock.monotonicMs();
     const isDue = nowMs - this.#checkedAtMs >= this.checkIntervalMs;
     void this.#probe?.run(isDue);
-    if (this.fault !== this.#announcedFault) this.#parts.onFault(this.#source);
+    const wasWatched = this.#announcedWatch;
+    const hasWatchChanged = wasWatched !== undefined && wasWatched !== this.isWatched();
+    if (this.fault !== this.#announcedFault || hasWatchChanged) this.#parts.onFault(this.#source);
     this.#announcedFault = this.fault;
     if (this.#delivery === undefined || !isDue) return;
     this.#checkedAtMs = nowMs;
@@ -151,7 +163,11 @@ export class Connection {
         },
       },
       // The author of a store must not reach the cloud's metadata service through the controller.
-      { ...term, http: () => (isLocal ? passwordClient(term.entropy) : new HttpClient({ forbids: isLinkLocal })) },
+      {
+        ...term,
+        http: () =>
+          isLocal ? passwordClient(term.entropy) : (term.http?.() ?? new HttpClient({ forbids: isLinkLocal })),
+      },
     );
     if (isLocal) return this.#delivery;
     const onPermissions = (): void => {
@@ -177,7 +193,8 @@ export class Connection {
   }
 }
 
-function checkHeaders({ headers = {} }: Provider): void {
+/** Throws `SetupError`. */
+export function checkHeaders({ headers = {} }: Provider): void {
   for (const [name, value] of Object.entries(headers)) {
     try {
       validateHeaderName(name);

@@ -4,9 +4,33 @@ import { parseHttpUrl } from "@strongroom/network/http";
 import { asError } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
 import type { Source } from "./catalog.ts";
-import { Connection, type ConnectionParts } from "./connection.ts";
-import { homeOf } from "./login.ts";
+import { Connection, type ConnectionParts, checkHeaders } from "./connection.ts";
+import { homeOf, loginOf } from "./login.ts";
 import { FORCE_ANNOTATION } from "./plan.ts";
+
+const NOT_READ = (): Promise<string> => Promise.reject(new SetupError("a check reads no credential"));
+
+/** Throws `SetupError` for an address that is no URL. */
+export function originsOf(allowedAddresses: readonly string[]): string[] {
+  return allowedAddresses.map((address) => {
+    const url = parseHttpUrl(address);
+    if (url === undefined) throw new SetupError(`the allowed address "${address}" is not an http or https URL`);
+    return url.origin;
+  });
+}
+
+/** Checks the server, the headers and the login of a source, and sends nothing. Throws `SetupError`. */
+export function checkLogin(source: Source, allowedOrigins: readonly string[]): void {
+  if (source.isLocal) return;
+  const url = parseHttpUrl(source.provider.server);
+  if (url === undefined || url.username !== "") throw new SetupError("server must be an http or https URL");
+  if (allowedOrigins.length > 0 && !allowedOrigins.includes(url.origin)) {
+    throw new SetupError(`the server ${url.origin} is not among the controller's -allowed-address`);
+  }
+  checkHeaders(source.provider);
+  homeOf(source, undefined);
+  loginOf(source.provider, { credential: NOT_READ, accountToken: NOT_READ });
+}
 
 export class Connections {
   readonly #parts: ConnectionParts;
@@ -26,11 +50,7 @@ export class Connections {
    */
   of(source: Source, namespace: string | undefined): Connection | undefined {
     const { object, provider } = source;
-    const url = parseHttpUrl(provider.server);
-    if (url === undefined || url.username !== "") throw new SetupError("server must be an http or https URL");
-    if (!source.isLocal && this.#allowedOrigins.length > 0 && !this.#allowedOrigins.includes(url.origin)) {
-      throw new SetupError(`the server ${url.origin} is not among the controller's -allowed-address`);
-    }
+    checkLogin(source, this.#allowedOrigins);
     const home = homeOf(source, namespace);
     if (home === undefined) return undefined;
     // With the uid in it, a later object of the same name inherits no token. A `Password` has none.

@@ -72,7 +72,7 @@ const VAULT = object(
     tls: described("A client certificate.", object({ certSecretRef: SECRET_KEY, keySecretRef: SECRET_KEY })),
     readYourWrites: described("Always holds, because reads are linearizable.", BOOLEAN),
     forwardInconsistent: described("Always holds, because reads are linearizable.", BOOLEAN),
-    checkAndSet: described("Always holds, because the controller writes no secret.", object({ required: BOOLEAN })),
+    checkAndSet: described("Always holds: a PushSecret writes with check-and-set.", object({ required: BOOLEAN })),
     auth: described(
       "The way to log in.",
       object({
@@ -96,6 +96,21 @@ const RETRIES = described(
   object({ maxRetries: INTEGER, retryInterval: TEXT }),
 );
 
+export const LABEL_SELECTOR: Schema = object({
+  matchLabels: TEXT_MAP,
+  matchExpressions: list(
+    object(
+      {
+        key: TEXT,
+        operator: { ...TEXT, enum: ["In", "NotIn", "Exists", "DoesNotExist"] },
+        values: list(TEXT),
+      },
+      "key",
+      "operator",
+    ),
+  ),
+});
+
 const STORE = object(
   {
     controller: CLASS,
@@ -111,20 +126,7 @@ const STORE = object(
         object({
           namespaces: list(TEXT),
           namespaceRegexes: list(TEXT),
-          namespaceSelector: object({
-            matchLabels: TEXT_MAP,
-            matchExpressions: list(
-              object(
-                {
-                  key: TEXT,
-                  operator: { ...TEXT, enum: ["In", "NotIn", "Exists", "DoesNotExist"] },
-                  values: list(TEXT),
-                },
-                "key",
-                "operator",
-              ),
-            ),
-          }),
+          namespaceSelector: LABEL_SELECTOR,
         }),
       ),
     ),
@@ -192,7 +194,7 @@ const TEMPLATE_SOURCE = object(
   "items",
 );
 
-const TEMPLATE = object({
+export const TEMPLATE: Schema = object({
   engineVersion: choice("v2"),
   type: TEXT,
   mergePolicy: described("With Merge, the fetched keys stay beside those of the template.", choice("Replace", "Merge")),

@@ -36,7 +36,7 @@ class Feed {
   readonly subscription: Subscription;
   results: readonly (readonly [string, Fetched])[] | undefined;
   error: Error | undefined;
-  generatedAtMs: number | undefined;
+  generatedAtMs = 0;
   /** The delivery of `results` waits for this. */
   waiting: PromiseWithResolvers<void> | undefined;
 
@@ -141,13 +141,13 @@ export class Feeds {
   }
 
   /**
-   * Generates values without a lease again when their interval is over. `sinceMs` is the time of those that an earlier
-   * process generated. Returns the time of the next call, or infinity.
+   * Generates values without a lease again when their interval is over. `sinceMs` is the time of those in the Secret.
+   * Returns the time of the next call, or infinity.
    */
   regenerate({ nowMs, sinceMs }: { readonly nowMs: number; readonly sinceMs: number }): number {
     const fixed = [...this.#current.values()].filter(({ results }) => results?.some(([, { isFixed }]) => isFixed));
     const times = fixed.map((feed) => {
-      feed.generatedAtMs ??= sinceMs;
+      feed.generatedAtMs = Math.max(feed.generatedAtMs, sinceMs);
       if (nowMs >= feed.generatedAtMs + feed.wish.pollMs) {
         feed.generatedAtMs = nowMs;
         feed.subscription.refresh({ reissue: true });

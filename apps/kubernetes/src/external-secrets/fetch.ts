@@ -18,6 +18,8 @@ export interface Fetched {
   readonly expires?: boolean;
   /** True for a generated value that nothing replaces by itself, such as a password. */
   readonly isFixed?: boolean;
+  /** The time of the newest version that was read from KV version 2. */
+  readonly createdAtMs?: number;
 }
 
 /** The token's policies do not allow a request. */
@@ -25,6 +27,7 @@ export class RefusedError extends SetupError {}
 
 const MAX_FOUND_NAMES = 10_000;
 const EXACT_GET = { method: "GET", exact: true, isName: true } as const;
+const BUILT_IN_TAGS = ["created_time", "current_version", "delete_version_after"];
 const STATIC_ROLE = /\/static-creds?\//;
 
 export async function fetchEntry(reader: Reader, entry: Entry, { provider, generator }: Source): Promise<Fetched> {
@@ -32,39 +35,46 @@ export async function fetchEntry(reader: Reader, entry: Entry, { provider, gener
     if (generator === undefined) throw new SetupError("generatorRef must name a VaultDynamicSecret");
     return generate(reader, generator);
   }
-  const members =
-    entry.kind === "find" ? findAll(reader, provider, entry.find) : readRemote(reader, provider, entry.remote);
-  return { members: await members };
+  return entry.kind === "find" ? findAll(reader, provider, entry.find) : readRemote(reader, provider, entry.remote);
 }
 
-function readRemote(reader: Reader, store: Provider, { key, version, metadataPolicy }: Remote): Promise<Members> {
+async function readRemote(reader: Reader, store: Provider, { key, version, metadataPolicy }: Remote): Promise<Fetched> {
   if (store.version === "v1" && metadataPolicy === "Fetch") throw new SetupError("metadataPolicy Fetch needs KV v2");
-  if (metadataPolicy === "Fetch") return readTags(reader, kvPath(store, key, "metadata"));
-  if (version && (store.version === "v1" || !/^\d{1,15}$/.test(version))) {
-    throw new SetupError("version must be a number, and needs KV v2");
-  }
-  return readData(reader, store, { path: kvPath(store, key, "data"), query: version ? { version } : undefined });
+  if (metadataPolicy === "Fetch") return { members: await readTags(reader, kvPath(store, key, "metadata")) };
+  const query = version && store.version === "v2" ? { version } : undefined;
+  if (query && !/^\d{1,15}$/.test(query.version)) throw new SetupError("version must be a number");
+  return readData(reader, store, { path: kvPath(store, key, "data"), query });
 }
 
 async function readData(
   reader: Reader,
   store: Provider,
   { path, query }: { readonly path: string; readonly query?: JsonObject | undefined },
-): Promise<Members> {
-  const secret = await needing("read", path, reader.secret(path, query, EXACT_GET));
-  if (secret === undefined) return undefined;
+): Promise<Fetched> {
+  const secret = await needing("read", path, reader.secret(path, query, { ...EXACT_GET, ...expecting(store) }));
+  if (secret === undefined) return { members: undefined };
   const outer = memberAt(parseJson(secret.json), "data");
-  if (store.version === "v1") return withoutCountdown(outer);
-  if (outer?.has("data") !== true) throw new SetupError(`${path} is not in a KV v2 engine: check the store's version`);
-  return memberAt(outer, "data");
+  if (store.version === "v1") return { members: withoutCountdown(outer) };
+  if (outer?.has("data") !== true || secret.kvVersion === 1) {
+    throw new SetupError(`${path} is not in a KV v2 engine: check the store's version`);
+  }
+  const created = memberAt(outer, "metadata")?.get("created_time");
+  return { members: memberAt(outer, "data"), createdAtMs: (typeof created === "string" && Date.parse(created)) || 0 };
 }
 
 async function readTags(reader: Reader, path: string): Promise<Members> {
-  const metadata = await needing("read", path, reader.secret(path, undefined, EXACT_GET));
-  return metadata && (memberAt(toValue(metadata.data), "custom_metadata") ?? new Map());
+  const metadata = await needing("read", path, reader.secret(path, undefined, { ...EXACT_GET, kvVersion: 2 }));
+  if (metadata === undefined) return undefined;
+  const all = toValue(metadata.data);
+  const builtIn = BUILT_IN_TAGS.flatMap((name) => {
+    const value = metadata.data[name];
+    return typeof value === "string" || typeof value === "number" ? [[name, String(value)] as const] : [];
+  });
+  return new Map([...builtIn, ...(memberAt(all, "custom_metadata") ?? [])]);
 }
 
-async function findAll(reader: Reader, store: Provider, { path = "", name, tags = {} }: Find): Promise<Members> {
+/** The folder counts as absent if it has no names, or if all secrets with a matching name were deleted. */
+async function findAll(reader: Reader, store: Provider, { path = "", name, tags = {} }: Find): Promise<Fetched> {
   if (!store.path) throw new SetupError("find needs a store with a path");
   const wanted = Object.entries(tags);
   if (store.version === "v1" && wanted.length > 0) throw new SetupError("find.tags needs KV v2");
@@ -76,44 +86,53 @@ async function findAll(reader: Reader, store: Provider, { path = "", name, tags 
   for (const folder of names) {
     if (!isFolder(folder) || (store.isOpenBao && folder !== names[0])) continue;
     const listed = pathIn(store, folder, "metadata");
-    for (const child of await needing("list", `${listed}/`, reader.list(listed))) names.push(folder + child);
+    const children = await needing("list", `${listed}/`, reader.list(listed, expecting(store)));
+    for (const child of children) names.push(folder + child);
     if (names.length > MAX_FOUND_NAMES) throw new SetupError(`find meets over ${MAX_FOUND_NAMES} names: set its path`);
   }
-  const read = async (found: string): Promise<(readonly [string, Value])[]> => {
+  const read = async (found: string): Promise<(Fetched & { readonly found: string })[]> => {
     const actual = wanted.length > 0 ? await readTags(reader, pathIn(store, found, "metadata")) : undefined;
     if (wanted.some(([tag, value]) => actual?.get(tag) !== value)) return [];
-    const data = await readData(reader, store, { path: pathIn(store, found, "data") });
-    return data === undefined ? [] : [[found, new Map(data)]];
+    return [{ found, ...(await readData(reader, store, { path: pathIn(store, found, "data") })) }];
   };
   const candidates = names.filter((found) => !isFolder(found) && pattern?.test(found) !== false);
-  return new Map((await Promise.all(candidates.map(read))).flat());
+  const results = (await Promise.all(candidates.map(read))).flat();
+  const live = results.flatMap(({ found, members }) => (members ? [[found, new Map(members)] as const] : []));
+  if (names.length === 1 || (results.length > 0 && live.length === 0)) return { members: undefined };
+  return { members: new Map(live), createdAtMs: Math.max(0, ...results.map(({ createdAtMs = 0 }) => createdAtMs)) };
+}
+
+function expecting({ version }: Provider): { readonly kvVersion: 1 | 2 } {
+  return { kvVersion: version === "v2" ? 2 : 1 };
 }
 
 async function generate(reader: Reader, generator: GeneratorSpec): Promise<Fetched> {
   const { resultType, path, allowEmptyResponse } = generator;
   const method = generator.method?.toUpperCase() || "GET";
   const capability = method === "GET" ? "read" : method === "LIST" ? "list" : "update";
-  const response = await needing(capability, path, request(reader, generator, method));
+  const { response, isStored } = await needing(capability, path, request(reader, generator, method));
   if (response === undefined && allowEmptyResponse !== true) throw new SetupError(`${path} gave an empty response`);
   if (!(response instanceof Map)) return { members: new Map() };
   const members = resultType === "Raw" ? response : memberAt(response, resultType.toLowerCase());
   const ends = [response.get("lease_id"), response.get("auth"), memberAt(response, "data")?.get("expiration")];
   const expires = ends.some(Boolean);
-  return { members: withoutCountdown(members) ?? new Map(), expires, isFixed: !expires && !STATIC_ROLE.test(path) };
+  return { members: withoutCountdown(members) ?? new Map(), expires, isFixed: !expires && !isStored };
 }
 
-async function request(reader: Reader, generator: GeneratorSpec, method: string): Promise<Value | undefined> {
+/** `isStored` is true if the response is not generated: a list, a secret of KV or a static role. */
+async function request(
+  reader: Reader,
+  generator: GeneratorSpec,
+  method: string,
+): Promise<{ response: Value | undefined; isStored: boolean }> {
   const { parameters = {}, getParameters = {} } = generator;
   const path = checkedPath(generator.path);
   if (method === "LIST") {
     const keys = await reader.list(path);
-    return keys.length === 0 ? undefined : toValue({ data: { keys } });
+    return { response: keys.length === 0 ? undefined : toValue({ data: { keys } }), isStored: true };
   }
   if (method !== "GET" && method !== "POST" && method !== "PUT") {
     throw new SetupError(`the generator's method ${method} is not supported`);
-  }
-  if (method === "GET" && Object.keys(parameters).length > 0) {
-    throw new SetupError("the generator's parameters need the method POST; a GET takes getParameters");
   }
   const query = Object.entries(getParameters).map(([name, values]) => [name, values.join(",")]);
   const sent =
@@ -122,7 +141,10 @@ async function request(reader: Reader, generator: GeneratorSpec, method: string)
     method !== "GET" && issuesCertificate(path, parameters)
       ? (await reader.certificate(path, parameters)).secret
       : await reader.secret(path, sent, { method, exact: true, isName: true, once: !STATIC_ROLE.test(path) });
-  return secret && parseJson(secret.json);
+  return {
+    response: secret && parseJson(secret.json),
+    isStored: secret?.kvVersion !== undefined || STATIC_ROLE.test(path),
+  };
 }
 
 /** Names the missing rule in a refusal, since the path is not the key that the author wrote. */

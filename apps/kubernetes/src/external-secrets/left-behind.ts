@@ -1,42 +1,66 @@
 /** What external-secrets leaves behind: the Secrets that it has written, and its finalizer. */
-import { statusOf } from "../cluster/errors.ts";
-import type { KubeObject, KubeSecret, Resource } from "../cluster/objects.ts";
-import type { Term } from "../cluster/reconciler.ts";
+import { createHash } from "node:crypto";
+import type { WithStatus } from "../cluster/conditions.ts";
+import type { KubeObject, KubeSecret, TextMap } from "../cluster/objects.ts";
 
-const FINALIZER = "externalsecrets.external-secrets.io/externalsecret-cleanup";
+/** Removing it before the object is deleted would be futile while external-secrets runs and adds it again. */
+export const FINALIZER = "externalsecrets.external-secrets.io/externalsecret-cleanup";
+const HASH_ANNOTATION = "reconcile.external-secrets.io/data-hash";
 
-/**
- * Lets the deletion of an ExternalSecret finish without external-secrets. The garbage collector then deletes the Secret
- * that the object owns. Removing the finalizer earlier would be futile while external-secrets runs and adds it again.
- */
-export async function removeFinalizer({ api, events }: Term, resource: Resource, object: KubeObject): Promise<void> {
-  const { name, namespace, resourceVersion, finalizers = [] } = object.metadata;
-  if (!finalizers.includes(FINALIZER)) return;
-  // The patch replaces the whole list, so it must fail if another controller has changed that meanwhile.
-  const metadata = { resourceVersion, finalizers: finalizers.filter((one) => one !== FINALIZER) };
-  try {
-    await api.patch(resource, { name, namespace }, { metadata });
-  } catch (error) {
-    if (statusOf(error) === 404) return;
-    if (statusOf(error) === 403) {
-      const message = `the controller needs patch on externalsecrets to remove the finalizer ${FINALIZER}`;
-      events.record(object, { type: "Warning", reason: "FinalizerKept", message });
-      return;
-    }
-    throw error;
-  }
+interface ManagedFields {
+  readonly manager?: string;
+  readonly fieldsV1?: { readonly "f:data"?: object };
 }
 
 /** Older releases set only the annotation. */
 export function isLeftBehind({ metadata: { labels, annotations } }: KubeSecret): boolean {
+  return labels?.["reconcile.external-secrets.io/managed"] === "true" || annotations?.[HASH_ANNOTATION] !== undefined;
+}
+
+/** True if the data is what external-secrets last wrote. */
+export function hasCurrentHash({ metadata, data = {} }: KubeSecret): boolean {
+  const hash = metadata.annotations?.[HASH_ANNOTATION];
   return (
-    labels?.["reconcile.external-secrets.io/managed"] === "true" ||
-    annotations?.["reconcile.external-secrets.io/data-hash"] !== undefined
+    hash !== undefined &&
+    isHashOf(
+      goMap(data, (value) => `[${Buffer.from(value, "base64").join(" ")}]`),
+      hash,
+    )
   );
 }
 
-/** An orphan has no owner reference, but the manager of its fields is named after its ExternalSecret. */
-export function wasWrittenFor(owner: KubeObject, { metadata }: KubeSecret): boolean {
-  const { managedFields = [] } = metadata as { managedFields?: readonly { readonly manager?: string }[] };
-  return managedFields.some(({ manager }) => manager === `externalsecrets.external-secrets.io/${owner.metadata.name}`);
+/**
+ * Lists the keys that external-secrets has written for an object, or returns undefined if it has written nothing for it.
+ * The manager of the fields is named after the ExternalSecret.
+ */
+export function keysWrittenFor(owner: KubeObject, { metadata }: KubeSecret): string[] | undefined {
+  const { managedFields = [] } = metadata as { managedFields?: readonly ManagedFields[] };
+  const own = managedFields.filter(
+    ({ manager }) => manager === `externalsecrets.external-secrets.io/${owner.metadata.name}`,
+  );
+  const fields = own.flatMap(({ fieldsV1 }) => Object.keys(fieldsV1?.["f:data"] ?? {}));
+  return own.length === 0 ? undefined : fields.filter((field) => field.startsWith("f:")).map((field) => field.slice(2));
+}
+
+/**
+ * True if the status has the version that external-secrets gives the object as it is now. That version stays, or
+ * external-secrets would generate the values anew if it got the object back.
+ */
+export function hasCurrentVersion({ metadata: { generation, labels, annotations }, status }: WithStatus): boolean {
+  const version = status?.["syncedResourceVersion"];
+  if (typeof version !== "string" || !version.startsWith(`${generation}-`)) return false;
+  return isHashOf(
+    `{annotations:${goMap(annotations)} labels:${goMap(labels)}}`,
+    version.slice(version.indexOf("-") + 1),
+  );
+}
+
+/** external-secrets hashes Go's text for a value, in older releases with MD5. */
+function isHashOf(text: string, hash: string): boolean {
+  return ["sha3-224", "md5"].some((algorithm) => createHash(algorithm).update(text).digest("hex") === hash);
+}
+
+function goMap(map: TextMap = {}, format = (value: string): string => value): string {
+  const entries = Object.entries(map).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `map[${entries.map(([key, value]) => `${key}:${format(value)}`).join(" ")}]`;
 }

@@ -6,6 +6,8 @@ import { checkedPath } from "./paths.ts";
 import type { References } from "./references.ts";
 import type { Auth, KeyReference, PasswordLogin, Provider } from "./specs.ts";
 
+type Credentials = Pick<References, "credential" | "accountToken">;
+
 /**
  * Returns the namespace in which references without one are looked up: the source's own, or for a ClusterSecretStore
  * that of the ExternalSecret. It is "" if all references name theirs, so that all namespaces share one login. Throws
@@ -25,7 +27,7 @@ export function homeOf({ object, provider }: Source, userNamespace: string | und
 }
 
 /** Each login reads its credentials anew. Of several ways the first counts, in the order of external-secrets. Throws `SetupError`. */
-export function loginOf({ auth: given = {} }: Provider, references: References): LoginMethod {
+export function loginOf({ auth: given = {} }: Provider, references: Credentials): LoginMethod {
   const { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert } = given;
   if (tokenSecretRef) return auth.token(() => references.credential(tokenSecretRef));
   if (appRole) return appRoleLogin(appRole, references);
@@ -37,18 +39,18 @@ export function loginOf({ auth: given = {} }: Provider, references: References):
   throw new SetupError("auth must have one of kubernetes, tokenSecretRef, appRole, jwt, userPass, ldap and cert");
 }
 
-function passwordLogin({ path, username, secretRef }: PasswordLogin, from: References): LoginMethod {
+function passwordLogin({ path, username, secretRef }: PasswordLogin, from: Credentials): LoginMethod {
   const password = (): Promise<string> => from.credential(secretRef);
   return auth.userpass({ mount: checkedPath(path), username: checkedPath(username.trim()), password });
 }
 
-function appRoleLogin({ path, roleId, roleRef, secretRef }: Required<Auth>["appRole"], from: References): LoginMethod {
+function appRoleLogin({ path, roleId, roleRef, secretRef }: Required<Auth>["appRole"], from: Credentials): LoginMethod {
   const role = roleId?.trim() || (roleRef && (() => from.credential(roleRef)));
   if (!role) throw new SetupError("auth.appRole needs roleId or roleRef");
   return auth.approle({ mount: checkedPath(path), roleId: role, secretId: () => from.credential(secretRef) });
 }
 
-function kubernetesLogin(given: Required<Auth>["kubernetes"], from: References): LoginMethod {
+function kubernetesLogin(given: Required<Auth>["kubernetes"], from: Credentials): LoginMethod {
   const { mountPath, role, serviceAccountRef, secretRef } = given;
   const jwt = serviceAccountRef
     ? () => from.accountToken(serviceAccountRef)
@@ -61,7 +63,7 @@ function kubernetesLogin(given: Required<Auth>["kubernetes"], from: References):
   return auth.jwt({ mount: checkedPath(mountPath), role, jwt });
 }
 
-function jwtLogin(given: Required<Auth>["jwt"], from: References): LoginMethod {
+function jwtLogin(given: Required<Auth>["jwt"], from: Credentials): LoginMethod {
   const { path, role = "", secretRef, kubernetesServiceAccountToken: request } = given;
   const common = { mount: checkedPath(path), role: role.trim() };
   if (secretRef) return auth.jwt({ ...common, jwt: () => from.credential(secretRef) });

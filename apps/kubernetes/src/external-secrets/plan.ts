@@ -56,7 +56,7 @@ export function planOf({ metadata, spec: given = {} }: Custom): Plan {
     target: { ...spec.target, name: spec.target.name || metadata.name },
     entries: entriesOf(spec),
     refresh: isOnce ? "never" : policy === "OnChange" ? "onChange" : "always",
-    intervalMs: Math.min(Math.max(intervalMs, MIN_INTERVAL_MS), MAX_INTERVAL_MS),
+    intervalMs: Math.max(intervalMs, MIN_INTERVAL_MS),
     workloads: parseWorkloads(annotations[RESTART_ANNOTATION] ?? ""),
   };
 }

@@ -1,20 +1,20 @@
 /** Reconciles ExternalSecrets. Nothing here waits for Strongroom: a value that arrives puts its object into the queue. */
-import { createHash } from "node:crypto";
-import { asError, present } from "@strongroom/runtime";
+import { asError, type Cancel, present } from "@strongroom/runtime";
 import { type Condition, writeStatus } from "../cluster/conditions.ts";
 import { SetupError } from "../cluster/errors.ts";
+import { removeFinalizer } from "../cluster/finalizers.ts";
 import { Informer } from "../cluster/informer.ts";
-import { type KubeObject, keyOf, timestamp } from "../cluster/objects.ts";
+import { type KubeObject, keyOf, timestamp, versionOf } from "../cluster/objects.ts";
 import { WorkQueue } from "../cluster/work-queue.ts";
 import { type Catalog, NoAccessError, type Source } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
 import type { Connections } from "./connections.ts";
 import { EXTERNAL_SECRETS } from "./definitions.ts";
 import { Feeds, type Wish } from "./feeds.ts";
-import { removeFinalizer } from "./left-behind.ts";
+import { FINALIZER, hasCurrentVersion } from "./left-behind.ts";
 import { at, failureAt } from "./limits.ts";
 import { type Entry, FORCE_ANNOTATION, MAX_INTERVAL_MS, type Plan, planOf, referencesOf } from "./plan.ts";
-import type { Receipt } from "./receipt.ts";
+import { hashOf } from "./receipt.ts";
 import type { Custom } from "./specs.ts";
 import { type Outcome, Target, type TargetParts } from "./target.ts";
 import { Renderer } from "./template.ts";
@@ -22,7 +22,6 @@ import { Renderer } from "./template.ts";
 interface SyncParts extends Omit<TargetParts, "exists" | "renderer"> {
   readonly catalog: Catalog;
   readonly connections: Connections;
-  readonly controllerClass: string;
 }
 
 /** What the controller keeps of an ExternalSecret that it serves. */
@@ -32,6 +31,8 @@ interface Served {
   readonly renderer: Renderer;
   /** The logins of its entries, which stay open while it has no feed. */
   connections: readonly Connection[];
+  /** The digest of the data that its Secret was last seen with. */
+  data: string | undefined;
 }
 
 interface Work {
@@ -39,19 +40,21 @@ interface Work {
   readonly plan: Plan;
   readonly feeds: Feeds;
   readonly target: Target;
-  /** The receipt of a Secret that its refresh policy leaves as it is. */
-  readonly settled: Receipt | undefined;
 }
 
 const { kind: KIND } = EXTERNAL_SECRETS.resource;
 /** Secrets of others are not watched, so one that is missing is looked for at this pace. */
 const MISSING_MS = 10_000;
+/** An object that is created within this time after the deletion of one with its name replaces that. */
+const REPLACEMENT_MS = 600_000;
 
 export class Sync {
   readonly informer: Informer<Custom>;
   readonly queue: WorkQueue;
   readonly #parts: SyncParts;
   readonly #served = new Map<string, Served>();
+  /** The last `data` of objects that were deleted. */
+  readonly #departed = new Map<string, { readonly data: string; readonly cancel: Cancel }>();
   /** The keys of the objects by the status that this term has found for them. */
   readonly #keys = { True: new Set<string>(), False: new Set<string>() };
 
@@ -72,6 +75,11 @@ export class Sync {
     return [...this.#served.values()].flatMap(({ feeds, connections }) => [...feeds.connections, ...connections]);
   }
 
+  async close(): Promise<void> {
+    await this.queue.close();
+    for (const { cancel } of this.#departed.values()) cancel();
+  }
+
   /** Queues the ExternalSecrets that name a store or generator, or that are in a namespace. */
   addDependents({ kind, metadata }: KubeObject): void {
     const namespace = kind === "Namespace" ? metadata.name : metadata.namespace;
@@ -88,12 +96,9 @@ export class Sync {
     const ours = found !== undefined && this.#serves(found) ? found : undefined;
     const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
     const object = isDeleted ? undefined : ours;
-    if (this.#served.get(key)?.uid !== object?.metadata.uid) {
-      this.#served.get(key)?.feeds.close(isDeleted ? { overlapMs: 0 } : {});
-      this.#served.delete(key);
-      this.#count(key, undefined);
-    }
-    if (isDeleted && ours !== undefined) await removeFinalizer(this.#parts.term, this.informer.resource, ours);
+    if (this.#served.get(key)?.uid !== object?.metadata.uid) this.#release(key);
+    if (isDeleted && ours !== undefined)
+      await removeFinalizer(this.#parts.term, this.informer.resource, ours, FINALIZER);
     if (object === undefined) return;
     const { uid } = object.metadata;
     const served = this.#served.get(key) ?? {
@@ -101,6 +106,7 @@ export class Sync {
       feeds: new Feeds(() => this.queue.add(key)),
       renderer: new Renderer(),
       connections: [],
+      data: this.#departed.get(key)?.data,
     };
     this.#served.set(key, served);
     let outcome: Outcome | undefined;
@@ -115,16 +121,26 @@ export class Sync {
       if (!this.#parts.term.signal.aborted) await this.#reportFailure(object, asError(error));
       throw error;
     }
+    served.data = outcome?.receipt?.data ?? served.data;
     if (outcome !== undefined) await this.#reportOutcome(object, outcome);
   }
 
-  /** An object whose store is missing may be another controller's. Only one without a class then speaks for it. */
+  /** The credentials of a deleted object stay valid for the overlap too, since a replacement begins with a deletion. */
+  #release(key: string): void {
+    const { term } = this.#parts;
+    const { feeds, data } = this.#served.get(key) ?? {};
+    feeds?.close();
+    term.secrets.forget(KIND, key);
+    this.#served.delete(key);
+    this.#count(key, undefined);
+    if (data === undefined) return;
+    this.#departed.get(key)?.cancel();
+    this.#departed.set(key, { data, cancel: term.timers.after(REPLACEMENT_MS, () => this.#departed.delete(key)) });
+  }
+
+  /** An object that was served stays so when its store is deleted. */
   #serves(object: Custom): boolean {
-    const { catalog, controllerClass } = this.#parts;
-    const { namespace = "" } = object.metadata;
-    const owners = catalog.ownersOf(referencesOf(object), namespace);
-    if (owners.includes("ours")) return true;
-    return !owners.includes("other") && (controllerClass === "" || this.#served.has(keyOf(object.metadata)));
+    return this.#parts.catalog.whyLeft(object, { wasServed: this.#served.has(keyOf(object.metadata)) }) === undefined;
   }
 
   /** Returns undefined while values have yet to arrive. */
@@ -133,36 +149,44 @@ export class Sync {
     this.#checkAccess(object);
     const plan = planOf(object);
     const wishes = await this.#wishesOf(object, plan, served);
-    const target = new Target({ ...this.#parts, renderer, exists: this.#exists.bind(this) }, object, plan);
-    const isSynced = object.status?.["syncedResourceVersion"] === versionOf(object);
-    const isSettled = plan.refresh === "never" || (plan.refresh === "onChange" && isSynced);
-    const settled = isSettled ? await target.intactReceipt() : undefined;
-    if (settled?.credentials === "" || (plan.refresh === "never" && (await target.inherit()))) {
+    const more = {
+      renderer,
+      exists: this.#exists.bind(this),
+      request: requestOf(object, wishes),
+      formerData: served.data,
+    };
+    const target = await Target.open({ ...this.#parts, ...more }, object, plan);
+    if (target.isFinal) {
       feeds.close();
       return target.keep();
     }
     feeds.want(wishes);
     // The Secret is still repaired from the last values, but it is not reported as current.
-    const outcome = await this.#write({ object, plan, feeds, target, settled }).catch((error: unknown) => {
+    const outcome = await this.#write({ object, plan, feeds, target }).catch((error: unknown) => {
       checkLogins(wishes);
       throw error;
     });
     checkLogins(wishes);
-    return outcome;
+    if (outcome?.receipt === undefined || plan.refresh !== "always") return outcome;
+    const unwatched = wishes.find(({ source, connection }) => source.store && !connection.isWatched());
+    if (unwatched === undefined) return outcome;
+    const message = `the Secret is read at each refreshInterval: the server gives the token of ${titleOf(unwatched.source)} no watch`;
+    return { ...outcome, message };
   }
 
-  async #write({ object, plan, feeds, target, settled }: Work): Promise<Outcome | undefined> {
+  async #write({ object, plan, feeds, target }: Work): Promise<Outcome | undefined> {
     const snapshot = feeds.snapshot();
     if (snapshot === undefined) return undefined;
-    // A credential that ends is replaced whatever the refresh policy, or the Secret would hold a dead one.
-    const isKept = settled !== undefined && settled.credentials === (await target.credentialsDigest(snapshot));
-    const outcome = await (isKept ? target.keep() : target.update(snapshot));
+    const outcome = await target.update(snapshot);
     snapshot.written();
     const nowMs = this.#parts.term.clock.wallMs();
     const delaysMs = outcome.reason === "SecretMissing" ? [MISSING_MS] : [];
     if (plan.refresh === "always") {
-      const sinceMs = (!outcome.hasChanged && Date.parse(String(object.status?.["refreshTime"]))) || nowMs;
+      const sinceMs = Number(outcome.receipt?.generatedAt) || nowMs;
       delaysMs.push(feeds.regenerate({ nowMs, sinceMs }) - nowMs);
+      // The credential that external-secrets has left is replaced when that would have done so.
+      const expires = [...snapshot.fetched.values()].some((fetched) => fetched.expires);
+      if (expires && outcome.receipt?.credentials === "") delaysMs.push(Math.max(0, sinceMs + plan.intervalMs - nowMs));
       const hasOutsideTemplate = plan.target.template?.templateFrom?.some((from) => from.configMap ?? from.secret);
       if (hasOutsideTemplate) delaysMs.push(plan.intervalMs);
     }
@@ -206,7 +230,9 @@ export class Sync {
 
   async #reportOutcome(object: Custom, { reason, message, hasChanged }: Outcome): Promise<void> {
     const { term } = this.#parts;
-    const syncedResourceVersion = versionOf(object);
+    const syncedResourceVersion = hasCurrentVersion(object)
+      ? object.status?.["syncedResourceVersion"]
+      : versionOf(object);
     const isNew = hasChanged || object.status?.["syncedResourceVersion"] !== syncedResourceVersion;
     const fields = {
       syncedResourceVersion,
@@ -255,10 +281,12 @@ function checkLogins(wishes: readonly Wish[]): void {
   }
 }
 
-/** Changes with the spec, the labels and the annotations of an object, and not with its status. */
-export function versionOf({ metadata: { generation = 0, labels = {}, annotations = {} } }: KubeObject): string {
-  return `${generation}-${createHash("sha256")
-    .update(JSON.stringify([labels, annotations]))
-    .digest("hex")
-    .slice(0, 32)}`;
+/** Changes when the owner asks for other generated values. A generator's server and login are not part of that. */
+function requestOf({ metadata }: Custom, wishes: readonly Wish[]): string {
+  const requests = wishes.flatMap(({ source: { generator } }) =>
+    generator
+      ? [[generator.path, generator.method, generator.parameters, generator.getParameters, generator.resultType]]
+      : [],
+  );
+  return hashOf([requests, metadata.annotations?.[FORCE_ANNOTATION]]);
 }

@@ -1,175 +1,214 @@
 /** Brings the Secret of one ExternalSecret in line with the fetched values, by its policies. */
 import { isDeepStrictEqual } from "node:util";
-import { bytesOf, textOf, toJson } from "@strongroom/template";
-import { type KubeSecret, SECRETS, type TextMap } from "../cluster/objects.ts";
+import { bytesOf } from "@strongroom/template";
+import { SetupError } from "../cluster/errors.ts";
+import { type KubeSecret, keyOf, SECRETS, versionOf } from "../cluster/objects.ts";
 import type { WantedSecret, WriteResult } from "../cluster/owned-secrets.ts";
 import type { Term } from "../cluster/reconciler.ts";
 import { collect } from "./collect.ts";
 import type { SyncMetrics } from "./external-secrets-metrics.ts";
 import type { Snapshot } from "./feeds.ts";
-import { isLeftBehind, wasWrittenFor } from "./left-behind.ts";
-import { newBudget } from "./limits.ts";
-import { OWN_PREFIX, type Plan } from "./plan.ts";
-import { formatReceipt, type Receipt, readWritten, receiptAnnotation, sorted } from "./receipt.ts";
+import { hasCurrentVersion, isLeftBehind, keysWrittenFor } from "./left-behind.ts";
+import type { Plan } from "./plan.ts";
+import { dataOf, type Previous, previousOf, type Written } from "./previous.ts";
+import { type Digests, digestsOf, formatReceipt, type Receipt, receiptAnnotation } from "./receipt.ts";
 import { References } from "./references.ts";
-import type { SavedState } from "./saved-state.ts";
+import { credentialsDigest, keptContent, Revision, type Situation, specHash } from "./revision.ts";
 import type { Custom } from "./specs.ts";
-import { type Content, piecesOf, type Renderer } from "./template.ts";
-import type { Values } from "./values.ts";
-import { restartWorkload } from "./workloads.ts";
+import { piecesOf, type Renderer } from "./template.ts";
+import { isOlderThan, restartWorkload } from "./workloads.ts";
 
 export interface TargetParts {
   readonly term: Term;
-  readonly state: SavedState;
+  readonly state: Digests;
   readonly metrics: SyncMetrics;
   readonly renderer: Renderer;
   /** Says whether a writer of Secrets, given as `KIND/NAME`, exists in a namespace. */
   readonly exists: (namespace: string | undefined, writer: string) => boolean;
+  /** The hash of the generators' requests. Generated values are replaced when it changes. */
+  readonly request?: string;
+  /** The digest of the data that this process last saw written for an object of this name. */
+  readonly formerData?: string | undefined;
 }
 
 /** The reasons are those of external-secrets. */
 export interface Outcome {
   readonly reason: "SecretSynced" | "SecretDeleted" | "SecretMissing";
   readonly message: string;
+  /** True if the data has changed, or the Secret was created or deleted. */
   readonly hasChanged: boolean;
-}
-
-interface Written {
-  readonly content: Content;
-  readonly receipt: Receipt;
+  readonly receipt?: Receipt;
 }
 
 const MODES = { Owner: "owned", Orphan: "orphan", Merge: "merged", CreateOrMerge: "merged", None: "merged" } as const;
-const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
-const SYNCED = { reason: "SecretSynced", message: "the Secret is current" } as const;
+const SYNCED = { reason: "SecretSynced", message: "the Secret is current", hasChanged: false } as const;
 
-export class Target {
+export class Target implements Situation {
+  readonly owner: Custom;
+  readonly plan: Plan;
+  readonly previous: Previous | undefined;
+  readonly request: string;
   readonly #parts: TargetParts;
-  readonly #owner: Custom;
-  readonly #plan: Plan;
   readonly #secret: KubeSecret | undefined;
-  readonly #written: Written | undefined;
 
-  constructor(parts: TargetParts, owner: Custom, plan: Plan) {
+  private constructor(parts: TargetParts, owner: Custom, plan: Plan, found?: [KubeSecret, Previous | undefined]) {
     this.#parts = parts;
-    this.#owner = owner;
-    this.#plan = plan;
-    this.#secret = parts.term.secrets.of(owner).find(({ metadata }) => metadata.name === plan.target.name);
-    this.#written = this.#secret && readWritten(owner, this.#secret);
+    this.owner = owner;
+    this.plan = plan;
+    this.request = parts.request ?? "";
+    [this.#secret, this.previous] = found ?? [];
   }
 
-  /** Returns the receipt if the Secret still has what was last written. */
-  async intactReceipt(): Promise<Receipt | undefined> {
-    const written = this.#written;
-    const isIntact = written !== undefined && written.receipt.output === (await this.#outputDigest(written.content));
-    return isIntact ? written.receipt : undefined;
+  /** Looks at the Secret, and writes nothing. */
+  static async open(parts: TargetParts, owner: Custom, plan: Plan): Promise<Target> {
+    const { api, secrets, clock } = parts.term;
+    const { name, creationPolicy } = plan.target;
+    const place = { namespace: owner.metadata.namespace, name };
+    if (creationPolicy === "None") return new Target(parts, owner, plan);
+    let secret = secrets.informer.get(keyOf(place));
+    // The informer lacks a Secret that has lost its label, and the managers of all.
+    if (secret?.metadata.annotations?.[receiptAnnotation(owner)] === undefined && dependsOnPast(owner, plan)) {
+      secret = await api.get<KubeSecret>(SECRETS, place);
+    }
+    if (secret === undefined) return new Target(parts, owner, plan);
+    const subject = { owner, secret, isShared: MODES[creationPolicy] === "merged", nowMs: clock.wallMs() };
+    return new Target(parts, owner, plan, [secret, await previousOf(parts.state, subject)]);
   }
 
-  /** Takes on a Secret with the values that external-secrets has written for this object. Returns false if there is none. */
-  async inherit(): Promise<boolean> {
-    if (this.#written !== undefined || !this.#owner.status?.["syncedResourceVersion"]) return false;
-    const found = await this.#read();
-    if (found === undefined || !isLeftBehind(found)) return false;
-    // In a Secret that others share, the keys of this object are unknown.
-    if (MODES[this.#plan.target.creationPolicy] === "merged") return true;
-    const data = new Map(
-      Object.entries(found.data ?? {}).map(([key, text]) => [key, textOf(Buffer.from(text, "base64"))]),
-    );
-    const content: Content = { data, labels: new Map(), annotations: new Map() };
-    const receipt = { inputs: "", output: await this.#outputDigest(content), credentials: "", restart: "" };
-    await this.#write({ content, receipt });
-    return true;
+  get isSettled(): boolean {
+    const { owner, plan, previous } = this;
+    if (previous === undefined || previous.state === "edited" || plan.refresh === "always") return false;
+    if (plan.refresh === "never") return true;
+    const synced = owner.status?.["syncedResourceVersion"];
+    // A restored or replaced object has no status.
+    if (typeof synced !== "string") return ["", specHash(owner, plan)].includes(previous.receipt.spec);
+    if (synced === versionOf(owner) || hasCurrentVersion(owner)) return true;
+    // A label that was added while no controller ran, as for the move itself, asks for nothing.
+    const isTakeover = previous.receipt.inputs === "" && !isReportedHere(owner);
+    return isTakeover && synced.startsWith(`${owner.metadata.generation}-`);
   }
 
-  async credentialsDigest({ fetched }: Snapshot): Promise<string> {
-    const expiring = [...fetched.values()].filter(({ expires }) => expires === true);
-    const values = expiring.map(({ members }) => new Map(members));
-    return values.length === 0 ? "" : this.#parts.state.digest(toJson(values, newBudget()));
+  /** True if the data stays whatever the sources have, so that nothing needs to be fetched. */
+  get isFinal(): boolean {
+    return this.isSettled && this.previous?.receipt.credentials === "";
   }
 
-  /** Leaves the content as it is, and finishes a restart that a crash has interrupted. */
+  get holdsGenerated(): boolean {
+    const { plan, previous, request } = this;
+    if (previous === undefined || previous.state === "edited") return false;
+    if (!["", request].includes(previous.receipt.request)) return false;
+    if (plan.refresh !== "always") return this.isSettled || previous.state === "inherited";
+    return this.#parts.term.clock.wallMs() < Number(previous.receipt.generatedAt) + plan.intervalMs;
+  }
+
+  /** Leaves the data as it is. Repairs the metadata, and finishes a restart that a crash has interrupted. */
   async keep(): Promise<Outcome> {
-    if (this.#written !== undefined) await this.#restart(this.#written);
-    return { ...SYNCED, hasChanged: false };
+    const { owner, plan, previous } = this;
+    // In a Secret that others share, the keys of this object may be unknown.
+    if (previous === undefined || (previous.state === "inherited" && previous.content.data.size === 0)) return SYNCED;
+    const content = keptContent(this);
+    const receipt = {
+      ...previous.receipt,
+      ...(await digestsOf(this.#parts.state, content)),
+      spec: specHash(owner, plan),
+      request: previous.receipt.request || this.request,
+    };
+    await this.#store({ content, receipt }, { keepsKeys: true });
+    return { ...SYNCED, receipt };
   }
 
   /** Throws `SetupError`, and the errors of the API server. */
-  async update(snapshot: Snapshot): Promise<Outcome> {
-    const { term } = this.#parts;
-    const { creationPolicy, deletionPolicy } = this.#plan.target;
-    const values = collect(this.#plan, snapshot.fetched, term);
-    if (creationPolicy === "None") return { ...SYNCED, message: "the creationPolicy is None", hasChanged: false };
-    if (values.size === 0 && deletionPolicy === "Retain") {
-      return {
-        ...SYNCED,
-        message: "there are no values, and the deletionPolicy retains the Secret",
-        hasChanged: false,
-      };
+  async update({ fetched }: Snapshot): Promise<Outcome> {
+    const { term, state, renderer } = this.#parts;
+    const { owner, plan, previous } = this;
+    const { creationPolicy, deletionPolicy, template } = plan.target;
+    // A credential that ends is replaced whatever the refresh policy, or the Secret would hold a dead one.
+    if (this.isSettled && previous?.receipt.credentials === (await credentialsDigest(state, fetched))) {
+      return this.keep();
     }
-    if (values.size === 0 && deletionPolicy === "Delete") {
-      const hasChanged = this.#secret !== undefined && (await this.#delete(this.#secret));
+    const values = collect(plan, fetched, term);
+    if (creationPolicy === "None") return { ...SYNCED, message: "the creationPolicy is None" };
+    if (values.size === 0 && deletionPolicy === "Retain") {
+      return { ...SYNCED, message: "there are no values, and the deletionPolicy retains the Secret" };
+    }
+    const absent = plan.entries.filter(({ field, kind }) => {
+      const members = fetched.get(field)?.members;
+      return members === undefined || (kind === "find" && members.size === 0);
+    });
+    if (absent.length === plan.entries.length && deletionPolicy === "Delete") {
+      this.#checkInherited(absent[0]?.field);
+      const hasChanged = this.#secret !== undefined && previous !== undefined && (await this.#delete(this.#secret));
       return { reason: "SecretDeleted", message: "there are no values, and the deletionPolicy is Delete", hasChanged };
     }
-    const next = await this.#next(values, await this.credentialsDigest(snapshot));
-    const outcome = await this.#write(next);
+
+    const references = new References(term.api, owner.metadata.namespace ?? "");
+    const pieces = template === undefined ? [] : await piecesOf(template, references);
+    const next = await new Revision({ state, renderer, world: term }, this, { fetched, values, pieces }).next();
+    const differs = this.#differsFrom(next);
+    if (differs) this.#checkInherited(absent[0]?.field);
+    const restarts = plan.workloads.length > 0 && differs && (await this.#isInUse(next));
+    const receipt = { ...next.receipt, ...(restarts && { restart: new Date(term.clock.wallMs()).toISOString() }) };
+    const outcome = await this.#store({ content: next.content, receipt });
     if (outcome === "missing") {
-      return {
-        reason: "SecretMissing",
-        message: "the creationPolicy Merge needs an existing Secret",
-        hasChanged: false,
-      };
+      return { ...SYNCED, reason: "SecretMissing", message: "the creationPolicy Merge needs an existing Secret" };
     }
     await this.#deleteRenamed();
-    await this.#restart(next);
-    return { ...SYNCED, hasChanged: outcome !== "unchanged" };
+    return { ...SYNCED, hasChanged: differs && outcome !== "unchanged", receipt };
   }
 
-  async #next(values: Values, credentials: string): Promise<Written> {
-    const { term, state, renderer } = this.#parts;
-    const { template } = this.#plan.target;
-    const { namespace = "", labels, annotations } = this.#owner.metadata;
-    const pieces = template === undefined ? [] : await piecesOf(template, new References(term.api, namespace));
-    const copied = { labels: mapOf(labels), annotations: mapOf(annotations) };
-    const shape = template ?? [sorted(copied.labels), sorted(copied.annotations)];
-    const inputs = await state.digest([sorted(values), shape, pieces]);
-    const old = this.#written;
-    const intact = await this.intactReceipt();
-    if (old !== undefined && intact?.inputs === inputs && intact.credentials === credentials) return old;
-
-    const content = template
-      ? renderer.render(inputs, { template, pieces }, values, term)
-      : { data: values, ...copied };
-    const output = await this.#outputDigest(content);
-    // A value that no template uses has changed.
-    if (old !== undefined && intact?.output === output && intact.credentials === credentials) return old;
-    // The first Secret restarts nothing, since its pods wait for it. One that was deleted may have had other values.
-    const hasChanged =
-      old === undefined
-        ? await this.#replacesOtherData(content)
-        : !isDeepStrictEqual(sorted(old.content.data), sorted(content.data));
-    const now = hasChanged && this.#plan.workloads.length > 0 ? new Date(term.clock.wallMs()).toISOString() : undefined;
-    return { content, receipt: { inputs, output, credentials, restart: now ?? old?.receipt.restart ?? "" } };
+  /** A source that is missing at a takeover has more likely not been copied yet than been deleted. */
+  #checkInherited(absentField: string | undefined): void {
+    if (absentField === undefined || this.previous?.state !== "inherited") return;
+    throw new SetupError(
+      `${absentField}: the source does not exist, and the Secret is from before the takeover: create the source, or delete the Secret`,
+    );
   }
 
-  /** Says whether pods may be running with other values although the Secret is not among ours. */
-  async #replacesOtherData({ data }: Content): Promise<boolean> {
-    if (this.#plan.workloads.length === 0) return false;
-    const { name } = this.#plan.target;
-    const found = await this.#read();
-    if (found === undefined) return isDeepStrictEqual(this.#owner.status?.["binding"], { name });
-    return [...data].some(([key, value]) => found.data?.[key] !== bytesOf(value).toString("base64"));
+  #differsFrom({ content: { data } }: Written): boolean {
+    const present = this.previous?.present ?? (this.#secret && dataOf(this.#secret));
+    if (present === undefined || [...data].some(([key, value]) => present.get(key) !== value)) return true;
+    return [...(this.previous?.content.data.keys() ?? [])].some((key) => !data.has(key));
   }
 
-  #read(): Promise<KubeSecret | undefined> {
-    const { namespace } = this.#owner.metadata;
-    return this.#parts.term.api.get<KubeSecret>(SECRETS, { namespace, name: this.#plan.target.name });
+  /** Says whether pods may be running with other data. Those that wait for their first Secret are not. */
+  async #isInUse({ receipt }: Written): Promise<boolean> {
+    const { term, formerData } = this.#parts;
+    const { owner, plan } = this;
+    if (this.#secret !== undefined) return true;
+    if (plan.target.creationPolicy === "Merge") return false;
+    if (formerData !== undefined) return formerData !== receipt.data;
+    if (isDeepStrictEqual(owner.status?.["binding"], { name: plan.target.name })) return true;
+    // A workload that is older than the object has had its Secret from a predecessor.
+    for (const workload of plan.workloads) if (await isOlderThan(term.api, workload, owner)) return true;
+    return false;
   }
 
-  async #write({ content, receipt }: Written): Promise<WriteResult["outcome"]> {
+  /** Writes the Secret, and then restarts the workloads if the receipt says so. */
+  async #store(written: Written, options: Pick<WantedSecret, "keepsKeys"> = {}): Promise<WriteResult["outcome"]> {
+    const { term, metrics } = this.#parts;
+    const { owner, plan } = this;
+    const { content, receipt } = written;
+    const outcome = await this.#write(written, options);
+    if (outcome === "missing" || receipt.restart === "") return outcome;
+    for (const workload of plan.workloads) {
+      const title = `${workload.resource.kind}/${workload.name}`;
+      if (await restartWorkload(term.api, workload, { namespace: owner.metadata.namespace, time: receipt.restart })) {
+        metrics.restarts.add();
+        term.events.record(owner, { type: "Normal", reason: "Restarted", message: `${title} was restarted` });
+      } else {
+        term.events.record(owner, { type: "Warning", reason: "RestartFailed", message: `${title} does not exist` });
+      }
+    }
+    await this.#write({ content, receipt: { ...receipt, restart: "" } }, options);
+    return outcome;
+  }
+
+  async #write({ content, receipt }: Written, options: Partial<WantedSecret>): Promise<WriteResult["outcome"]> {
     const { term, metrics, exists } = this.#parts;
-    const { name, creationPolicy, immutable, template } = this.#plan.target;
-    const owner = this.#owner;
+    const { owner, plan } = this;
+    const { name, creationPolicy, immutable, template } = plan.target;
     const wanted: WantedSecret = {
+      ...options,
       name,
       mode: MODES[creationPolicy],
       type: template?.type || undefined,
@@ -178,8 +217,11 @@ export class Target {
       data: new Map([...content.data].map(([key, value]) => [key, bytesOf(value)])),
       labels: Object.fromEntries(content.labels),
       annotations: { ...Object.fromEntries(content.annotations), [receiptAnnotation(owner)]: formatReceipt(receipt) },
+      revision: `${receipt.sources} ${receipt.credentials} ${receipt.request}`,
       exists: (writer) => exists(owner.metadata.namespace, writer),
-      adopts: (secret) => isLeftBehind(secret) && wasWrittenFor(owner, secret),
+      adopts: (secret) =>
+        secret.metadata.annotations?.[receiptAnnotation(owner)] !== undefined ||
+        (isLeftBehind(secret) && keysWrittenFor(owner, secret) !== undefined),
     };
     let { outcome } = await term.secrets.write(owner, wanted);
     if (outcome === "missing" && creationPolicy === "CreateOrMerge") {
@@ -189,44 +231,30 @@ export class Target {
     return outcome;
   }
 
-  async #restart({ content, receipt }: Written): Promise<void> {
-    if (receipt.restart === "") return;
-    const { term, metrics } = this.#parts;
-    const owner = this.#owner;
-    for (const workload of this.#plan.workloads) {
-      const title = `${workload.resource.kind}/${workload.name}`;
-      if (await restartWorkload(term.api, workload, { namespace: owner.metadata.namespace, time: receipt.restart })) {
-        metrics.restarts.add();
-        term.events.record(owner, { type: "Normal", reason: "Restarted", message: `${title} was restarted` });
-      } else {
-        term.events.record(owner, { type: "Warning", reason: "RestartFailed", message: `${title} does not exist` });
-      }
-    }
-    await this.#write({ content, receipt: { ...receipt, restart: "" } });
-  }
-
   /** Deletes the Secrets that this object owned under an earlier name. */
   async #deleteRenamed(): Promise<void> {
-    const { uid } = this.#owner.metadata;
-    for (const secret of this.#parts.term.secrets.of(this.#owner)) {
+    const { uid } = this.owner.metadata;
+    for (const secret of this.#parts.term.secrets.of(this.owner)) {
       const { name, ownerReferences = [] } = secret.metadata;
-      if (name !== this.#plan.target.name && ownerReferences.some((one) => one.uid === uid)) await this.#delete(secret);
+      if (name !== this.plan.target.name && ownerReferences.some((one) => one.uid === uid)) await this.#delete(secret);
     }
   }
 
   async #delete(secret: KubeSecret): Promise<boolean> {
-    const isDeleted =
-      !secret.metadata.deletionTimestamp && (await this.#parts.term.secrets.delete(this.#owner, secret));
+    const isDeleted = !secret.metadata.deletionTimestamp && (await this.#parts.term.secrets.delete(this.owner, secret));
     if (isDeleted) this.#parts.metrics.writes.add();
     return isDeleted;
   }
-
-  #outputDigest({ data, labels, annotations }: Content): Promise<string> {
-    return this.#parts.state.digest([data, labels, annotations].map(sorted));
-  }
 }
 
-/** Returns the labels or annotations that a Secret without a template gets from its ExternalSecret. */
-function mapOf(map: TextMap = {}): Values {
-  return new Map(Object.entries(map).filter(([key]) => key !== LAST_APPLIED && !key.startsWith(OWN_PREFIX)));
+/** True if a controller of Strongroom has written the object's condition. */
+export function isReportedHere({ status }: Custom): boolean {
+  return status?.conditions?.some(({ message }) => message === SYNCED.message) === true;
+}
+
+/** False for a new object whose Secret follows from its sources alone. That saves a request for most. */
+function dependsOnPast({ status }: Custom, { refresh, entries, target, workloads }: Plan): boolean {
+  const isPlain = refresh === "always" && target.template === undefined && target.deletionPolicy === "Retain";
+  const generates = entries.some(({ kind }) => kind === "generate");
+  return !isPlain || generates || workloads.length > 0 || status?.["syncedResourceVersion"] !== undefined;
 }

@@ -1,7 +1,7 @@
 /** Restarts the workloads that an ExternalSecret names, as `kubectl rollout restart` does. */
 import { SetupError, statusOf } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
-import type { Resource } from "../cluster/objects.ts";
+import type { KubeObject, Resource } from "../cluster/objects.ts";
 
 export interface Workload {
   readonly resource: Resource;
@@ -9,6 +9,8 @@ export interface Workload {
 }
 
 export const RESTART_ANNOTATION = "strongroom.io/restart";
+/** Creation times have whole seconds, and the objects of one installation may lie on both sides of one. */
+const SAME_TIME_MS = 1000;
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];
 
 /** Parses a list such as `Deployment/web, StatefulSet/db`. Throws `SetupError`. */
@@ -36,6 +38,19 @@ export async function restartWorkload(
     return true;
   } catch (error) {
     if (statusOf(error) === 404) return false;
+    throw error;
+  }
+}
+
+/** True if the workload was created before `object`. False if it does not exist, or the account may not restart it. */
+export async function isOlderThan(api: KubeApi, { resource, name }: Workload, object: KubeObject): Promise<boolean> {
+  const createdMs = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "");
+  try {
+    // An empty patch returns the workload. Unlike a GET it needs no further permission.
+    const found = await api.patch(resource, { namespace: object.metadata.namespace, name }, {});
+    return createdMs(found) + SAME_TIME_MS < createdMs(object);
+  } catch (error) {
+    if (statusOf(error) === 403 || statusOf(error) === 404) return false;
     throw error;
   }
 }

@@ -6,7 +6,7 @@ import { SetupError } from "../cluster/errors.ts";
 import { Informer } from "../cluster/informer.ts";
 import { type KubeSecret, SECRETS } from "../cluster/objects.ts";
 import { aborted } from "../cluster/program.ts";
-import type { Term } from "../cluster/reconciler.ts";
+import { type Term, whyOutside } from "../cluster/reconciler.ts";
 import { WorkQueue } from "../cluster/work-queue.ts";
 import { SEALED_SECRETS, type SealedSecret, scopeOf, specOf } from "./definition.ts";
 import { sealedSecretsGauge } from "./sealed-secrets-metrics.ts";
@@ -55,8 +55,9 @@ export class SealedSecretReconciler {
 
   async #reconcile(key: string): Promise<void> {
     const object = this.#informer.get(key);
-    if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
+    if (object === undefined || object.metadata.deletionTimestamp !== undefined || whyOutside(this.#term, object)) {
       // Kubernetes deletes the Secret by its owner reference.
+      this.#term.secrets.forget(SEALED_SECRETS.kind, key);
       this.#unsealers.delete(key);
       this.#failing.delete(key);
       return;

@@ -1,9 +1,12 @@
 /** The Secret that a SealedSecret describes. */
 import { createHmac } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { asError, Budget } from "@strongroom/runtime";
 import { bytesOf, parseTemplate, renderText, StringMap, textOf, type World } from "@strongroom/template";
+import type { WithStatus } from "../cluster/conditions.ts";
 import { SetupError } from "../cluster/errors.ts";
-import { type KubeObject, type KubeSecret, memberOf } from "../cluster/objects.ts";
+import { later } from "../cluster/later.ts";
+import { type KubeSecret, memberOf } from "../cluster/objects.ts";
 import type { WantedSecret } from "../cluster/owned-secrets.ts";
 import { ownerOf, writerOf } from "../cluster/secret-claims.ts";
 import { CONTROLLER_SPRIG } from "../templates/sprig-functions.ts";
@@ -11,7 +14,7 @@ import { hasFlag, type Spec } from "./definition.ts";
 import type { Unsealed } from "./unsealer.ts";
 
 interface Inputs {
-  readonly object: KubeObject;
+  readonly object: WithStatus;
   readonly spec: Spec;
   readonly unsealed: Unsealed;
   readonly existing: KubeSecret | undefined;
@@ -35,7 +38,7 @@ export function wantedSecret(inputs: Inputs, world: World): WantedSecret {
   const sources = Object.entries(templates).flatMap(([key, text]) =>
     text === null || unsealed.values.has(key) ? [] : [[key, text] as const],
   );
-  const rendered = renderedEarlier(inputs, sources) ?? render(sources, unsealed, world);
+  const rendered = renderedEarlier(inputs, sources) ?? withInherited(inputs, sources, world);
   const isManaged = hasFlag(existing?.metadata, "managed");
   const isPatched = hasFlag(existing?.metadata, "patch");
   const isOwn = existing === undefined || ownerOf(existing) === writerOf(object);
@@ -84,6 +87,20 @@ function renderedEarlier(inputs: Inputs, sources: Sources): Data | undefined {
   if (sources.some(([key]) => memberOf(data, key) === undefined)) return undefined;
   const found: Data = new Map(sources.map(([key]) => [key, Buffer.from(memberOf(data, key) ?? "", "base64")]));
   return metadata?.annotations?.[RECEIPT_ANNOTATION] === receiptOf(inputs, found) ? found : undefined;
+}
+
+/** Renders the templates. At a takeover, one that differs at each rendering keeps what Sealed Secrets made of it. */
+function withInherited({ object, unsealed, existing }: Inputs, sources: Sources, world: World): Data {
+  const rendered = render(sources, unsealed, world);
+  const { status, metadata } = object;
+  const isSynced = status?.["observedGeneration"] === metadata.generation && status?.conditions?.[0]?.status === "True";
+  if (!isSynced || existing === undefined || existing.metadata.annotations?.[RECEIPT_ANNOTATION]) return rendered;
+  const again = render(sources, unsealed, later(world));
+  for (const [key, value] of rendered) {
+    const present = memberOf(existing.data, key);
+    if (present && !isDeepStrictEqual(value, again.get(key))) rendered.set(key, Buffer.from(present, "base64"));
+  }
+  return rendered;
 }
 
 /** Its key is made of the session keys, so that a reader of the annotation cannot test guesses of a value. */

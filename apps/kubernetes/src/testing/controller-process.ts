@@ -21,6 +21,7 @@ const CONTROLLER_RULES = {
     rule("external-secrets.io", "externalsecrets secretstores clustersecretstores", "list watch"),
     rule("external-secrets.io", "externalsecrets", "patch"),
     rule("external-secrets.io", "externalsecrets/status secretstores/status clustersecretstores/status", "patch"),
+    rule("external-secrets.io", "clusterexternalsecrets pushsecrets", "list watch"),
     rule("generators.external-secrets.io", "vaultdynamicsecrets passwords", "list watch"),
     rule("bitnami.com", "sealedsecrets", "list watch"),
     rule("bitnami.com", "sealedsecrets/status", "patch"),

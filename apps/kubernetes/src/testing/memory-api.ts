@@ -1,8 +1,9 @@
 /** Objects in memory behind the client of the API server, for tests of the decisions that the controller makes itself. */
-import { once } from "node:events";
-import { type ApiCall, KubernetesError } from "@strongroom/cloud/kubernetes";
-import { KubeApi, type WatchEvent } from "../cluster/kube-api.ts";
-import type { KubeObject, Metadata } from "../cluster/objects.ts";
+import { EventEmitter, on } from "node:events";
+import { isDeepStrictEqual } from "node:util";
+import { type ApiCall, isRecord, KubernetesError } from "@strongroom/cloud/kubernetes";
+import { KubeApi, type Selection, type WatchEvent } from "../cluster/kube-api.ts";
+import type { KubeObject, Metadata, Resource } from "../cluster/objects.ts";
 
 /** Returns an unsigned token of a service account. */
 export function tokenOf(namespace: string, account: string, serial = 0): string {
@@ -20,9 +21,16 @@ export function objectOf<More extends object>(
   return { apiVersion: "v1", kind, metadata: { uid, resourceVersion: "1", ...metadata }, ...(more as More) };
 }
 
-/** Its own account is `controller` in the namespace `strongroom`. It checks no version, and its watches are silent. */
+/** Its own account is `controller` in the namespace `strongroom`. It has no schemas and no garbage collector. */
 export class MemoryApi extends KubeApi {
   objects: KubeObject[];
+  /** Every change so far. That at index i has the version i + 2. */
+  readonly changes: WatchEvent<KubeObject>[] = [];
+  /** The plurals of the kinds that the account may not use. */
+  forbidden: readonly string[] = [];
+  /** The time of creation that new objects get. */
+  now: () => number = () => 0;
+  readonly #emitter = new EventEmitter().setMaxListeners(0);
 
   constructor(objects: readonly KubeObject[] = []) {
     const server = { host: "", caCert: "", token: tokenOf("strongroom", "controller") };
@@ -30,29 +38,76 @@ export class MemoryApi extends KubeApi {
     this.objects = [...objects];
   }
 
-  override async call<Answer>({ method, path, body }: ApiCall): Promise<Answer> {
+  override async call<Answer>({ method, path, query, body }: ApiCall): Promise<Answer> {
     const rest = path.slice(path[0] === "api" ? 2 : 3);
     const isNamespaced = rest[0] === "namespaces" && rest.length > 2;
-    const [namespace, plural, name, subresource] = isNamespaced ? rest.slice(1) : [undefined, ...rest];
+    const [namespace, plural = "", name, subresource] = isNamespaced ? rest.slice(1) : [undefined, ...rest];
+    if (this.forbidden.includes(plural)) throw new KubernetesError(403, "forbidden");
     if (subresource === "token") return { status: { token: tokenOf(namespace ?? "", name ?? "", 1) } } as Answer;
-    const items = this.objects.filter(
-      ({ kind, metadata }) =>
-        `${kind.toLowerCase()}s` === plural && (namespace === undefined || metadata.namespace === namespace),
-    );
-    if (method === "GET" && name === undefined) return { items, metadata: { resourceVersion: "1" } } as Answer;
-    const sent = body as KubeObject;
-    const found = items.find(({ metadata }) => metadata.name === (name ?? sent.metadata.name));
+    const labelSelector = query?.["labelSelector"];
+    const items = this.objects.filter((object) => isSelected(object, plural, { namespace, labelSelector }));
+    const resourceVersion = `${this.changes.length + 1}`;
+    if (method === "GET" && name === undefined) return { items, metadata: { resourceVersion } } as Answer;
+    const sent = JSON.parse(JSON.stringify(body ?? {})) as Partial<KubeObject>;
+    const wanted = name ?? sent.metadata?.name ?? `generated-${resourceVersion}`;
+    const found = items.find(({ metadata }) => metadata.name === wanted);
     if ((found === undefined) !== (method === "POST")) throw new KubernetesError(found ? 409 : 404, "refused");
     if (method === "GET") return found as Answer;
-    this.objects = this.objects.filter((each) => each !== found);
-    if (method === "DELETE") return {} as Answer;
-    const { kind, metadata, ...more } = sent;
-    this.objects.push(objectOf(kind, { ...metadata, ...(namespace !== undefined && { namespace }) }, more));
-    return this.objects.at(-1) as Answer;
+    const expected = sent.metadata?.resourceVersion;
+    if (found && expected && expected !== found.metadata.resourceVersion) throw new KubernetesError(409, "changed");
+    const place = { name: wanted, ...(namespace !== undefined && { namespace }) };
+    const whole = method === "PATCH" ? merged(found, sent) : sent;
+    const given = method === "DELETE" ? merged(found, { metadata: { deletionTimestamp: "now" } }) : whole;
+    const kind = plural.charAt(0).toUpperCase() + plural.slice(1, -1);
+    return this.#store(found, merged({ apiVersion: "v1", kind, metadata: place }, given) as KubeObject) as Answer;
   }
 
-  override async *watch<Item>(_kind: unknown, _from: unknown, stop: AbortSignal): AsyncGenerator<WatchEvent<Item>> {
-    await once(stop, "abort");
-    yield* [];
+  override async *watch<Item>(
+    { plural }: Resource,
+    { resourceVersion, ...selection }: Selection & { readonly resourceVersion: string },
+    stop: AbortSignal,
+  ): AsyncGenerator<WatchEvent<Item>> {
+    const ticks = on(this.#emitter, "change", { signal: stop });
+    for (let next = Number(resourceVersion) - 1; ; await ticks.next()) {
+      for (const { type, object } of this.changes.slice(next)) {
+        next++;
+        if (!isSelected(object, plural, { namespace: selection.namespace })) continue;
+        yield { type: isSelected(object, plural, selection) ? type : "DELETED", object: object as Item };
+      }
+    }
   }
+
+  #store(old: KubeObject | undefined, given: KubeObject): KubeObject {
+    const resourceVersion = `${this.changes.length + 2}`;
+    const {
+      uid = `uid-${resourceVersion}`,
+      generation = 0,
+      creationTimestamp = new Date(this.now()).toISOString(),
+    } = old?.metadata ?? {};
+    const isEdited = old === undefined || !isDeepStrictEqual(Reflect.get(old, "spec"), Reflect.get(given, "spec"));
+    const metadata = { ...given.metadata, uid, creationTimestamp, generation: generation + Number(isEdited) };
+    const unchanged = { ...given, metadata: { ...metadata, resourceVersion: old?.metadata.resourceVersion } };
+    if (old !== undefined && isDeepStrictEqual(old, unchanged)) return old;
+    const object = { ...given, metadata: { ...metadata, resourceVersion } };
+    const isGone = metadata.deletionTimestamp !== undefined && !metadata.finalizers?.length;
+    this.objects = [...this.objects.filter((each) => each !== old), ...(isGone ? [] : [object])];
+    this.changes.push({ type: isGone ? "DELETED" : old ? "MODIFIED" : "ADDED", object });
+    this.#emitter.emit("change");
+    return object;
+  }
+}
+
+/** A selector has the form `LABEL=VALUE`. */
+function isSelected({ kind, metadata }: KubeObject, plural: string, { namespace, labelSelector }: Selection): boolean {
+  const [label = "", value] = labelSelector?.split("=") ?? [];
+  const isThere = `${kind.toLowerCase()}s` === plural && (namespace === undefined || metadata.namespace === namespace);
+  return isThere && metadata.labels?.[label] === value;
+}
+
+/** Applies a merge patch. */
+function merged(target: unknown, patch: unknown): unknown {
+  if (!isRecord(patch)) return patch;
+  const result = { ...(isRecord(target) ? target : {}) };
+  for (const [name, value] of Object.entries(patch)) result[name] = merged(result[name], value);
+  return Object.fromEntries(Object.entries(result).filter(([, value]) => value !== null));
 }

@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import type { WithStatus } from "../cluster/conditions.ts";
 import type { KubeSecret, Resource } from "../cluster/objects.ts";
-import { EXTERNAL_SECRETS_DEFINITIONS } from "../external-secrets/definitions.ts";
-import { SEALED_SECRET_DEFINITION } from "../sealed-secrets/definition.ts";
+import { DEFINITIONS } from "../controller/definitions.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 /** The Strongroom of a test. */
@@ -63,16 +62,24 @@ export class Tenant {
   readonly namespace: string;
   /** The provider of the store `main`: KV version 2 at `secret/`, and a login with the account `app`. */
   readonly provider: Readonly<Record<string, unknown>>;
-  readonly #plane: ControlPlane;
+  readonly #plane: Pick<ControlPlane, "api">;
 
-  private constructor(plane: ControlPlane, { address, caCert }: Vault, namespace: string) {
+  private constructor(
+    plane: Pick<ControlPlane, "api">,
+    { address, caCert }: Pick<Vault, "address" | "caCert">,
+    namespace: string,
+  ) {
     this.#plane = plane;
     this.namespace = namespace;
     const auth = { kubernetes: { role: "app", serviceAccountRef: { name: "app" } } };
     this.provider = { server: address, caBundle: btoa(caCert), path: "secret", auth };
   }
 
-  static async create(plane: ControlPlane, vault: Vault, namespace: string): Promise<Tenant> {
+  static async create(
+    plane: Pick<ControlPlane, "api">,
+    vault: Pick<Vault, "address" | "caCert">,
+    namespace: string,
+  ): Promise<Tenant> {
     const tenant = new Tenant(plane, vault, namespace);
     await tenant.add("Namespace", namespace);
     await tenant.add("ServiceAccount", "app");
@@ -132,7 +139,6 @@ export class Tenant {
 }
 
 function resourceOf(kind: string): Resource {
-  const definitions = [...EXTERNAL_SECRETS_DEFINITIONS, SEALED_SECRET_DEFINITION];
-  const custom = definitions.find(({ resource }) => resource.kind === kind)?.resource;
+  const custom = DEFINITIONS.find(({ resource }) => resource.kind === kind)?.resource;
   return custom ?? { apiVersion: kind === "Deployment" ? "apps/v1" : "v1", kind, plural: `${kind.toLowerCase()}s` };
 }

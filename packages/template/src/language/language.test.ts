@@ -101,7 +101,7 @@ describe("an error", () => {
     ["\n\n{{ range .l }}", 'line 3, column 1: a "range" has no "end"'],
     ["{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}", "column 36: the variable $a is not defined"],
     ["{{ break }}", 'a "break" is outside of a "range"'],
-    ["{{ .m.my-key }}", 'index .Data "my-key"'],
+    ["{{ .m.my-key }}", 'index . "my-key"'],
     ['{{ "a }}', "a text in quotes is not closed"],
     ["{{/* a }}", "a comment is not closed"],
     ['{{ define "a" }}1{{ end }}{{ define "a" }}2{{ end }}', 'the template "a" is defined twice'],

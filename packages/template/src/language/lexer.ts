@@ -104,7 +104,7 @@ export class Lexer {
     if (name !== "") return { kind: first === "$" ? "variable" : "word", at, text: name };
     const sign = this.#match(SIGN);
     if (sign !== "") return { kind: "sign", at, text: sign };
-    const hint = first === "-" && at === before ? '; a key with "-" is read as index .Data "my-key"' : "";
+    const hint = first === "-" && at === before ? '; a key with "-" is read with index, such as index . "my-key"' : "";
     throw this.#invalid(at, `it contains a character that has no meaning in an action${hint}`);
   }
 

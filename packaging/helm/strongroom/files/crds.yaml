@@ -997,7 +997,7 @@ spec:
                           properties:
                             required:
                               type: boolean
-                          description: Always holds, because the controller writes no secret.
+                          description: "Always holds: a PushSecret writes with check-and-set."
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -1613,7 +1613,7 @@ spec:
                           properties:
                             required:
                               type: boolean
-                          description: Always holds, because the controller writes no secret.
+                          description: "Always holds: a PushSecret writes with check-and-set."
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -2246,7 +2246,7 @@ spec:
                           properties:
                             required:
                               type: boolean
-                          description: Always holds, because the controller writes no secret.
+                          description: "Always holds: a PushSecret writes with check-and-set."
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -2862,7 +2862,7 @@ spec:
                           properties:
                             required:
                               type: boolean
-                          description: Always holds, because the controller writes no secret.
+                          description: "Always holds: a PushSecret writes with check-and-set."
                         auth:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
@@ -3484,7 +3484,7 @@ spec:
                       properties:
                         required:
                           type: boolean
-                      description: Always holds, because the controller writes no secret.
+                      description: "Always holds: a PushSecret writes with check-and-set."
                     auth:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
@@ -3821,6 +3821,531 @@ spec:
                   items:
                     type: string
                   description: "The keys, each of which gets its own password. Default: password."
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: clusterexternalsecrets.external-secrets.io
+spec:
+  group: external-secrets.io
+  scope: Cluster
+  names:
+    kind: ClusterExternalSecret
+    plural: clusterexternalsecrets
+    singular: clusterexternalsecret
+    shortNames:
+      - ces
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.externalSecretSpec.secretStoreRef.name
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Keeps an ExternalSecret in each of several namespaces.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                externalSecretName:
+                  type: string
+                  description: By default the name of this object.
+                externalSecretMetadata:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    labels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    annotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                externalSecretSpec:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: The spec of each ExternalSecret.
+                namespaces:
+                  type: array
+                  items:
+                    type: string
+                namespaceSelector:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    matchLabels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    matchExpressions:
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                          values:
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - key
+                          - operator
+                namespaceSelectors:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      matchLabels:
+                        type: object
+                        additionalProperties:
+                          type: string
+                      matchExpressions:
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                              enum:
+                                - In
+                                - NotIn
+                                - Exists
+                                - DoesNotExist
+                            values:
+                              type: array
+                              items:
+                                type: string
+                          required:
+                            - key
+                            - operator
+                  description: A namespace must match one of these.
+                refreshTime:
+                  type: string
+                  description: Has no effect, because namespaces are watched.
+              required:
+                - externalSecretSpec
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+    - name: v1beta1
+      served: true
+      storage: false
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.externalSecretSpec.secretStoreRef.name
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Keeps an ExternalSecret in each of several namespaces.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                externalSecretName:
+                  type: string
+                  description: By default the name of this object.
+                externalSecretMetadata:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    labels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    annotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                externalSecretSpec:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: The spec of each ExternalSecret.
+                namespaces:
+                  type: array
+                  items:
+                    type: string
+                namespaceSelector:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    matchLabels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    matchExpressions:
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          key:
+                            type: string
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                          values:
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - key
+                          - operator
+                namespaceSelectors:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      matchLabels:
+                        type: object
+                        additionalProperties:
+                          type: string
+                      matchExpressions:
+                        type: array
+                        items:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                              enum:
+                                - In
+                                - NotIn
+                                - Exists
+                                - DoesNotExist
+                            values:
+                              type: array
+                              items:
+                                type: string
+                          required:
+                            - key
+                            - operator
+                  description: A namespace must match one of these.
+                refreshTime:
+                  type: string
+                  description: Has no effect, because namespaces are watched.
+              required:
+                - externalSecretSpec
+            status:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: pushsecrets.external-secrets.io
+spec:
+  group: external-secrets.io
+  scope: Namespaced
+  names:
+    kind: PushSecret
+    plural: pushsecrets
+    singular: pushsecret
+    shortNames:
+      - ps
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Copies a Secret into Strongroom. The store must consent with the annotation strongroom.io/push-paths.
+          properties:
+            spec:
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+              properties:
+                secretStoreRefs:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      kind:
+                        type: string
+                        enum:
+                          - SecretStore
+                          - ClusterSecretStore
+                        default: SecretStore
+                      name:
+                        type: string
+                      labelSelector:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          matchLabels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                key:
+                                  type: string
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                values:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - key
+                                - operator
+                selector:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    secret:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        name:
+                          type: string
+                data:
+                  type: array
+                  items:
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                    properties:
+                      match:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          secretKey:
+                            type: string
+                          remoteRef:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              remoteKey:
+                                type: string
+                              property:
+                                type: string
+                            required:
+                              - remoteKey
+                        required:
+                          - remoteRef
+                      conversionStrategy:
+                        type: string
+                        enum:
+                          - None
+                          - ReverseUnicode
+                        default: None
+                      metadata:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          apiVersion:
+                            type: string
+                          kind:
+                            type: string
+                          spec:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              customMetadata:
+                                type: object
+                                additionalProperties:
+                                  type: string
+                              mergePolicy:
+                                type: string
+                                enum:
+                                  - Merge
+                                  - Replace
+                                default: Merge
+                    required:
+                      - match
+                template:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  properties:
+                    engineVersion:
+                      type: string
+                      enum:
+                        - v2
+                      default: v2
+                    type:
+                      type: string
+                    mergePolicy:
+                      type: string
+                      enum:
+                        - Replace
+                        - Merge
+                      default: Replace
+                      description: With Merge, the fetched keys stay beside those of the template.
+                    metadata:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                      properties:
+                        labels:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        annotations:
+                          type: object
+                          additionalProperties:
+                            type: string
+                        finalizers:
+                          type: array
+                          items:
+                            type: string
+                    data:
+                      type: object
+                      additionalProperties:
+                        type: string
+                    templateFrom:
+                      type: array
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          configMap:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              items:
+                                type: array
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                    templateAs:
+                                      type: string
+                                      enum:
+                                        - Values
+                                        - KeysAndValues
+                                      default: Values
+                                  required:
+                                    - key
+                            required:
+                              - name
+                              - items
+                          secret:
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name:
+                                type: string
+                              items:
+                                type: array
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    key:
+                                      type: string
+                                    templateAs:
+                                      type: string
+                                      enum:
+                                        - Values
+                                        - KeysAndValues
+                                      default: Values
+                                  required:
+                                    - key
+                            required:
+                              - name
+                              - items
+                          literal:
+                            type: string
+                          target:
+                            type: string
+                            default: Data
+                            description: Data, Annotations or Labels, in any case.
+                          valuesDecodingStrategy:
+                            type: string
+                            enum:
+                              - None
+                              - Auto
+                              - Base64
+                              - Base64URL
+                            default: None
+                refreshInterval:
+                  type: string
+                  default: 1h
+                  description: The time between comparisons with Strongroom.
+                updatePolicy:
+                  type: string
+                  enum:
+                    - Replace
+                    - IfNotExists
+                  default: Replace
+                deletionPolicy:
+                  type: string
+                  enum:
+                    - None
+                    - Delete
+                  default: None
+              required:
+                - secretStoreRefs
+                - selector
             status:
               type: object
               x-kubernetes-preserve-unknown-fields: true

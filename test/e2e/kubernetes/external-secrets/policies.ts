@@ -49,6 +49,41 @@ export function testPolicies(): void {
     expect([await shop.data("locked"), await shop.data("unmounted")]).toEqual([{ n: "1" }, { n: "1" }]);
   });
 
+  it("takes neither a wrong version of KV nor an empty folder for a deletion", async () => {
+    await shop.delete("ExternalSecret", "unmounted");
+    await vault.write("sys/mounts/old", { type: "kv" });
+    await vault.write("old/folder/a", { n: "1" });
+    const common = { secretStoreRef: { name: "old" } };
+    const names = ["Retain", "Delete", "Merge"].map((policy) => `versioned-${policy.toLowerCase()}`);
+    for (const deletionPolicy of ["Retain", "Delete", "Merge"]) {
+      await synced(`versioned-${deletionPolicy.toLowerCase()}`, {
+        ...extract("folder/a"),
+        ...common,
+        target: { deletionPolicy },
+      });
+    }
+    await shop.addExternalSecret("mistyped", { ...common, dataFrom: [{ find: { path: "fodler" } }] });
+    await soon(() => shop.ready("mistyped")).toMatch('the folder "fodler" has no secret');
+    await vault.write("sys/mounts/old/tune", { options: { version: "2" } });
+    await soon(() => vault.write("old/data/folder/a", { data: { n: "2" } })).toBeDefined();
+    for (const name of names) {
+      await soon(() => shop.ready(name)).toMatch("the mount old/ has KV version 2, but the path is for version 1");
+      expect(await shop.data(name)).toEqual({ n: "1" });
+    }
+    await shop.patch("SecretStore", "old", { spec: { provider: { vault: { version: "v2" } } } });
+    await soon(() => Promise.all(names.map((name) => shop.data(name)))).toEqual(names.map(() => ({ n: "2" })));
+    for (const name of [...names, "mistyped"]) await shop.delete("ExternalSecret", name);
+  });
+
+  it("says so if its token gets no watch", async () => {
+    const role = { bound_service_account_names: "app", bound_service_account_namespaces: "*", token_policies: "app" };
+    await vault.write("auth/kubernetes/role/counted", { ...role, token_num_uses: 100 });
+    await addStore(shop, "counted", { auth: { kubernetes: { role: "counted", serviceAccountRef: { name: "app" } } } });
+    await synced("counted", { ...extract("app"), secretStoreRef: { name: "counted" } });
+    expect(await shop.ready("counted")).toMatch("is read at each refreshInterval");
+    await shop.delete("ExternalSecret", "counted");
+  });
+
   it("obeys the creation policies, and overwrites no Secret of others", async () => {
     for (const name of ["theirs", "shared"]) await shop.add("Secret", name, { stringData: { own: "1" } });
     await shop.addExternalSecret("theirs", extract("app"));
@@ -134,9 +169,9 @@ export function testPolicies(): void {
 
   it("restarts its workloads when the bytes change, and only then", async () => {
     const template = { metadata: { labels: { a: "b" } }, spec: { containers: [{ name: "web", image: "web" }] } };
-    await shop.add("Deployment", "web", { spec: { selector: { matchLabels: { a: "b" } }, template } });
     const generation = async () => (await shop.get("Deployment", "web"))?.metadata.generation;
     await put("web", { used: "1", unused: "1" });
+    await shop.add("Deployment", "web", { spec: { selector: { matchLabels: { a: "b" } }, template } });
     const annotations = { "strongroom.io/restart": "Deployment/gone, Deployment/web" };
     await synced("web", { data: [key("used", { key: "web", property: "used" })] }, { annotations });
     await put("web", { used: "1", unused: "2" });

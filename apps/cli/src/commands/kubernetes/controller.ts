@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
+import { SCOPE_FLAGS, scopeOptions } from "./scope-flags.ts";
 import { loginFlags, loginSettings, SERVER_FLAGS, serverSettings } from "./upstream-flags.ts";
 
 const LOGIN_FLAGS = loginFlags(["kubernetes", "jwt", "approle", "cert", "token"]);
@@ -24,29 +25,12 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
       help: "The controller's own Kubernetes namespace, which holds its Lease and its saved tokens.",
       default: "that of the pod or the context",
     },
-    "watch-namespace": {
-      kind: "string",
-      value: "NAME",
-      help: "Serve only this namespace, and no ClusterSecretStore. A Role is then enough.",
-    },
-    "controller-class": {
-      kind: "string",
-      value: "CLASS",
-      help: "Serve only the stores and generators with this spec.controller.",
-      default: "those without one",
-    },
-    "allowed-address": {
-      kind: "list",
-      value: "URL",
-      help: "Refuse stores that name another server than this. May be given more than once.",
-    },
+    ...SCOPE_FLAGS,
     "store-ca": {
       kind: "list",
       value: "URL=FILE",
       help: "Trust the CA in FILE for stores that name the server URL and no CA. May be given more than once.",
     },
-    "password-generator": { kind: "switch", help: "Also serve Password generators." },
-    "openbao-provider": { kind: "switch", help: "Also serve stores with the provider openBao." },
     overlap: {
       kind: "string",
       value: "DURATION",
@@ -84,23 +68,22 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
     if (leaseSeconds < 2 || leaseSeconds > 600) throw new LocalError("-lease-seconds must be between 2 and 600.");
     const [key, listenAddress] = [flags["sealing-key"] || undefined, flags["sealing-listen"] || undefined];
     if (key === undefined && listenAddress !== undefined) throw new LocalError("-sealing-listen needs -sealing-key.");
+    const scope = scopeOptions(flags);
+    if (!scope.externalSecrets && key === undefined)
+      throw new LocalError("-external-secrets=false needs -sealing-key.");
     const upstream = { server: serverSettings(context, flags), login: loginSettings(LOGIN_FLAGS, flags) };
     const { runController } = await import("@strongroom/kubernetes/controller");
     await runController({
       ...programOptions(context, flags),
+      ...scope,
       environment: context.environment,
       kubeconfig: flags.kubeconfig,
       context: flags.context,
       namespace: flags.namespace || undefined,
-      watchNamespace: flags["watch-namespace"] || undefined,
       name: flags.name || "strongroom-controller",
       leaseSeconds,
       sealing: key === undefined ? undefined : { key, listenAddress, ...upstream },
-      controllerClass: flags["controller-class"] ?? "",
-      allowedAddresses: flags["allowed-address"],
       storeCas: flags["store-ca"],
-      passwordGenerator: flags["password-generator"],
-      openBaoProvider: flags["openbao-provider"],
       overlapMs: durationFlagMs("overlap", flags.overlap ?? "2m", { minMs: 0, maxMs: 86_400_000 }),
     });
     return EXIT.ok;

@@ -1,0 +1,71 @@
+import { describe, expect, it } from "vitest";
+import type { Source } from "../external-secrets/catalog.ts";
+import { objectOf } from "../testing/memory-api.ts";
+import { placeOf } from "./plan.ts";
+import { push, withdraw } from "./push.ts";
+import { RemoteSecret } from "./remote-secret.ts";
+
+function placeAt(remoteKey: string, paths?: string) {
+  const annotations = paths === undefined ? {} : { "strongroom.io/push-paths": paths };
+  const provider = { server: "https://strongroom.test", path: "secret", version: "v2" } as const;
+  const source: Source = {
+    object: objectOf("ClusterSecretStore", { name: "all", annotations }),
+    provider,
+    checkIntervalMs: 1,
+  };
+  return placeOf(source, { match: { secretKey: "a", remoteRef: { remoteKey, property: "a" } } }, "shop");
+}
+
+/** Reads a secret with these tags, and collects the writes that follow. */
+async function remoteWith(tags: object) {
+  const writes: string[] = [];
+  const data = { type: "kv", options: { version: "2" }, current_version: 1, custom_metadata: tags, data: { a: "old" } };
+  const send = async ({ method, target }: { method: string; target: string }) => {
+    if (method !== "GET") writes.push(`${method} ${target}`);
+    return { status: 200, headers: {}, body: Buffer.from(JSON.stringify({ data })) };
+  };
+  const place = placeAt("db", "/");
+  return { writes, place, remote: await RemoteSecret.read({ send, token: "t" }, place) };
+}
+
+describe("a store's consent", () => {
+  it.each([
+    ["shop/db", "shop/"],
+    ["secret/data/shop/db", "other, shop/"],
+    ["teams/shop/a/b", "teams/{namespace}/"],
+    ["one", "one"],
+  ])("covers %s with %s", (key, paths) => {
+    expect(placeAt(key, paths).path).toBe(`secret/data/${key.replace("secret/data/", "")}`);
+  });
+
+  it.each([
+    ["shop/db", undefined],
+    ["shopping/db", "shop/"],
+    ["teams/bank/db", "teams/{namespace}/"],
+    ["one/more", "one"],
+    ["shop/../bank/db", "shop/"],
+  ])("does not cover %s with %s", (key, paths) => {
+    expect(() => placeAt(key, paths)).toThrow(/does not allow a push|must not have the segment/);
+  });
+});
+
+describe("a secret in Strongroom", () => {
+  const managed = { "managed-by": "external-secrets" };
+  const given = { namespace: "shop", values: new Map([["a", "new"]]), ifNotExists: false, beforeChange() {} };
+
+  it.each([
+    ["a person", {}, true],
+    ["another namespace", { ...managed, "kubernetes-namespace": "bank" }, true],
+    ["another PushSecret of external-secrets", managed, false],
+  ])("of %s is neither overwritten nor deleted", async (_, tags, wasPushed) => {
+    const { remote, place, writes } = await remoteWith(tags);
+    await expect(push(remote, place, { ...given, wasPushed })).rejects.toThrow("secret/data/db exists and");
+    expect([await withdraw(remote, place, { ...given, wasPushed }), writes]).toEqual([false, []]);
+  });
+
+  it("that external-secrets has pushed for the same object is marked before it is written", async () => {
+    const { remote, place, writes } = await remoteWith(managed);
+    expect(await push(remote, place, { ...given, wasPushed: true })).toBe("written");
+    expect(writes).toEqual(["POST /v1/secret/metadata/db", "POST /v1/secret/data/db"]);
+  });
+});

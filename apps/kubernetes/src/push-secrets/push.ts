@@ -1,0 +1,90 @@
+/** Writes and removes the value of one place. A namespace changes only the secrets that it has pushed itself. */
+import { parseJson, type Value } from "@strongroom/template";
+import { SetupError } from "../cluster/errors.ts";
+import type { Values } from "../external-secrets/values.ts";
+import type { Place } from "./plan.ts";
+import { isSame, type Members, type RemoteSecret } from "./remote-secret.ts";
+
+export interface Pusher {
+  readonly namespace: string;
+  /** True if the status of the PushSecret lists the place. */
+  readonly wasPushed: boolean;
+}
+
+interface Push extends Pusher {
+  readonly values: Values;
+  readonly ifNotExists: boolean;
+  /** Runs before a change of existing data, and prevents it by throwing. */
+  readonly beforeChange: () => void;
+}
+
+/** `skipped` means that `IfNotExists` has found a value that is not this namespace's. Throws `SetupError`. */
+export async function push(
+  remote: RemoteSecret,
+  place: Place,
+  given: Push,
+): Promise<"written" | "current" | "skipped"> {
+  const { namespace, values, ifNotExists, beforeChange } = given;
+  const { property, item } = place;
+  const exists = property === "" ? remote.data !== undefined : remote.data?.has(property) === true;
+  if (ifNotExists && exists) return isOwn(remote, given) ? "current" : "skipped";
+  const data = dataOf(place, values, remote.data);
+  const isCurrent = isSame(remote.data, data);
+  // A restored PushSecret has no status, but finds its own value.
+  if (remote.owner !== "new" && !isOwn(remote, { namespace, wasPushed: given.wasPushed || isCurrent })) {
+    const whose =
+      typeof remote.owner === "object" ? "belongs to another namespace" : "was not written by this PushSecret";
+    throw new SetupError(`${place.path} exists and ${whose}`);
+  }
+  if (exists && !isCurrent) beforeChange();
+  const { customMetadata = {}, mergePolicy } = item.metadata?.spec ?? {};
+  const tags = new Map([...(mergePolicy === "Replace" ? [] : remote.tags), ...Object.entries(customMetadata)]);
+  return (await remote.write(data, { tags, namespace })) ? "written" : "current";
+}
+
+/** Removes the place's property, and the secret with its last one. Returns false if nothing of ours is there. */
+export async function withdraw(remote: RemoteSecret, { property }: Place, pusher: Pusher): Promise<boolean> {
+  if (remote.data === undefined || !isOwn(remote, pusher)) return false;
+  const rest = new Map(property === "" ? [] : [...remote.data].filter(([name]) => name !== property));
+  if (rest.size > 0) return remote.write(rest, { tags: remote.tags, namespace: pusher.namespace });
+  await remote.delete();
+  return true;
+}
+
+function isOwn({ owner }: RemoteSecret, { namespace, wasPushed }: Pusher): boolean {
+  return typeof owner === "object" ? owner.namespace === namespace : owner === "external-secrets" && wasPushed;
+}
+
+function dataOf({ item, property }: Place, given: Values, existing: Members | undefined): Members {
+  const { secretKey = "" } = item.match;
+  const restore = (key: string): string =>
+    key.replaceAll(/_U([0-9a-f]{4,5})_/gi, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 16)));
+  const values =
+    item.conversionStrategy === "ReverseUnicode"
+      ? new Map([...given].map(([key, text]) => [restore(key), text]))
+      : given;
+  const chosen = secretKey === "" ? [...values] : [[secretKey, values.get(secretKey)] as const];
+  for (const [key, text] of chosen) {
+    if (text === undefined) throw new SetupError(`the Secret has no key "${key}"`);
+    // JSON would turn other bytes into replacement characters.
+    if (!text.isWellFormed())
+      throw new SetupError(`the key "${key}" is not UTF-8: encode it with b64enc in a template`);
+  }
+  const text = values.get(secretKey) ?? "";
+  if (property !== "") {
+    const all = JSON.stringify(Object.fromEntries([...values].sort(([a], [b]) => (a < b ? -1 : 1))));
+    return new Map([...(existing ?? []), [property, secretKey === "" ? all : text]]);
+  }
+  return secretKey === "" ? values : objectIn(text, secretKey);
+}
+
+function objectIn(text: string, key: string): Members {
+  let parsed: Value | undefined;
+  try {
+    parsed = parseJson(text);
+  } catch {
+    // The parser's message may quote the value.
+  }
+  if (parsed instanceof Map) return parsed;
+  throw new SetupError(`the key "${key}" is not a JSON object: set remoteRef.property`);
+}
