@@ -12,7 +12,7 @@ Helm keeps them then, as it does at an uninstall. files/crds.yaml is the output 
 {{- range $crd.spec.versions }}
 {{- $exists = or $exists ($.Capabilities.APIVersions.Has (printf "%s/%s/%s" $crd.spec.group .name $crd.spec.names.kind)) }}
 {{- end }}
-{{- if and $isWanted (not $exists) (ne $crd.spec.names.kind "Password") }}
+{{- if and $isWanted (not $exists) }}
 {{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
 {{- $_ := set $crd.metadata "annotations" $keep }}
 ---
