@@ -121,6 +121,17 @@ export class CompiledAcl implements Acl {
     return granted.length === 0 ? ["deny"] : granted;
   }
 
+  /** Returns a text that differs between two sets of rules which decide differently on a read or a list without parameters. */
+  describe(): string {
+    const lines = (rules: readonly MergedRule[]): string[] =>
+      rules
+        .map(({ pattern, mask, parameters, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max }) =>
+          JSON.stringify([pattern.key, mask, parameters.required.toSorted(), min, max]),
+        )
+        .sort();
+    return JSON.stringify([this.root, lines(this.rules), lines(this.#narrowing?.rules ?? [])]);
+  }
+
   reaches(mountPath: string): boolean {
     const granted = this.capabilities(mountPath);
     if (granted[0] !== "deny") return true;

@@ -12,6 +12,8 @@ import { escapeWildcards, renderLiterally } from "./template.ts";
 import type { TemplateContext } from "./template-context.ts";
 
 export class NarrowingRules {
+  /** The rules that `deciding` chooses from. */
+  readonly rules: readonly MergedRule[];
   /** Includes the safe rules, which compete with the unsafe ones by the usual priority. */
   readonly #all: RuleSet;
   readonly #unsafe: ReadonlySet<PathRule>;
@@ -23,7 +25,8 @@ export class NarrowingRules {
         const key = renderLiterally(rule.template, identity);
         return key === undefined ? [] : [[key, rule] as const];
       });
-    this.#all = new RuleSet(mergeRules(keyed));
+    this.rules = mergeRules(keyed);
+    this.#all = new RuleSet(this.rules);
     this.#unsafe = new Set(unsafe);
   }
 

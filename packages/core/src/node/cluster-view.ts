@@ -77,6 +77,8 @@ export const LIST_FILTERS = 8;
 export const IMPORT_RECORD = 8;
 /** The cluster version from which on a token records its role and its creators. */
 export const TOKEN_LINEAGE = 9;
+/** Revisions of a watch that end in a digest of the token's rights. */
+export const RIGHTS_IN_REVISIONS = 9;
 
 export interface ClusterSummary {
   readonly nodeId: number;

@@ -23,6 +23,7 @@ export {
   memberProgress,
   NAMESPACES,
   QUOTAS,
+  RIGHTS_IN_REVISIONS,
   type SnapshotForm,
 } from "./cluster-view.ts";
 export { deleteKeyBackup, readKeyBackup } from "./key-backup.ts";

@@ -16,6 +16,7 @@ import {
 import { type Bearer, matcher } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { WatcherRights } from "./watcher-rights.ts";
 
 /** The events that a subscriber asks for. */
 interface Selection {
@@ -28,7 +29,7 @@ interface Selection {
 export function eventsSubscribePath(
   services: Pick<CoreServices, "dependencies" | "feed" | "mounts" | "namespaces" | "policies" | "streams">,
 ): SystemPath {
-  const { streams, feed, dependencies } = services;
+  const { streams, dependencies } = services;
   return defineSystemPath({
     pattern: "events/subscribe/*type",
     access: "policy",
@@ -62,7 +63,8 @@ export function eventsSubscribePath(
             namespace: matcher([], namespaces),
             filter: parseEventFilter(fields.get("filter")),
           };
-          const withAccess = streams.admit(context);
+          const rights = new WatcherRights(streams.admit(context));
+          const { withAccess } = rights;
           const namespace = namespacePrefix(context.request);
           const describe = (change: FeedChange): VaultEvent | undefined =>
             withAccess((_acl, tx, bearer) => eventFor(services, tx, { bearer, selection, change }));
@@ -70,7 +72,7 @@ export function eventsSubscribePath(
             const metadata = { modified: "false", reason };
             return { type: "resync", timeMs: dependencies.store.logTimeMs(), metadata, namespace };
           };
-          const events = await feed.subscribe({
+          const events = await rights.subscribe(services, {
             account: context.account,
             subject: ALL_MOUNTS,
             after: fields.get("after"),

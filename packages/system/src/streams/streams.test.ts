@@ -1,6 +1,8 @@
 import { UnavailableError } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { StreamWorld } from "../testing/stream-world.ts";
+import { setClusterVersion } from "../testing/cluster-version.ts";
+import { type StreamClient, StreamWorld } from "../testing/stream-world.ts";
+import { authOf } from "../testing/test-node.ts";
 
 let world: StreamWorld;
 beforeEach(async () => {
@@ -65,7 +67,42 @@ describe("sys/watch", () => {
     for (const name of ["w", "b/db", "a/key", "a/db", "c/db", "d/key"]) await world.put(name);
     expect(await client.take(1)).toMatchObject([{ path: "a/db" }]);
     await world.allow({ "secret/data/d/*": ["read"] });
-    expect(await client.take(1)).toMatchObject([{ path: "d/key" }]);
+    expect(await client.take(2)).toMatchObject([{ type: "resync" }, { path: "d/key" }]);
+  });
+
+  it("sends a resync when a policy or a group changes the token's rights, and not when they stay equal", async () => {
+    await setClusterVersion(world.node, 9);
+    const rules = { "secret/data/b": ["read"] };
+    await world.allow(rules);
+    await world.write("sys/policies/acl/more", { policy: 'path "secret/data/a" { capabilities = ["read"] }' });
+    await world.write("auth/token/roles/r", { allowed_policies: "client", allowed_entity_aliases: "app" });
+    const body = { policies: ["client"], entity_alias: "app" };
+    const { token, entityId } = authOf(await world.node.call("update", "auth/token/create/r", { body }));
+    const client = await world.open("sys/watch/secret", token);
+    const typesAfter = async (change: () => Promise<void>): Promise<unknown[]> => {
+      await change();
+      for (const name of ["hidden", "b"]) await world.put(name);
+      const types = [(await client.take(1))[0]?.["type"]];
+      return types[0] === "change" ? types : [...types, (await client.take(1))[0]?.["type"]];
+    };
+    const group = (members: unknown[]) => () =>
+      world.write("identity/group/name/g", { policies: ["more"], member_entity_ids: members });
+    expect(await typesAfter(() => world.allow(rules))).toEqual(["change"]);
+    for (const change of [group([entityId]), group([]), () => world.allow({ ...rules, "secret/data/c": ["read"] })]) {
+      expect(await typesAfter(change)).toEqual(["resync", "change"]);
+    }
+  });
+
+  it("begins with a resync if the rights have changed between two connections", async () => {
+    await setClusterVersion(world.node, 9);
+    await world.allow({ "secret/data/b": ["read"] });
+    const token = await world.token();
+    const { revision } = await (await world.open("sys/watch/secret", token)).next();
+    const resume = async (): Promise<StreamClient> => world.open(`sys/watch/secret?after=${String(revision)}`, token);
+    expect(await (await resume()).next()).toEqual({ type: "bookmark", revision });
+    await world.allow({ "secret/data/*": ["read"] });
+    await world.put("a");
+    expect(await (await resume()).take(2)).toMatchObject([{ type: "resync" }, { path: "a" }]);
   });
 
   it("refuses a token that may read nothing there, whether the mount exists or not", async () => {

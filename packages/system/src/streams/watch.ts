@@ -6,13 +6,14 @@ import type { FeedChange, FeedEvent } from "@strongroom/core/feed";
 import { type CoreRequest, type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { WatchedPath } from "@strongroom/core/streams";
 import { formatTimestamp, type JsonValue, LogicalError } from "@strongroom/logical";
+import { WatcherRights } from "./watcher-rights.ts";
 
 const READ_DEADLINE_MS = 10_000;
 
 export function watchPath(
   services: Pick<CoreServices, "dependencies" | "feed" | "handle" | "mounts" | "streams">,
 ): SystemPath {
-  const { streams, feed, mounts } = services;
+  const { streams, mounts } = services;
   return defineSystemPath({
     pattern: "watch/*path",
     access: "authenticated",
@@ -37,9 +38,10 @@ export function watchPath(
           const { holds: _, ...opening } = context.request;
           const request = { ...opening, namespace: namespace.path.slice(0, -1) };
           const path = (fields.get("path") ?? "").slice(followedPrefix.length);
-          const watched = new WatchedPath(path, { mounts, withAccess: streams.admit({ request, bearer }) });
+          const rights = new WatcherRights(streams.admit({ request, bearer }));
+          const watched = new WatchedPath(path, { mounts, withAccess: rights.withAccess });
           const selects = (change: FeedChange): boolean => watched.contains(change);
-          const events = await feed.subscribe({
+          const events = await rights.subscribe(services, {
             account: context.account,
             subject: watched.mount.uuid,
             after: fields.get("after"),
