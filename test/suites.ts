@@ -26,8 +26,9 @@ const WITH_SERVICES = [
   "test/{docs,metrics}.test.ts",
 ];
 
-/** These run clusters of processes or of simulated nodes through faults, for minutes in all. */
+/** These run agents, or clusters of processes or of simulated nodes, through faults, for minutes in all. */
 const LONG = [
+  "apps/agent/src/health.test.ts",
   "test/e2e/**/*.test.ts",
   "test/guarantees/{audit,init,process}.test.ts",
   "test/simulation/{campaign,replica-simulation}.test.ts",

@@ -58,7 +58,7 @@ export class Agent {
 
   /** Replaces all certificates and leased credentials of the templates. */
   reissue(): void {
-    this.#targets?.reissue();
+    if (!this.#config.exitAfterAuth) this.#targets?.reissue();
   }
 
   /** Looks at the files as they are now. */

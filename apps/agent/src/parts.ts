@@ -8,6 +8,8 @@ export interface Parts {
   readonly timers: Timers;
   readonly entropy: Entropy;
   readonly random: Random;
+  /** The forward proxy for all requests to the cluster, in place of that of `HTTPS_PROXY`. */
+  readonly proxy?: URL | undefined;
   /** Replaces the network in a test. */
   readonly http?: DeliveryParts["http"] | undefined;
   /** The name in reports and turns. */

@@ -12,6 +12,8 @@ import { LogFile } from "./host/log-file.ts";
 export interface AgentOptions extends ConfigContext {
   /** Files or folders. Without any, the configuration comes from a variable. */
   readonly configPaths: readonly string[];
+  /** The forward proxy of `VAULT_PROXY_ADDR`. */
+  readonly proxy?: URL | undefined;
   readonly writeLog: (line: string) => void;
 }
 
@@ -39,6 +41,7 @@ export async function runAgent(options: AgentOptions): Promise<number> {
   const agent = new Agent(options.program, config, {
     ...world,
     consumer,
+    proxy: options.proxy,
     logger,
     environment,
     metrics: new AgentMetrics(),

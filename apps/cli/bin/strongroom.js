@@ -105,7 +105,7 @@ function become(file, args) {
   }
   // An old Node cannot replace its process: it forwards signals to a child and exits with the child's exit code.
   const child = spawn(file, args, { stdio: "inherit", env: environment });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2"]) process.on(signal, () => child.kill(signal));
   child.on("error", (error) => {
     process.stderr.write(`strongroom: ${error.message}\n`);
     process.exitCode = 1;

@@ -15,7 +15,7 @@ describe("the lifetime of a new certificate", () => {
   it("does not depend on the local clock", () => {
     const serverMs = toMs - HOUR_MS;
     const property = fc.property(fc.integer({ min: -2 * HOUR_MS, max: 2 * HOUR_MS }), (skewMs) => {
-      const { ttlSeconds } = newValidity(certificate, { localMs: serverMs + skewMs, serverMs });
+      const { ttlSeconds } = newValidity({ fromMs, toMs }, { localMs: serverMs + skewMs, serverMs });
       expect(Math.abs(ttlSeconds - 3600)).toBeLessThanOrEqual(2);
     });
     fc.assert(property, { seed: 1, numRuns: 50 });
@@ -24,7 +24,7 @@ describe("the lifetime of a new certificate", () => {
   it.each([undefined, 0, toMs])(
     "follows the local clock if the response's time is missing or wrong: %#",
     (serverMs) => {
-      expect(newValidity(certificate, { localMs: toMs - HOUR_MS, serverMs }).ttlSeconds).toBe(3600);
+      expect(newValidity({ fromMs, toMs }, { localMs: toMs - HOUR_MS, serverMs }).ttlSeconds).toBe(3600);
     },
   );
 });

@@ -327,3 +327,43 @@ describe("the package", () => {
     expect([...new Set(owners)].sort()).toEqual(["client", "delivery", "network", "runtime", "x509"]);
   }, 60_000);
 });
+
+describe("a secret whose change the watch of an older cluster has skipped", () => {
+  it("arrives by a poll, or at the next login", async () => {
+    const cluster = Object.assign(new ModelCluster(), { isOld: true });
+    const { delivery, follow } = start({ pollMs: 20_000 }, cluster);
+    const { values } = follow(kv("a"));
+    const putUnseen = (value: number): void => {
+      cluster.denied = ["kv/data/a"];
+      cluster.put("a", value);
+      cluster.denied = [];
+    };
+    await cluster.pass(1);
+    putUnseen(1);
+    await cluster.pass(21);
+    putUnseen(2);
+    delivery.logInAgain();
+    await cluster.pass(2);
+    expect(values).toEqual([undefined, 1, 2]);
+  });
+});
+
+describe("a delivery that is put off", () => {
+  it("keeps the old credential until its token ends, and is no failure when a newer value arrives", async () => {
+    const cluster = Object.assign(new ModelCluster(), { tokenLimits: [60, 60] });
+    const { follow } = start({}, cluster);
+    const { values, subscription } = follow(user, {
+      deliver: async (_value, { superseded }) => {
+        if (values.length === 0) return;
+        await new Promise((resolve) => superseded.addEventListener("abort", resolve));
+        superseded.throwIfAborted();
+      },
+    });
+    await cluster.pass(55);
+    expect(cluster.live("db")).toContain(values[0]);
+    expect(subscription.status.doubt).toBeUndefined();
+    await cluster.pass(60);
+    expect([values.length, subscription.validForMs]).toEqual([1, 0]);
+    expect(subscription.status).toMatchObject({ failures: 0, doubt: { message: expect.stringContaining("expired") } });
+  });
+});

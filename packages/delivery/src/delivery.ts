@@ -18,6 +18,7 @@ import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { Credentials } from "./credentials.ts";
 import { LeaseWatch } from "./lease-watch.ts";
+import { Outage } from "./outage.ts";
 import { Reports } from "./reports.ts";
 import { parseState, SavedState } from "./saved-state.ts";
 import { Sources } from "./sources.ts";
@@ -84,6 +85,7 @@ export class Delivery {
       reports,
       context: session.context,
       stopped: this.#stop.signal,
+      outage: new Outage(clock),
       overlapMs,
       pollMs,
       follows,

@@ -17,13 +17,14 @@ const REFUSED_MS = 30_000;
 const REFUSED_MS_MAX = 300_000;
 
 /** Resolves after `signal` has aborted. */
-export async function followStream({ session, context }: Surroundings, stream: Stream): Promise<void> {
+export async function followStream({ session, context, outage }: Surroundings, stream: Stream): Promise<void> {
   const { signal } = stream;
   let connected = false;
   let refusals = 0;
   const onDisconnect = (error: unknown): void => {
     if (connected && isRetryable(error)) context.report(asError(error));
     connected = false;
+    outage.note(stream, error);
     stream.onDisconnect();
   };
   while (!signal.aborted) {
@@ -31,10 +32,11 @@ export async function followStream({ session, context }: Surroundings, stream: S
       for await (const message of session.stream(stream.request, { signal, onDisconnect })) {
         connected = true;
         refusals = 0;
+        outage.note(stream);
         stream.onMessage(message);
       }
     } catch (error) {
-      if (signal.aborted) return;
+      if (signal.aborted) break;
       onDisconnect(error);
       const wait = linkedController(signal, session.tokenReplaced);
       if (session.isAuthenticated) {
@@ -50,4 +52,5 @@ export async function followStream({ session, context }: Surroundings, stream: S
       wait.abort();
     }
   }
+  outage.note(stream);
 }

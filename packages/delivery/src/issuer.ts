@@ -1,14 +1,16 @@
 /** Keeps the credential or certificate of one request: restores it, renews it, and issues the next one in time. */
-import { type Grant, Keeper, linkedController, ResponseError } from "@strongroom/client/http";
-import { asError } from "@strongroom/runtime";
-import { certificateIn, newValidity, remainingValidity, type Validity } from "./certificates.ts";
+import { type Grant, Keeper, linkedController, onAbort, ResponseError } from "@strongroom/client/http";
+import { asError, type Cancel } from "@strongroom/runtime";
+import { certificateIn, datesOf, newValidity, remainingValidity, type Validity, validityLeft } from "./certificates.ts";
 import type { Credential, Credentials } from "./credentials.ts";
 import { type Lease, leaseOf } from "./leases.ts";
+import { statedTtlSeconds } from "./lifetimes.ts";
 import type { Wanted } from "./mounts.ts";
 import { type Response, secretOf } from "./responses.ts";
 import type { SavedState } from "./saved-state.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { Certificate, Secret } from "./types.ts";
+import { isWithdrawn } from "./withdrawal.ts";
 
 /** One value of a source. */
 export interface Version {
@@ -23,6 +25,14 @@ export interface Version {
 export interface Issued extends Response, Validity {
   readonly certificate: Certificate | undefined;
   readonly lease: Lease | undefined;
+}
+
+/** A credential or certificate that the issuer has handed out. */
+interface Held extends Omit<Version, "endMs"> {
+  /** The monotonic time at which it ends at the latest, whatever its lease says. */
+  limitMs: number;
+  /** Aborts if it must be replaced early. */
+  readonly due: AbortController;
 }
 
 export interface IssuerParts {
@@ -40,6 +50,10 @@ interface IssuerEvents {
   readonly onFailure: (error: Error) => void;
 }
 
+/** No stream reports a revoked certificate, so its mount is asked at least this often. */
+const CHECK_MS_MAX = 60_000;
+const CHECK_AGAIN_MS = 10_000;
+
 /** Undefined if the response is a plain secret. */
 export function issuedIn({ around, wanted }: IssuerParts, response: Response): Issued | undefined {
   const { secret, token, serverMs } = response;
@@ -47,13 +61,14 @@ export function issuedIn({ around, wanted }: IssuerParts, response: Response): I
   const lease = leaseOf(around, secret, wanted.request.path);
   const certificate = wanted.request.method === "GET" ? undefined : certificateIn(secret);
   if (lease !== undefined) return { secret, token, lease, certificate, ttlSeconds: lease.ttlSeconds, ageSeconds: 0 };
-  if (certificate !== undefined) {
-    const validity = newValidity(certificate, { localMs: around.context.clock.wallMs(), serverMs });
-    return { secret, token, lease, certificate, ...validity };
-  }
-  return wanted.once
-    ? { secret, token, lease, certificate, ttlSeconds: Number.POSITIVE_INFINITY, ageSeconds: 0 }
-    : undefined;
+  const times = { localMs: around.context.clock.wallMs(), serverMs };
+  if (certificate !== undefined)
+    return { secret, token, lease, certificate, ...newValidity(datesOf(certificate), times) };
+  const issuedMs = response.issuedMs ?? times.localMs;
+  const stated = statedTtlSeconds(secret, { ...times, localMs: issuedMs });
+  const ttlSeconds = stated ?? (wanted.once ? Number.POSITIVE_INFINITY : undefined);
+  if (ttlSeconds === undefined) return undefined;
+  return { secret, token, lease, certificate, ttlSeconds, ageSeconds: 0, ...(stated !== undefined && { issuedMs }) };
 }
 
 /** What an earlier process was issued, if it is still valid: the saved response, or else the `existing` certificate. */
@@ -61,18 +76,32 @@ export async function restore(parts: IssuerParts, existing: Certificate | undefi
   const { around, saved, key, wanted } = parts;
   const { session, context } = around;
   if (existing === undefined) await session.authenticated();
-  const json = saved.restored(key);
+  const { json, issued_ms: issuedMs } = saved.restored(key) ?? {};
   const issued =
-    json === undefined ? undefined : issuedIn(parts, { secret: secretOf(json, wanted), token: session.token });
+    json === undefined
+      ? undefined
+      : issuedIn(parts, { secret: secretOf(json, wanted), token: session.token, issuedMs });
+  // In an outage the certificate stays, and the issuer asks again.
+  const isKept = async (certificate: Certificate | undefined): Promise<boolean> =>
+    certificate === undefined || !(await isWithdrawn(around, wanted.request.path, certificate).catch(() => false));
   if (issued?.lease !== undefined) {
     const left = await issued.lease.lookUp();
-    if (!left) return undefined;
+    if (!left || !(await isKept(issued.certificate))) return undefined;
     const ttlSeconds = Math.max(left, Number.isFinite(issued.ttlSeconds) ? issued.ttlSeconds : 0);
     return { ...issued, ttlSeconds, ageSeconds: ttlSeconds - left };
   }
-  if (issued !== undefined && issued.certificate === undefined) return issued;
+  if (issued !== undefined && issued.certificate === undefined) {
+    if (issued.ttlSeconds === Number.POSITIVE_INFINITY) return issued;
+    if (typeof issuedMs !== "number") return undefined;
+    const validity = validityLeft(
+      { fromMs: issuedMs, toMs: issuedMs + issued.ttlSeconds * 1000 },
+      context.clock.wallMs(),
+    );
+    return validity && { ...issued, ...validity };
+  }
   for (const certificate of [issued?.certificate, existing]) {
-    const validity = certificate && remainingValidity(certificate, context.clock.wallMs());
+    if (certificate === undefined || remainingValidity(certificate, context.clock.wallMs()) === undefined) continue;
+    const validity = (await isKept(certificate)) && remainingValidity(certificate, context.clock.wallMs());
     if (validity) return { secret: certificate.secret, token: undefined, lease: undefined, certificate, ...validity };
   }
   return undefined;
@@ -83,7 +112,9 @@ export class Issuer {
   readonly #events: IssuerEvents;
   readonly #keeper: Keeper;
   #first: Issued | undefined;
-  #current: { readonly endMs: number; readonly credential: Credential | undefined } | undefined;
+  #current: Held | undefined;
+  #cancelCheck: Cancel | undefined;
+  #checkError: Error | undefined;
   #closed = false;
 
   /** `replace` delivers `first`. */
@@ -94,14 +125,44 @@ export class Issuer {
     this.#keeper = new Keeper(parts.around.context, (signal) => this.#acquire(signal));
   }
 
+  /** The failure of the last attempt to learn whether the certificate is revoked. */
+  get checkError(): Error | undefined {
+    return this.#checkError;
+  }
+
   replace(): Promise<void> {
     return this.#keeper.replace();
+  }
+
+  /** Replaces the credential now. After a failure, which it reports, it goes on trying in the background. */
+  async reissue(): Promise<void> {
+    const held = this.#current;
+    await this.replace().catch((error: unknown) => {
+      this.#parts.around.context.report(asError(error));
+      held?.due.abort();
+    });
+  }
+
+  /** Has the certificate replaced if it is revoked, or its mount no longer has its issuer. */
+  async checkCertificate(): Promise<void> {
+    const { around, wanted } = this.#parts;
+    const held = this.#current;
+    if (held?.certificate === undefined) return;
+    const outcome = await isWithdrawn(around, wanted.request.path, held.certificate).catch(asError);
+    if (outcome === true) {
+      held.limitMs = Number.NEGATIVE_INFINITY;
+      held.due.abort();
+    }
+    if (held !== this.#current) return;
+    this.#checkError = outcome instanceof Error ? outcome : undefined;
+    if (outcome !== true) this.#scheduleCheck(outcome === false ? CHECK_MS_MAX : CHECK_AGAIN_MS);
   }
 
   /** Stops renewing, and releases the credential unless the whole delivery closes. */
   close(overlapMs: number): Promise<void> {
     const { around, credentials, saved, key } = this.#parts;
     this.#closed = true;
+    this.#cancelCheck?.();
     if (!around.stopped.aborted) {
       if (this.#current?.credential !== undefined) credentials.release(this.#current.credential, this, overlapMs);
       saved.delete(key);
@@ -116,7 +177,8 @@ export class Issuer {
     const first = this.#first;
     this.#first = undefined;
     if (first !== undefined) return this.#grant(first, startMs);
-    if (!around.follows) {
+    // A certificate that came from a target has no response, and a consumer may need one.
+    if (!around.follows && this.#current?.secret !== undefined) {
       if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
       signal.throwIfAborted();
     }
@@ -127,7 +189,7 @@ export class Issuer {
       around.note("issue", path);
       return this.#grant(issued, startMs);
     } catch (error) {
-      const endMs = this.#current?.credential?.endMs ?? this.#current?.endMs ?? 0;
+      const endMs = this.#current === undefined ? 0 : endOf(this.#current);
       if (clock.monotonicMs() >= endMs) this.#events.onFailure(asError(error));
       throw error;
     }
@@ -135,23 +197,29 @@ export class Issuer {
 
   #grant(issued: Issued, startMs: number): Grant {
     const { session, context, follows, renewalShare } = this.#parts.around;
-    const { lease, token, ttlSeconds, ageSeconds } = issued;
+    const { secret, certificate, lease, token, ttlSeconds, ageSeconds } = issued;
     const endMs = startMs + (ttlSeconds - ageSeconds) * 1000;
     const lifetime = { ttlSeconds, ageSeconds, renewalShare, renewable: lease?.renewable ?? false };
     if (lease === undefined) {
-      return { ...lifetime, renew: async () => lifetime, adopt: () => this.#adopt(issued, endMs, undefined) };
+      const held: Held = { secret, certificate, limitMs: endMs, due: new AbortController() };
+      const adopt = (): Promise<void> => this.#adopt(held, issued.issuedMs);
+      return { ...lifetime, superseded: held.due.signal, renew: async () => lifetime, adopt };
     }
     // A lease ends with the token that requested it, so a new login needs a new lease.
     const due = linkedController(token === session.token ? session.tokenReplaced : AbortSignal.abort());
     const credential = this.#parts.credentials.add({ lease, token, endMs, onEnded: () => due.abort() }, this);
+    const held: Held = { secret, certificate, credential, limitMs: Number.POSITIVE_INFINITY, due };
     credential.released.signal.addEventListener("abort", () => due.abort());
+    onAbort(due.signal, () => {
+      if (token !== session.token) held.limitMs = Math.min(held.limitMs, session.replacedTokenEndMs);
+    });
     // The token has not been looked up yet, and must now be renewed.
     if (!follows) session.keepAlive();
     return {
       ...lifetime,
       superseded: due.signal,
       released: credential.released.signal,
-      adopt: () => this.#adopt(issued, endMs, credential),
+      adopt: () => this.#adopt(held, undefined),
       renew: async (options) => {
         const nowMs = context.clock.monotonicMs();
         const renewed = await lease.renew(options);
@@ -161,15 +229,29 @@ export class Issuer {
     };
   }
 
-  async #adopt({ secret, certificate }: Issued, endMs: number, credential: Credential | undefined): Promise<void> {
+  async #adopt(held: Held, issuedMs: number | undefined): Promise<void> {
     const { around, credentials, saved, key } = this.#parts;
+    const { secret, certificate, credential } = held;
     const isWanted = (): boolean => !this.#closed || around.stopped.aborted;
-    if (secret !== undefined && isWanted()) await saved.put(key, secret.json, credential?.token);
+    if (secret !== undefined && isWanted()) await saved.put(key, secret.json, credential?.token, issuedMs);
     const unused = this.#closed ? credential : this.#current?.credential;
     if (!this.#closed) {
-      this.#current = { endMs, credential };
-      this.#events.onVersion({ secret, certificate, credential, endMs: () => credential?.endMs ?? endMs });
+      this.#current = held;
+      this.#checkError = undefined;
+      this.#scheduleCheck(CHECK_MS_MAX);
+      this.#events.onVersion({ secret, certificate, credential, endMs: () => endOf(held) });
     }
     if (unused !== undefined) credentials.release(unused, this);
   }
+
+  #scheduleCheck(delayMs: number): void {
+    const { context, follows, pollMs } = this.#parts.around;
+    this.#cancelCheck?.();
+    if (this.#closed || !follows || this.#current?.certificate === undefined) return;
+    this.#cancelCheck = context.timers.after(Math.min(pollMs, delayMs), () => void this.checkCertificate());
+  }
+}
+
+function endOf({ limitMs, credential }: Held): number {
+  return Math.min(limitMs, credential?.endMs ?? limitMs);
 }

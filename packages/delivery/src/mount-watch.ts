@@ -13,6 +13,8 @@ export class MountWatch {
   readonly #stop: AbortController;
   #after: string | undefined;
   #connected = false;
+  /** The token of the last message. */
+  #token: string | undefined;
 
   /** `onGone` is called if the server ends a running watch for good, as it does when the mount is disabled. */
   constructor(around: Surroundings, mount: string, onGone: () => void) {
@@ -27,7 +29,7 @@ export class MountWatch {
         query: this.#after === undefined ? {} : { after: this.#after },
       }),
       onMessage: (message) => {
-        this.#receive(message);
+        this.#receive(message, around.session.token);
         ready.resolve();
       },
       onDisconnect: () => {
@@ -47,6 +49,14 @@ export class MountWatch {
     return this.#connected;
   }
 
+  /**
+   * True while no change can go unreported. A cluster before 0.4.0, whose revisions do not name the token's rights, stays
+   * silent when it skips a change that the token may not read for a while.
+   */
+  get missesNothing(): boolean {
+    return this.#connected && this.#namesRights;
+  }
+
   get isIdle(): boolean {
     return this.#listeners.size === 0;
   }
@@ -64,8 +74,14 @@ export class MountWatch {
     this.#stop.abort();
   }
 
-  #receive({ type, revision, path }: JsonObject): void {
-    const hasGap = this.#after === undefined || type === "resync";
+  get #namesRights(): boolean {
+    return this.#after?.split("-").length === 3;
+  }
+
+  #receive({ type, revision, path }: JsonObject, token: string | undefined): void {
+    const mayHaveOtherRights = token !== this.#token && !this.#namesRights;
+    const hasGap = this.#after === undefined || type === "resync" || mayHaveOtherRights;
+    this.#token = token;
     this.#after = String(revision);
     this.#connected = true;
     if (hasGap) this.#notifyAll();

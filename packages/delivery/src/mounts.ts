@@ -62,7 +62,7 @@ export class Mounts {
   }
 
   async list(text: string): Promise<Wanted> {
-    const path = text.replace(/^\/{1,8}/, "").replace(/\/?$/, "/");
+    const path = withoutEmptySegments(text).replace(/\/?$/, "/");
     const mount = await this.#find(path);
     const request = { method: "GET", path, query: { list: "true" } } as const;
     if (mount?.kvVersion === undefined) return { request };
@@ -115,10 +115,16 @@ export class Mounts {
   }
 }
 
+/** A template that joins a folder and a name often doubles the slash. A trailing one stays. */
+export function withoutEmptySegments(path: string): string {
+  const segments = path.split("/");
+  return segments.filter((segment, at) => segment !== "" || at === segments.length - 1).join("/");
+}
+
 function splitPath(text: string, { isName }: SecretOptions): { path: string; query: Record<string, string> } {
   const at = isName || !text.includes("?") ? text.length : text.indexOf("?");
   const query = Object.fromEntries(new URLSearchParams(text.slice(at)));
-  return { path: text.slice(0, at).replace(/^\/{1,8}/, ""), query };
+  return { path: withoutEmptySegments(text.slice(0, at)), query };
 }
 
 function mountFrom({ path, type, options }: JsonObject): Mount | undefined {

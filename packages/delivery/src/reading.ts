@@ -2,6 +2,7 @@
 import { type JsonObject, ResponseError, replyOf } from "@strongroom/client/http";
 import { assert, trimAround } from "@strongroom/runtime";
 import type { Version } from "./issuer.ts";
+import { withoutEmptySegments } from "./mounts.ts";
 import type { Source } from "./source.ts";
 import type { Sources, Want } from "./sources.ts";
 import type { Certificate, Reader, Secret, SecretOptions } from "./types.ts";
@@ -34,9 +35,12 @@ export class Reading implements Reader {
     return Array.isArray(keys) ? keys.map(String).sort() : [];
   }
 
-  async certificate(path: string, data: JsonObject, existing?: Certificate): Promise<Certificate> {
-    const request = { method: "PUT", path: trimAround(path, "/"), data } as const;
-    const { certificate } = await this.#read({ request, certificate: { existing } });
+  async certificate(path: string, data: JsonObject, existing?: Certificate | null): Promise<Certificate> {
+    const request = { method: "PUT", path: trimAround(withoutEmptySegments(path), "/"), data } as const;
+    const { certificate } = await this.#read(
+      { request, certificate: { existing: existing ?? undefined } },
+      existing === null,
+    );
     if (certificate === undefined) throw new ResponseError(`${path} returned no certificate`);
     return certificate;
   }
@@ -67,14 +71,14 @@ export class Reading implements Reader {
     return secret;
   }
 
-  async #read(want: Omit<Want, "scope">): Promise<Version> {
+  async #read(want: Omit<Want, "scope">, needsResponse = false): Promise<Version> {
     const { scope, join, onRead } = this.#parts;
     assert(!this.#isOver, "a reader is used only during its render");
     const source = join({ ...want, scope });
     for (;;) {
       const earlier = this.seen.get(source);
       if (earlier !== undefined) return earlier;
-      await source.load().catch((error: unknown) => {
+      await (needsResponse ? source.replaceExisting() : source.load()).catch((error: unknown) => {
         if (!this.seen.has(source)) this.seen.set(source, undefined);
         throw error;
       });

@@ -12,6 +12,8 @@ export interface Response {
   readonly token: string | undefined;
   /** The server's time at the response. Undefined for a saved one. */
   readonly serverMs?: number | undefined;
+  /** The local time at which a credential without a lease or a certificate was issued. */
+  readonly issuedMs?: number | undefined;
 }
 
 export async function request({ session }: Surroundings, wanted: Wanted): Promise<Response> {
@@ -62,6 +64,13 @@ export function untilDeletionMs(secret: Secret | undefined, nowMs: number): numb
   if (secret?.kvVersion !== 2) return undefined;
   const atMs = Date.parse(String((secret.data["metadata"] as JsonObject | undefined)?.["deletion_time"]));
   return Number.isNaN(atMs) ? undefined : Math.max(0, atMs - nowMs);
+}
+
+/** The time until a one-time password is followed by the next. An earlier request would return the same one. */
+export function untilNextCodeMs(secret: Secret | undefined): number | undefined {
+  const { code, generated, expire_time: end } = secret?.data ?? {};
+  const isCode = secret?.kvVersion === undefined && code !== undefined;
+  return isCode && typeof generated === "number" && typeof end === "number" ? (end - generated) * 1000 : undefined;
 }
 
 /** The time until a static role rotates. */

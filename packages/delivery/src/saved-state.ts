@@ -9,6 +9,8 @@ interface SavedResponse {
   readonly json: string;
   /** The hash of the token that a lease ends with. A certificate has none. */
   readonly token_hash?: string | undefined;
+  /** The time of its issue in milliseconds since 1970, for a response that states only how long it is valid. */
+  readonly issued_ms?: number | undefined;
 }
 
 export interface State {
@@ -62,10 +64,10 @@ export class SavedState {
   }
 
   /** The restored response to a request, unless it has a lease of another token. */
-  restored(key: string): string | undefined {
+  restored(key: string): SavedResponse | undefined {
     const saved = this.#unclaimed.has(key) ? this.#responses.get(key) : undefined;
     const hash = saved?.token_hash;
-    return hash === undefined || hash === hashOf(this.#around.session.token) ? saved?.json : undefined;
+    return hash === undefined || hash === hashOf(this.#around.session.token) ? saved : undefined;
   }
 
   setToken(token: string | undefined): Promise<void> {
@@ -74,9 +76,9 @@ export class SavedState {
   }
 
   /** `token` is the one that the response's lease ends with. */
-  put(key: string, json: string, token: string | undefined): Promise<void> {
+  put(key: string, json: string, token: string | undefined, issuedMs?: number): Promise<void> {
     this.#unclaimed.delete(key);
-    this.#responses.set(key, { json, token_hash: hashOf(token) });
+    this.#responses.set(key, { json, token_hash: hashOf(token), issued_ms: issuedMs });
     return this.save();
   }
 

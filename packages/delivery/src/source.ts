@@ -7,7 +7,15 @@ import { asError, backoffMs, type Cancel, present, type Slots } from "@strongroo
 import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
 import type { MountWatch } from "./mount-watch.ts";
 import type { Wanted } from "./mounts.ts";
-import { isSameSecret, type Response, request, untilDeletionMs, untilRotationMs } from "./responses.ts";
+import {
+  isSameSecret,
+  type Response,
+  request,
+  untilDeletionMs,
+  untilNextCodeMs,
+  untilRotationMs,
+} from "./responses.ts";
+import { StaticPasswords } from "./static-passwords.ts";
 import type { Certificate } from "./types.ts";
 
 export interface Dependent {
@@ -34,6 +42,7 @@ export class Source {
   readonly dependents: Set<Dependent> = new Set();
   readonly #parts: SourceParts;
   readonly #unlisten: Cancel | undefined;
+  readonly #passwords = new StaticPasswords();
   #version: Version | undefined;
   /** Set while the server refuses the request, or there is no valid version. */
   #error: Error | undefined;
@@ -45,6 +54,8 @@ export class Source {
   /** A refresh that readers wait for. */
   #awaited: Promise<unknown> | undefined;
   #failures = 0;
+  /** The failure of the last read, while the version before it stays in use. */
+  #readError: Error | undefined;
   #cancelTimer: Cancel | undefined;
   #closed = false;
 
@@ -64,6 +75,11 @@ export class Source {
     return this.#error === undefined ? this.#version : undefined;
   }
 
+  /** The reason why the cluster has not confirmed the version. */
+  get doubt(): Error | undefined {
+    return this.#readError ?? this.#issuer?.checkError;
+  }
+
   /** Resolves when `version` is defined. Throws the failure of the request. */
   async load(): Promise<void> {
     await this.#awaited;
@@ -73,14 +89,20 @@ export class Source {
     present(this.#version, "a load ends with a version or an error");
   }
 
-  /** Reads a plain secret again. With `reissue`, also replaces a credential. */
+  /** Reads a plain secret again, or checks a certificate. With `reissue`, also replaces a credential. */
   refresh(reissue: boolean): void {
     if (this.#issuer === undefined) {
       this.#isFresh = false;
       this.#awaited = this.#load();
     } else if (reissue) {
-      this.#awaited = this.#issuer.replace().catch(this.#parts.around.context.report);
-    }
+      this.#awaited = this.#issuer.reissue();
+    } else void this.#issuer.checkCertificate();
+  }
+
+  /** Replaces a certificate that came from a target and not from a response, since parts of it may be missing. */
+  async replaceExisting(): Promise<void> {
+    await this.load();
+    if (this.#version?.secret === undefined) await this.#issuer?.replace();
   }
 
   /** Resolves when no request is running. */
@@ -109,6 +131,7 @@ export class Source {
       do await this.#loadOnce();
       while (!this.#isFresh && !this.#closed && this.#issuer === undefined);
       this.#failures = 0;
+      this.#readError = undefined;
     } catch (thrown) {
       this.#failed(asError(thrown));
     }
@@ -128,7 +151,9 @@ export class Source {
     if (issued !== undefined) return this.#keep(issued);
     const { secret } = response;
     if (secret === undefined && this.#version?.secret !== undefined) this.#parts.onLost();
-    if (this.version === undefined || !isSameSecret(secret, this.version.secret)) this.#publish({ secret });
+    if (this.version === undefined || !isSameSecret(secret, this.version.secret)) {
+      this.#publish({ secret, ...this.#passwords.add(secret, around.context.clock.monotonicMs()) });
+    }
   }
 
   #request(): Promise<Response> {
@@ -163,6 +188,7 @@ export class Source {
   /** An outage keeps the last version. */
   #failed(error: Error): void {
     this.#failures++;
+    this.#readError = error;
     if (this.version === undefined || !isRetryable(error)) this.#refuse(error);
     else if (this.#failures === 1 && !this.#closed) this.#parts.around.context.report(error);
   }
@@ -189,11 +215,13 @@ export class Source {
       after(backoffMs(context, { failures: this.#failures, maxMs: BACKOFF_MS_MAX }), load);
       return;
     }
-    const isCovered = (): boolean => watch?.isConnected === true && wanted.watched?.complete === true;
+    const isCovered = (): boolean => watch?.missesNothing === true && wanted.watched?.complete === true;
     let pollMs = around.pollMs;
     for (const dependent of this.dependents) pollMs = Math.min(pollMs, dependent.pollMs ?? pollMs);
-    const rotationMs = isCovered() ? undefined : untilRotationMs(version.secret);
-    const dueMs = (untilDeletionMs(version.secret, context.clock.wallMs()) ?? rotationMs ?? pollMs) + SCHEDULE_SLACK_MS;
+    const isReported = watch?.isConnected === true && wanted.watched?.complete === true;
+    const rotationMs = isReported ? undefined : untilRotationMs(version.secret);
+    const changeMs = untilDeletionMs(version.secret, context.clock.wallMs()) ?? rotationMs ?? pollMs;
+    const dueMs = untilNextCodeMs(version.secret) ?? changeMs + SCHEDULE_SLACK_MS;
     if (dueMs <= pollMs) after(dueMs, load);
     else after(pollMs, () => (isCovered() ? this.#schedule() : load()));
   }

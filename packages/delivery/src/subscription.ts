@@ -1,5 +1,5 @@
 /** Renders and delivers for one consumer, again whenever something that it read has changed. */
-import { ClientOptionsError } from "@strongroom/client/http";
+import { ClientOptionsError, ResponseError } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel } from "@strongroom/runtime";
 import type { Credential } from "./credentials.ts";
 import { Reading } from "./reading.ts";
@@ -43,7 +43,9 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   get status(): SubscriptionStatus {
-    return this.#closing === undefined ? this.#status : { ...this.#status, state: "closed" };
+    return this.#closing === undefined
+      ? { ...this.#status, doubt: this.#doubt() }
+      : { ...this.#status, state: "closed" };
   }
 
   get origins(): ReadonlySet<Origin> {
@@ -93,6 +95,13 @@ export class Subscriber<Value> implements Subscription, Dependent {
     // A running delivery may yet write a credential to the target.
     const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map(), overlapMs));
     if (this.#running === undefined) await release;
+  }
+
+  #doubt(): Error | undefined {
+    const { outage } = this.#around;
+    if (this.validForMs === 0) return new ResponseError("a credential has expired or was revoked");
+    const cause = [...this.#delivered.keys()].map((source) => source.doubt ?? outage.error).find(Boolean);
+    return cause && new ResponseError(`the cluster cannot confirm the value: ${cause.message}`);
   }
 
   #wake(): void {

@@ -1,5 +1,6 @@
 /** What the parts of one delivery share. */
 import type { Context, HttpSession } from "@strongroom/client/http";
+import type { Outage } from "./outage.ts";
 import type { Reports } from "./reports.ts";
 import type { Activity } from "./types.ts";
 
@@ -8,6 +9,7 @@ export interface Surroundings {
   readonly context: Context;
   /** Aborts when the delivery begins to close. The session stays open a little longer, for revocations. */
   readonly stopped: AbortSignal;
+  readonly outage: Outage;
   readonly overlapMs: number;
   readonly pollMs: number;
   readonly renewalShare: number | undefined;

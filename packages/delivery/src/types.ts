@@ -95,10 +95,11 @@ export interface Reader {
   /** Lists the names in a folder, sorted. A path of KV version 2 may omit `metadata/`. A missing folder is empty. */
   list(path: string, options?: Pick<SecretOptions, "kvVersion">): Promise<readonly string[]>;
   /**
-   * Issues a certificate, and the next one before it expires. A new login does not replace it. `existing` is used in
-   * place of the first one if it has enough time left.
+   * Issues a certificate, and the next one before it expires. A revocation replaces it, and a new login does not.
+   * `existing` is used in place of the first one if the mount has issued it, and it has enough time left. With null, the
+   * `existing` one of an earlier call is replaced.
    */
-  certificate(path: string, parameters: JsonObject, existing?: Certificate): Promise<Certificate>;
+  certificate(path: string, parameters: JsonObject, existing?: Certificate | null): Promise<Certificate>;
 }
 
 export interface SecretOptions {
@@ -108,7 +109,7 @@ export interface SecretOptions {
   readonly exact?: boolean | undefined;
   /** On KV version 2, takes the path for the name of a secret even if it begins with `data/` or `metadata/`. */
   readonly isName?: boolean | undefined;
-  /** A response without a lease, such as a generated password, is saved and replaced only by `reissue`. Not for KV. */
+  /** A response without a lifetime, such as a generated password, is saved and replaced only by `reissue`. Not for KV. */
   readonly once?: boolean | undefined;
   /** The version of KV that the path is written for. If its mount has another, a missing secret is an error. */
   readonly kvVersion?: 1 | 2 | undefined;
@@ -147,7 +148,7 @@ export interface Subscription {
   readonly validForMs: number;
   /** Resolves when the running or due delivery has succeeded, or at once if there is none. Rejects if it fails. */
   settled(): Promise<void>;
-  /** Renders and delivers again. `reread` reads unleased secrets again; `reissue` also replaces the credentials. */
+  /** Renders and delivers again. `reread` reads plain secrets again and checks certificates; `reissue` replaces all credentials. */
   refresh(options?: { readonly reread?: boolean; readonly reissue?: boolean }): void;
   /** Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Idempotent. */
   close(options?: { readonly overlapMs?: number }): Promise<void>;

@@ -1,6 +1,8 @@
 /** `strongroom agent` as a process, with a real server and PostgreSQL. */
 import { createDecipheriv, createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync, sign } from "node:crypto";
+import { once } from "node:events";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createServer as createHttpServer, request } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
 import { run } from "@strongroom/cli/testing";
 import { freePort } from "@strongroom/network/testing";
@@ -129,8 +131,11 @@ describe("templates", OPTIONS, () => {
     const pair = agent.read("Cert") + agent.read("Key");
     expect(createPublicKey(agent.read("Cert")).equals(createPublicKey(agent.read("Key")))).toBe(true);
     await agent.stop();
-    await scene.start(config).ready();
+    const again = await scene.start(config).ready();
     expect([agent.read("Cert") + agent.read("Key"), agent.read("loaded")]).toEqual([pair, pair]);
+    again.signal("SIGUSR2");
+    await again.until(() => again.read("loaded").split("PRIVATE KEY").length === 5);
+    expect(again.read("loaded")).toBe(pair + again.read("Cert") + again.read("Key"));
   });
 
   it("wait for quiet, keep a backup, signal a process, and read their source again on SIGHUP", async (context) => {
@@ -222,6 +227,25 @@ describe("exec", OPTIONS, () => {
 });
 
 describe("auto_auth", OPTIONS, () => {
+  it("reaches the cluster through the proxy of VAULT_PROXY_ADDR, also for the clients of its listener", async (context) => {
+    const scene = await world.scene(context);
+    const { port } = new URL(world.server.address);
+    const proxy = createHttpServer(({ method, headers, url = "" }, response) => {
+      const { pathname, search } = new URL(url);
+      const onward = request({ host: "127.0.0.1", port, method, headers, path: pathname + search }, (reply) =>
+        reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
+      );
+      response.req.pipe(onward.on("error", () => response.destroy()));
+    }).listen(await freePort(), "127.0.0.1");
+    context.onTestFinished(() => proxy.close().closeAllConnections());
+    await once(proxy, "listening");
+    const environment = { VAULT_PROXY_ADDR: `http://127.0.0.1:${(proxy.address() as { port: number }).port}` };
+    const login = scene.login("", { address: `http://127.0.0.1:${await freePort()}` });
+    const config = `${login}${LISTENER}api_proxy {}\n${template("out", scene.value)}`;
+    const agent = await scene.start(config, { environment }).ready();
+    expect([agent.read("out"), (await fetch(`${agent.url}/v1/sys/health`)).status]).toEqual(["first", 200]);
+  });
+
   it.for([
     ["a sink", SINK, ""],
     ["the cache", "", PERSIST],

@@ -1,5 +1,6 @@
 /** Connects the `auto_auth` block to a delivery, which logs in and renews, and writes each token to the sinks. */
 import { type Activity, Delivery, type HttpConnection, isRetryable, type LoginMethod } from "@strongroom/delivery";
+import { HttpClient } from "@strongroom/network/http";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import type { AgentConfig } from "../config/agent-config.ts";
 import type { MethodConfig } from "../config/auto-auth-config.ts";
@@ -36,7 +37,7 @@ export class AutoAuth {
   /** Starts to log in, if the configuration has a method. Throws `AgentError` or `ClientOptionsError`. */
   constructor(config: AgentConfig, parts: AutoAuthParts) {
     const { autoAuth, templateSettings, exitAfterAuth } = config;
-    const { clock, timers, random, entropy, saved } = parts;
+    const { clock, timers, random, entropy, saved, proxy } = parts;
     const login = autoAuth && loginMethodOf(autoAuth, parts.environment);
     const ttlSeconds = autoAuth?.method.wrapTtlSeconds;
     const isShared = (autoAuth?.sinks.length ?? 0) > 0 || config.tokenUse !== "never";
@@ -63,7 +64,13 @@ export class AutoAuth {
         onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
         onActivity: (activity) => this.#note(activity),
       },
-      { clock, timers, random, entropy, ...(parts.http && { http: parts.http }) },
+      {
+        clock,
+        timers,
+        random,
+        entropy,
+        http: parts.http ?? (() => new HttpClient({ proxyFor: proxy && (() => proxy) })),
+      },
     );
     if (autoAuth && login && ttlSeconds !== undefined) void this.#logInWrapped(login, autoAuth.method, ttlSeconds);
   }
@@ -73,11 +80,14 @@ export class AutoAuth {
     const { autoAuth } = this.#config;
     const hasLoggedIn = this.#hasLoggedIn || autoAuth === undefined;
     const keepsToken = autoAuth !== undefined && autoAuth.method.wrapTtlSeconds === undefined;
+    const doubt = keepsToken && !authenticated ? new AgentError("the token has ended") : undefined;
     return {
       hasLoggedIn,
       authenticated: keepsToken ? authenticated : hasLoggedIn,
       error: loginError ?? this.#wrappedLoginError,
-      sinks: this.#sinks.map((sink) => sink.status),
+      sinks: this.#sinks.map(({ status }) =>
+        doubt && status.state === "current" ? { ...status, state: "stale", error: doubt } : status,
+      ),
     };
   }
 

@@ -61,10 +61,11 @@ export class PersistentCache {
     };
   }
 
-  /** Encrypts the file again if the key has been replaced. Throws `AgentError` or an error of the file system. */
+  /** Writes the file again if it is gone, or the key has been replaced. Throws `AgentError` or an error of the file system. */
   followKey(): void {
     const key = this.#readKey();
-    if (key.equals(this.#key)) return;
+    if (key.equals(this.#key) && existsSync(this.#path)) return;
+    mkdirSync(this.#config.directory, { recursive: true, mode: 0o700 });
     this.#write(key);
     this.#key = key;
   }

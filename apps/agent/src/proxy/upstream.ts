@@ -28,7 +28,7 @@ export class Upstream {
 
   constructor({ addresses, retries }: ClusterConfig, tls: () => ClientTls, parts: Parts) {
     const http = (): Pick<HttpClient, "send" | "open" | "close"> => {
-      const client = new HttpClient();
+      const client = new HttpClient({ proxyFor: parts.proxy && (() => parts.proxy) });
       return {
         send: (request) => client.send(request),
         open: (request) => (request.headers?.["upgrade"] ? upgrade(request, parts) : client.open(request)),
@@ -52,11 +52,11 @@ export class Upstream {
   }
 }
 
-async function upgrade(request: HttpRequest, { environment }: Parts): Promise<IncomingMessage> {
+async function upgrade(request: HttpRequest, { environment, proxy: given }: Parts): Promise<IncomingMessage> {
   const url = new URL(request.url);
   try {
     // A forward proxy passes no upgrade in plain HTTP.
-    const proxy = url.protocol === "https:" ? proxyFor(url, environment) : undefined;
+    const proxy = url.protocol === "https:" ? (given ?? proxyFor(url, environment)) : undefined;
     return await handshake(await connect({ url, tls: request.tls ?? {}, proxy }, request.signal), url, request);
   } catch (cause) {
     throw new NetworkError("the upgrade got no response", { url, unsent: true, cause: asError(cause) });

@@ -1,5 +1,4 @@
 /** Compiles and renders one template. */
-import type { Certificate } from "@strongroom/delivery";
 import {
   bytesOf,
   FunctionError,
@@ -10,11 +9,11 @@ import {
   variadic,
 } from "@strongroom/template";
 import { CONSUL_FUNCTIONS } from "@strongroom/template/consul";
-import { findCertificate } from "./existing-certificate.ts";
+import { existingCertificate, keyOf, type Trials } from "./certificate-trial.ts";
 import { completeFiles, HOST_FUNCTIONS } from "./host-functions.ts";
 import { SECRET_FUNCTIONS } from "./secret-functions.ts";
 import { sockaddrFunction } from "./sockaddr.ts";
-import type { AgentTemplate, CertificateRequest, Rendered, Rendering, RenderParts, TemplateSettings } from "./types.ts";
+import type { AgentTemplate, Rendered, Rendering, RenderParts, TemplateSettings } from "./types.ts";
 
 const FUNCTIONS: Functions<Rendering> = {
   ...CONSUL_FUNCTIONS,
@@ -75,9 +74,13 @@ function unknownFunction(name: string): string {
 
 /** Renders a template. Throws `TemplateError`, and the errors of the reader as they are. */
 export async function renderTemplate(template: AgentTemplate, parts: RenderParts): Promise<Rendered> {
+  const trials: Trials = {
+    templates: parts.templates ?? [],
+    run: (other, certificate) => trial(other, parts, certificate),
+  };
   const rendering = start(template, parts, async (request) => {
     const key = keyOf(request);
-    const existing = template.answered.has(key) ? undefined : await existingCertificate(request, template, parts);
+    const existing = template.answered.has(key) ? undefined : await existingCertificate(request, template, trials);
     const certificate = await parts.reader.certificate(request.path, request.parameters, existing);
     template.answered.add(key);
     return certificate;
@@ -95,56 +98,13 @@ function run({ parsed, settings }: AgentTemplate, context: Rendering): Promise<s
   return renderAsync(parsed, null, { context, missingKey: settings.errorOnMissingKey === true ? "error" : "zero" });
 }
 
-function keyOf({ path, parameters }: CertificateRequest): string {
-  return JSON.stringify([
-    path,
-    ...Object.keys(parameters)
-      .sort()
-      .map((name) => [name, parameters[name]]),
-  ]);
-}
-
-/** Stands for the content of every PEM block in a trial. It is one line of base64 that decodes to valid DER. */
-const MARKER = "MApzdHJvbmdyb29t";
-const EMPTY_DER = "MAA=";
-
-/**
- * Finds the certificate that an earlier run wrote. The paths of `writeToFile` may be computed, so each template with
- * `pkiCert` is rendered on trial, with a marker in place of this certificate. The marker shows which files hold it.
- */
-async function existingCertificate(
-  request: CertificateRequest,
-  own: AgentTemplate,
-  parts: RenderParts,
-): Promise<Certificate | undefined> {
-  const paths = new Set<string>();
-  let needsIssuer = false;
-  for (const template of new Set([own, ...(parts.templates ?? [])])) {
-    const { source, destination } = template.settings;
-    if (!source.includes("pkiCert")) continue;
-    const outputs = await trial(template, request, parts);
-    for (const { path, bytes } of outputs ?? []) {
-      if (Buffer.from(bytes).includes(MARKER)) paths.add(path);
-    }
-    if (outputs === undefined && template === own && destination !== undefined) paths.add(destination);
-    const isInvolved = template === own || outputs?.some(({ path }) => paths.has(path)) === true;
-    needsIssuer ||= isInvolved && source.includes(".CA");
-  }
-  return findCertificate([...paths], { parameters: request.parameters, needsIssuer });
-}
-
-/** Returns the files that a template would write, or `undefined` if it fails. A trial writes nothing to the server. */
+/** A trial writes nothing to the server. */
 async function trial(
   template: AgentTemplate,
-  request: CertificateRequest,
   parts: RenderParts,
-): Promise<{ path: string; bytes: Uint8Array }[] | undefined> {
-  const rendering = start(template, parts, async (other) => {
-    const block = (label: string): string =>
-      `-----BEGIN ${label}-----\n${keyOf(other) === keyOf(request) ? MARKER : EMPTY_DER}\n-----END ${label}-----`;
-    const certificate = block("CERTIFICATE");
-    return { certificate, privateKey: block("PRIVATE KEY"), issuingCa: certificate, caChain: [certificate] };
-  });
+  certificate: Rendering["certificate"],
+): ReturnType<Trials["run"]> {
+  const rendering = start(template, parts, certificate);
   const reader: Rendering["reader"] = {
     list: (path) => parts.reader.list(path),
     secret: (path, parameters) =>
@@ -155,7 +115,7 @@ async function trial(
   try {
     const bytes = bytesOf(await run(template, { ...rendering, reader }));
     const { destination } = template.settings;
-    return [...rendering.files.values(), ...(destination === undefined ? [] : [{ path: destination, bytes }])];
+    return [...(await completeFiles(rendering)), ...(destination === undefined ? [] : [{ path: destination, bytes }])];
   } catch {
     // The template's own rendering reports the failure, if it has one too.
     return undefined;

@@ -9,6 +9,7 @@ import { asError, parseDuration } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { findVariable, fromEnvironment, type Variable } from "../input/environment.ts";
+import { httpUrl, proxyFrom } from "../input/proxy.ts";
 import { readPem } from "../input/text-input.ts";
 import type { Advice } from "./advice.ts";
 import type { Preview } from "./request-preview.ts";
@@ -168,7 +169,7 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
   const client = clientCertificate(files);
   const timeout = findVariable(environment, "CLIENT_TIMEOUT");
   const retries = findVariable(environment, "MAX_RETRIES");
-  const proxy = parseProxy(findVariable(environment, "PROXY_ADDR") ?? findVariable(environment, "HTTP_PROXY"));
+  const proxy = proxyFrom(environment);
   const { address, fallbacks } = parseAddresses(addressFrom(environment, flags));
   const preview = flags["output-curl-string"] ? "curl" : flags["output-policy"] ? "policy" : undefined;
   return {
@@ -301,22 +302,8 @@ function parseAddress(text: string): URL {
   return url;
 }
 
-/** The URL may contain a password, so errors do not repeat it. */
-function parseProxy(variable: Variable | undefined): URL | undefined {
-  if (variable === undefined) return undefined;
-  const url = httpUrl(variable.value);
-  if (url === undefined)
-    throw new LocalError(`Invalid ${variable.name}: give the proxy's URL, such as http://host:3128.`);
-  return url;
-}
-
 function withoutPassword(proxy: URL): string {
   return `${proxy.protocol}//${proxy.host}`;
-}
-
-function httpUrl(text: string): URL | undefined {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  return url !== undefined && ["http:", "https:"].includes(url.protocol) ? url : undefined;
 }
 
 /** Returns milliseconds; 0, no limit, for a time that exceeds Node's timers. */

@@ -41,6 +41,7 @@ export class HttpSession extends TokenSession {
   #savedToken: string | undefined;
   /** The monotonic time at which the token ends. */
   #endMs = Number.NEGATIVE_INFINITY;
+  #replacedEndMs = Number.POSITIVE_INFINITY;
   /** True while there is no token, or the server has refused it. */
   #lost = true;
   #loginError: Error | undefined;
@@ -68,6 +69,11 @@ export class HttpSession extends TokenSession {
   /** True while the session has a token that has not ended. */
   get isAuthenticated(): boolean {
     return !this.#lost && this.context.clock.monotonicMs() < this.#endMs;
+  }
+
+  /** The monotonic time at which the token before the current one ends. It is no longer renewed. */
+  get replacedTokenEndMs(): number {
+    return this.#replacedEndMs;
   }
 
   /** The failure of the last login, until one succeeds. */
@@ -215,6 +221,7 @@ export class HttpSession extends TokenSession {
       },
       adopt: () => {
         const isNew = login.token !== this.token;
+        if (isNew) this.#replacedEndMs = this.#lost ? Number.NEGATIVE_INFINITY : this.#endMs;
         this.#endMs = startMs + login.ttlSeconds * 1000;
         this.#lastLoginMs = clock.monotonicMs();
         this.#lost = false;

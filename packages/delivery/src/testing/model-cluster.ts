@@ -31,6 +31,8 @@ export class ModelCluster {
   readonly requests: string[] = [];
   /** Policies refuse the paths that begin with one of these. */
   denied: readonly string[] = [];
+  /** True for a cluster before 0.4.0, whose watch says nothing when a token's rights change. */
+  isOld = false;
   tokenLimits: Limits = [3600, 36_000];
   leaseLimits: Limits = [3600, 36_000];
   readonly #grants = new Map<string, Grant>();
@@ -65,6 +67,7 @@ export class ModelCluster {
 
   put(name: string, value: unknown): void {
     this.#secrets.set(name, value);
+    if (this.denied.includes(`kv/data/${name}`)) return;
     this.#changes.push(name);
     this.#broadcast("sys/watch", { type: "change", path: name });
   }
@@ -96,10 +99,15 @@ export class ModelCluster {
     return grant.token === undefined || this.#isLive(grant.token);
   }
 
+  #revision(position: number): string {
+    return this.isOld ? `${position}-mount` : `${position}-mount-rights`;
+  }
+
   #broadcast(prefix: string, message: object): void {
     for (const [stream, { path, token }] of this.#streams) {
       if (!this.#isLive(token)) stream.write(line({ type: "error", status: 403, ...INVALID_TOKEN[1] }));
-      else if (path.startsWith(prefix)) stream.write(line({ ...message, revision: this.#changes.length }));
+      else if (path.startsWith(prefix))
+        stream.write(line({ ...message, revision: this.#revision(this.#changes.length) }));
     }
   }
 
@@ -125,12 +133,12 @@ export class ModelCluster {
     this.#streams.set(stream, { path, token });
     stream.on("close", () => this.#streams.delete(stream));
     request.signal.addEventListener("abort", () => stream.destroy());
-    const after = Number(new URL(request.url).searchParams.get("after") ?? this.#changes.length);
+    const after = Number(new URL(request.url).searchParams.get("after")?.split("-")[0] ?? this.#changes.length);
     const leases = path.startsWith("sys/leases") ? this.live("db") : [];
     for (const id of leases) stream.write(line({ type: "live", lease_id: id }));
-    stream.write(line({ type: "bookmark", revision: after }));
+    stream.write(line({ type: "bookmark", revision: this.#revision(after) }));
     for (const [i, name] of this.#changes.slice(after).entries()) {
-      stream.write(line({ type: "change", path: name, revision: after + i + 1 }));
+      stream.write(line({ type: "change", path: name, revision: this.#revision(after + i + 1) }));
     }
     return stream as unknown as IncomingMessage;
   }

@@ -5,6 +5,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
 import type { FlagValues } from "../../input/flags.ts";
+import { proxyFrom } from "../../input/proxy.ts";
 
 const FLAGS = {
   config: {
@@ -119,7 +120,8 @@ export function agentCommand(program: "agent" | "proxy"): Command {
     async run({ terminal, environment }, { flags }) {
       const options = { program, configPaths: flags.config, overrides: overridesOf(flags, environment), environment };
       const { checkAgent, configSources, runAgent } = await import("@strongroom/agent");
-      if (!flags.check) return runAgent({ ...options, writeLog: (line) => terminal.error(line) });
+      if (!flags.check)
+        return runAgent({ ...options, proxy: proxyFrom(environment), writeLog: (line) => terminal.error(line) });
       const { mistakes, warnings } = await checkAgent(configSources(options), options);
       for (const line of [...warnings.map((text) => `Warning: ${text}`), ...mistakes]) terminal.error(`${line}\n`);
       if (mistakes.length > 0)

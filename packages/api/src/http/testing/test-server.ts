@@ -3,6 +3,7 @@
 import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
+import type { MemoryStore } from "@strongroom/storage/testing";
 import { TestNode } from "@strongroom/system/testing";
 import { testBodies } from "../../testing/test-bodies.ts";
 import { WebSockets } from "../../websocket/web-sockets.ts";
@@ -36,6 +37,7 @@ export async function startTestServer(
     bodyMemoryBytes?: number;
     backends?: readonly BackendFactory[];
     kdf?: PasswordHasher;
+    store?: MemoryStore;
   } = {},
 ): Promise<TestServer> {
   const {
@@ -45,9 +47,10 @@ export async function startTestServer(
     bodyMemoryBytes,
     backends = [],
     kdf,
+    store,
     ...rest
   } = options;
-  const node = new TestNode([kv, ...backends], kdf && { kdf });
+  const node = new TestNode([kv, ...backends], { ...(kdf && { kdf }), ...(store && { store }) });
   if (initialize) {
     await node.initialize();
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
