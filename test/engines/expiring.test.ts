@@ -55,6 +55,29 @@ beforeEach(async () => {
 afterEach(() => receiver.close());
 
 describe("sys/expiring", () => {
+  it("lists the secrets without a date of their own that reach their mount's max_age", async () => {
+    await write("sys/mounts/old", { type: "kv" });
+    await write("old/plain", { password: "first" });
+    await write("sys/mounts/old/tune", { options: { version: "2" } });
+    for (const name of ["a/idle", "renewed", "deleted"]) await write(`secret/data/${name}`, { data: {} });
+    await secret("secret", "dated", { period: "500h" });
+    await node.call("delete", "secret/data/deleted");
+    await pass(1);
+    await write("secret/data/renewed", { data: {} });
+    expect(await list("100m")).toEqual([]);
+    for (const mount of ["secret", "old"]) await write(`${mount}/config`, { max_age: "100m" });
+    await write("secret/config", { max_versions: 3 });
+    expect(bodyOf(await node.call("read", "secret/config"))).toMatchObject({ max_age: "1h40m0s" });
+    expect(await list("39m")).toEqual([]);
+    expect(await list("41m")).toEqual(["old_secret old/data/plain", "old_secret secret/data/a/idle"]);
+    const reader = await readerOf(rule("secret/metadata/renewed", "read"));
+    expect(await list("101m", reader)).toEqual(["old_secret secret/data/renewed"]);
+    for (const mount of ["secret", "old"]) await write(`${mount}/config`, { max_age: 0 });
+    expect(await list("101m")).toEqual([]);
+    await setClusterVersion(node, 8);
+    await expect(write("secret/config", { max_age: "1h" })).rejects.toThrow("cluster version 9");
+  });
+
   it("lists a secret from when its due date is near until it has a new version, or is deleted", async () => {
     await secret("secret", "late", { period: "100h" });
     await secret("secret", "early", { period: "50h" });

@@ -15,6 +15,7 @@ import type { CoreServices } from "./endpoint/services.ts";
 import { authoritySource, listenerSource } from "./expiring/certificate-sources.ts";
 import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
 import { jobSource } from "./expiring/job-source.ts";
+import { ageSource } from "./expiring/mount-sources.ts";
 import { standingSource } from "./expiring/standing-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
@@ -148,6 +149,7 @@ export function createServices(
   const expiring = [
     jobSource(jobs, ownersOf(scheduled)),
     standingSource(standing, namespaces, keys),
+    ageSource({ ...scheduled, backends }),
     authoritySource({ ...scheduled, backends }),
     listenerSource(dependencies.process),
     tokenSource(tokens.store, namespaces),

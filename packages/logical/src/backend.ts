@@ -5,7 +5,7 @@
 import { assert } from "@strongroom/runtime";
 import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
-import type { Authority } from "./expiring.ts";
+import type { AgeSurvey, Authority } from "./expiring.ts";
 import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
@@ -218,6 +218,8 @@ export interface BackendFactory {
   readonly aliases?: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** Returns the CAs that a mount signs with or trusts, for `sys/expiring`. */
   authorities?(storage: LogicalStorage, nowMs: number): readonly Authority[] | Promise<readonly Authority[]>;
+  /** Adds the secrets of a mount that reach its maximum age. Returns false if it has not examined all of them. */
+  agedSecrets?(survey: AgeSurvey): Promise<boolean>;
   /** Options that `retune` sets for the engine's own use. They are not shown with the mount. */
   readonly ownOptions?: ReadonlySet<string>;
   /**

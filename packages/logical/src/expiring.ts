@@ -1,5 +1,7 @@
 /** An engine's part of `sys/expiring`, the list of what needs an operator's attention. */
 
+import type { RowReader } from "./job.ts";
+
 interface Reported {
   /** Paths below the mount. The list shows the first, and only to a token that may read one of them. */
   readonly paths: readonly [string, ...string[]];
@@ -8,7 +10,7 @@ interface Reported {
 /** The object that a job works on. It is listed while the job fails or is late. */
 export interface JobSubject extends Reported {
   /** The kind of entry for a failure (default: `failed_rotation`). */
-  readonly kind?: "failed_link";
+  readonly kind?: "failed_link" | "waiting_rotation";
   /** The reason why the last attempt failed, if the engine keeps it. The job must then be due within a day. */
   readonly error?: string | undefined;
   /** Set if a person must replace the object by this time. Its job must then be due by that time or within a day. */
@@ -21,4 +23,18 @@ export interface JobSubject extends Reported {
 export interface Authority extends Reported {
   readonly name: string;
   readonly notAfterMs: number;
+}
+
+/** A mount's part in a search for secrets that are due by their age. */
+export interface AgeSurvey {
+  readonly storage: RowReader & {
+    /** Returns a page of the rows below a folder, at any depth. `after` is the `storageKey` of the previous page's last. */
+    walk(
+      folder: string,
+      page: { readonly after?: Uint8Array | undefined; readonly limit: number },
+    ): Promise<readonly { readonly path: string; readonly storageKey: Uint8Array; value(): Uint8Array }[]>;
+  };
+  readonly nowMs: number;
+  readonly untilMs: number;
+  add(secret: Reported & { readonly dueMs: number; readonly detail: string }): void;
 }

@@ -1,38 +1,17 @@
 /** Finds the certificates that expire: those of the CAs in mounts, and those of the members' listeners. */
-import type { BackendFactory } from "@strongroom/logical";
-import { inNamespace, isBehindSeal, ROOT_NAMESPACE } from "../common/namespace.ts";
-import type { Mounts } from "../mounts/mounts.ts";
-import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
-import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { ProcessView } from "../node/process-view.ts";
-import { pathTo, type Source } from "./entry.ts";
+import type { Source } from "./entry.ts";
+import { type MountSourceParts, reachedMounts } from "./mount-sources.ts";
 
-export interface AuthorityParts {
-  readonly backends: readonly BackendFactory[];
-  readonly mounts: Mounts;
-  readonly namespaces: NamespaceStore;
-  readonly namespaceKeys: NamespaceKeys;
-}
-
-export function authoritySource({ backends, mounts, namespaces, namespaceKeys }: AuthorityParts): Source {
-  const factories = new Map(backends.filter((each) => each.authorities !== undefined).map((each) => [each.type, each]));
+export function authoritySource(parts: MountSourceParts): Source {
   return {
     kinds: ["ca"],
     countEveryMs: 60_000,
     async search(survey) {
-      const { tx, viewer, nowMs, untilMs } = survey;
-      const [tree, all] = [namespaces.tree(tx, "read"), mounts.all(tx, "read")];
-      for (const entry of all.entries.parts.flatMap(({ state }) => state.mounts)) {
-        const factory = factories.get(entry.type);
-        const namespace = factory && tree.ownerOf(entry);
-        const prefix = pathTo(survey, namespace);
-        if (namespace === undefined || isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) continue;
-        const mount = prefix !== undefined && viewer.reaches(prefix + entry.path) && all.enabled(entry.uuid);
-        if (!mount) continue;
-        const storage = inNamespace(tx, namespace, () => mounts.storage(tx, mount));
-        const at = (path: string): string => `${prefix}${entry.path}${path}`;
-        for (const { paths, name, notAfterMs } of (await factory?.authorities?.(storage, nowMs)) ?? []) {
-          if (notAfterMs > untilMs || !paths.some((path) => viewer.may("read", at(path)))) continue;
+      for (const { factory, storage, at } of reachedMounts(parts, survey, "authorities")) {
+        for (const { paths, name, notAfterMs } of (await factory.authorities?.(storage, survey.nowMs)) ?? []) {
+          if (notAfterMs > survey.untilMs || !paths.some((path) => survey.viewer.may("read", at(path)))) continue;
           survey.add({ kind: "ca", name: at(paths[0]), timeMs: notAfterMs, detail: name });
         }
       }

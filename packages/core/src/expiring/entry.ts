@@ -4,7 +4,9 @@ import { isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
 
 export type EntryKind =
   | "due_secret"
+  | "old_secret"
   | "failed_rotation"
+  | "waiting_rotation"
   | "failed_link"
   | "stopped_access"
   | "stopped_rollout"

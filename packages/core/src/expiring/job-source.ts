@@ -26,7 +26,7 @@ export function jobSource(rows: JobRows, owners: JobOwners): Source {
       : undefined;
   };
   return {
-    kinds: ["due_secret", "failed_rotation", "failed_link"],
+    kinds: ["due_secret", "failed_rotation", "waiting_rotation", "failed_link"],
     countEveryMs: 10_000,
     async search(survey) {
       const { tx, nowMs, untilMs } = survey;

@@ -10,3 +10,8 @@ export function hasVersion7({ clusterVersion }: Pick<RequestContext, "clusterVer
 export function hasVersion8({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
   return clusterVersion === undefined || clusterVersion() >= 8;
 }
+
+/** Whether all members know the checks before a rotation, the guard of a webhook's key and the maximum age of secrets. */
+export function hasVersion9({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
+  return clusterVersion === undefined || clusterVersion() >= 9;
+}

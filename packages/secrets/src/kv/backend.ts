@@ -5,6 +5,7 @@
  */
 import { type Backend, type BackendFactory, defineBackend, LogicalError, REPORTS_JOB } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
+import { agedSecrets } from "./aged-secrets.ts";
 import { WATCH_PLAIN, WATCH_VERSIONED } from "./changes.ts";
 import { currentPlain, currentVersioned } from "./current-version.ts";
 import { EXPOSED_PLAIN, EXPOSED_VERSIONED } from "./exposed-values.ts";
@@ -36,6 +37,7 @@ export const kvFactory: BackendFactory = {
     ["generic", new Map([["version", "1"]])],
     ["kv-v2", new Map([["version", "2"]])],
   ]),
+  agedSecrets,
   ownOptions: new Set([UPGRADED]),
   create: (mount): Backend => (versionOf(mount.options) === "2" ? versioned : plain),
   retune: (before, after) => {

@@ -1,6 +1,6 @@
 /**
- * The settings of one mount, and their row: format (1), cas_required, delete_version_after disabled, max_versions (u32),
- * delete_version_after in seconds (u48).
+ * The settings of one mount, and their row: format (1 or 2), cas_required, delete_version_after disabled, max_versions (u32),
+ * delete_version_after in seconds (u48), and in format 2 max_age in seconds (u48).
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 
@@ -10,29 +10,39 @@ export interface KvConfig {
   readonly casRequired: boolean;
   /** 0: never. -1: never, whatever the secret's own setting. */
   readonly deleteVersionAfterSeconds: number;
+  /** The age at which `sys/expiring` lists a secret that has no date of its own; 0: never. */
+  readonly maxAgeSeconds: number;
 }
 
-export const DEFAULT_CONFIG: KvConfig = { maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: 0 };
+export const DEFAULT_CONFIG: KvConfig = {
+  maxVersions: 0,
+  casRequired: false,
+  deleteVersionAfterSeconds: 0,
+  maxAgeSeconds: 0,
+};
 
 const FORMAT = 1;
+const FORMAT_WITH_MAX_AGE = 2;
 
 export function encodeConfig(config: KvConfig): Uint8Array {
   const disabled = config.deleteVersionAfterSeconds < 0;
-  return new ByteWriter(16)
-    .u8(FORMAT)
+  const writer = new ByteWriter(24)
+    .u8(config.maxAgeSeconds === 0 ? FORMAT : FORMAT_WITH_MAX_AGE)
     .u8(config.casRequired ? 1 : 0)
     .u8(disabled ? 1 : 0)
     .u32(config.maxVersions)
-    .u48(disabled ? 0 : config.deleteVersionAfterSeconds)
-    .finish();
+    .u48(disabled ? 0 : config.deleteVersionAfterSeconds);
+  return (config.maxAgeSeconds === 0 ? writer : writer.u48(config.maxAgeSeconds)).finish();
 }
 
 export function decodeConfig(row: Uint8Array): KvConfig {
   const reader = new ByteReader(row);
-  assert(reader.u8() === FORMAT, "the settings of a kv mount have an unknown format");
+  const format = reader.u8();
+  assert(format === FORMAT || format === FORMAT_WITH_MAX_AGE, "the settings of a kv mount have an unknown format");
   const casRequired = reader.u8() === 1;
   const disabled = reader.u8() === 1;
   const maxVersions = reader.u32();
   const seconds = reader.u48();
-  return { maxVersions, casRequired, deleteVersionAfterSeconds: disabled ? -1 : seconds };
+  const maxAgeSeconds = format === FORMAT ? 0 : reader.u48();
+  return { maxAgeSeconds, maxVersions, casRequired, deleteVersionAfterSeconds: disabled ? -1 : seconds };
 }

@@ -59,14 +59,24 @@ describe("the row of a secret's metadata", () => {
   });
 
   it("in an unknown format fails an assertion", () => {
-    expect(() => decodeKeyMetadata(fromHex(`03${VECTOR.slice(2)}`))).toThrow(AssertionError);
+    expect(() => decodeKeyMetadata(fromHex(`04${VECTOR.slice(2)}`))).toThrow(AssertionError);
   });
 });
 
 describe("the row of a mount's settings", () => {
   it.each([
-    [{ maxVersions: 7, casRequired: true, deleteVersionAfterSeconds: 60 }, "0101000000000700000000003c"],
-    [{ maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: -1 }, "01000100000000000000000000"],
+    [
+      { maxVersions: 7, casRequired: true, deleteVersionAfterSeconds: 60, maxAgeSeconds: 0 },
+      "0101000000000700000000003c",
+    ],
+    [
+      { maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: -1, maxAgeSeconds: 0 },
+      "01000100000000000000000000",
+    ],
+    [
+      { maxVersions: 0, casRequired: false, deleteVersionAfterSeconds: 0, maxAgeSeconds: 60 },
+      "0200000000000000000000000000000000003c",
+    ],
   ])("%j is %s", (config, hex) => {
     expect(toHex(encodeConfig(config))).toBe(hex);
     expect(decodeConfig(fromHex(hex))).toEqual(config);

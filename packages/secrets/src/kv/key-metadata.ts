@@ -1,7 +1,8 @@
 /**
- * A secret's metadata without its data, and its row: format (1 or 2), cas_required, created and updated (u48), current and
+ * A secret's metadata without its data, and its row: format (1 to 3), cas_required, created and updated (u48), current and
  * oldest version (u48), max_versions (u32), delete_version_after in seconds (u48), custom metadata (u32 length, JSON,
- * or nothing), in format 2 the authors (u32 length), and the table of versions to the row's end.
+ * or nothing), from format 2 on the authors (u32 length), and the table of versions to the row's end. Format 3 stands for
+ * `hadWebhook`.
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 import { NO_AUTHORS } from "./version-authors.ts";
@@ -25,10 +26,13 @@ export interface KeyMetadata {
   /** The encoded authors of the versions, or empty. */
   readonly authors: Uint8Array;
   readonly versions: VersionTable;
+  /** Set once the secret gets a webhook. Only the writes of such a secret need to read its rotation. */
+  readonly hadWebhook?: true;
 }
 
 const FORMAT = 1;
 const FORMAT_WITH_AUTHORS = 2;
+const FORMAT_WITH_WEBHOOK = 3;
 /** The size of a row without custom metadata and versions. */
 const HEAD_BYTES = 40;
 
@@ -50,8 +54,9 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
 /** Returns a new buffer. */
 export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
   const { customMetadata, authors, versions } = metadata;
+  const format = metadata.hadWebhook ? FORMAT_WITH_WEBHOOK : authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS;
   const writer = new ByteWriter(HEAD_BYTES + customMetadata.length + 4 + authors.length + versions.records.length)
-    .u8(authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS)
+    .u8(format)
     .u8(metadata.casRequired ? 1 : 0)
     .u48(metadata.createdMs)
     .u48(metadata.updatedMs)
@@ -60,7 +65,7 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
     .u32(metadata.maxVersions)
     .u48(metadata.deleteVersionAfterSeconds)
     .bytes(customMetadata);
-  if (authors.length > 0) writer.bytes(authors);
+  if (format !== FORMAT) writer.bytes(authors);
   return writer.raw(versions.records).view();
 }
 
@@ -68,7 +73,7 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
 export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const reader = new ByteReader(row);
   const format = reader.u8();
-  assert(format === FORMAT || format === FORMAT_WITH_AUTHORS, "the metadata of a secret has an unknown format");
+  assert(format >= FORMAT && format <= FORMAT_WITH_WEBHOOK, "the metadata of a secret has an unknown format");
   const casRequired = reader.u8() === 1;
   const createdMs = reader.u48();
   const updatedMs = reader.u48();
@@ -90,5 +95,6 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
     customMetadata,
     authors,
     versions,
+    ...(format === FORMAT_WITH_WEBHOOK && { hadWebhook: true }),
   };
 }

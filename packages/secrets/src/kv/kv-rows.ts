@@ -46,7 +46,7 @@ export class KvRows {
   }
 
   /** Reads the secrets of a mount with or without versions. Those without are their own version 1. */
-  static reader(storage: RowReader): Pick<KvRows, "metadata" | "document"> {
+  static reader(storage: RowReader): Pick<KvRows, "config" | "metadata" | "document"> {
     return new KvRows(storage as LogicalStorage, true);
   }
 

@@ -1,5 +1,6 @@
 /** `config`: the default settings of the mount's secrets. */
-import { definePath, formatDuration, type PathDefinition } from "@strongroom/logical";
+import { definePath, formatDuration, type PathDefinition, refused } from "@strongroom/logical";
+import { hasVersion9 } from "../common/version.ts";
 import { KvRows } from "./kv-rows.ts";
 import { checkMaxVersions } from "./retention.ts";
 
@@ -14,6 +15,11 @@ export const pathConfig: PathDefinition = definePath({
     cas_required: {
       type: "bool",
       description: "If true, every write must carry the cas option.",
+    },
+    max_age: {
+      type: "duration",
+      description:
+        "The age at which sys/expiring lists a secret that has no rotation or due date. Zero clears the setting.",
     },
     delete_version_after: {
       type: "signed-duration",
@@ -32,6 +38,7 @@ export const pathConfig: PathDefinition = definePath({
           data: {
             cas_required: config.casRequired,
             delete_version_after: formatDuration(config.deleteVersionAfterSeconds),
+            ...(config.maxAgeSeconds > 0 && { max_age: formatDuration(config.maxAgeSeconds) }),
             max_versions: config.maxVersions,
           },
         };
@@ -43,10 +50,14 @@ export const pathConfig: PathDefinition = definePath({
         const maxVersions = fields.get("max_versions");
         const casRequired = fields.get("cas_required");
         const seconds = fields.get("delete_version_after");
-        if (maxVersions === undefined && casRequired === undefined && seconds === undefined) return { kind: "empty" };
+        const maxAge = fields.get("max_age");
+        if ([maxVersions, casRequired, seconds, maxAge].every((each) => each === undefined)) return { kind: "empty" };
+        if (maxAge && !hasVersion9(context))
+          throw refused("max_age needs cluster version 9: upgrade all members first");
         const rows = KvRows.of(context);
         const old = rows.config();
         rows.putConfig({
+          maxAgeSeconds: maxAge ?? old.maxAgeSeconds,
           maxVersions: maxVersions === undefined ? old.maxVersions : checkMaxVersions(maxVersions),
           casRequired: casRequired ?? old.casRequired,
           deleteVersionAfterSeconds: seconds === undefined ? old.deleteVersionAfterSeconds : Math.max(seconds, -1),

@@ -15,11 +15,11 @@ import {
   refused,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { hasVersion8 } from "../common/version.ts";
+import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
 import { mandateIn, shownOwner } from "./ownership.ts";
-import { requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
+import { maySeeKeys, requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
 import { checkWebhookSecret, checkWebhookUrl, newWebhookSecret } from "./rotation-webhook.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
@@ -106,13 +106,20 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   if (before?.pending !== undefined && (row.key !== before.key || row.webhook === undefined)) {
     throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
   }
-  // A secret from before the mount had versions gets the row that the job's plan reads.
-  if (before === undefined) rows.putMetadata(name, metadata);
-  ROTATIONS.write(storage, name, row);
   const { webhook } = row;
+  if (webhook !== undefined && !metadata.hadWebhook && hasVersion9(context)) {
+    rows.putMetadata(name, { ...metadata, hadWebhook: true });
+  } else if (before === undefined) {
+    // A secret from before the mount had versions gets the row that the job's plan reads.
+    rows.putMetadata(name, metadata);
+  }
+  ROTATIONS.write(storage, name, row);
   const isGenerated =
     webhook !== undefined && ![before?.webhook?.secret, given.get("webhook_secret")].includes(webhook.secret);
-  const warnings = webhook === undefined ? [] : warningsOf(webhook, isKept);
+  const warnings = [
+    ...(given.get("key") ? keyWarnings(context, name, row.key) : []),
+    ...(webhook ? warningsOf(webhook, isKept) : []),
+  ];
   return {
     kind: "data",
     data: { ...shown(context, name, row), ...(isGenerated && { webhook_secret: webhook.secret }) },
@@ -134,6 +141,23 @@ function requireRunning(context: RequestContext, name: string, { url, delegation
 async function owned({ delegate }: RequestContext, webhook: Webhook): Promise<Webhook> {
   const delegation = await present(delegate, "a request changes a rotation")();
   return delegation.origin === undefined ? webhook : { ...webhook, delegation };
+}
+
+/** A mistyped key would be added to the secret, and the real password would never rotate. */
+function keyWarnings(context: RequestContext, name: string, key: string): readonly string[] {
+  const rows = KvRows.of(context);
+  const version = readableVersion(rows.metadata(name), context.nowMs);
+  if (version === undefined || !maySeeKeys(context, name)) return [];
+  const document = rows.document(name, version);
+  const kind = document.isNull() ? undefined : document.get(key)?.kind;
+  const quoted = JSON.stringify(key);
+  if (kind === "object" || kind === "array")
+    return [`The key ${quoted} holds an ${kind}. A rotation replaces it by a text.`];
+  if (kind !== undefined) return [];
+  const nested = key.includes(".")
+    ? " A key is a member of the secret itself; a dot does not lead into an object."
+    : "";
+  return [`The secret has no key ${quoted}. A rotation adds it, and changes no other key.${nested}`];
 }
 
 function warningsOf({ url, delegation }: Webhook, isKept: boolean): readonly string[] {
@@ -173,7 +197,8 @@ function merge(context: RequestContext, before: RotationRow | undefined, given: 
   // Throws if there is no such policy.
   if (given.get("password_policy")) context.generatePassword?.(passwordPolicy);
   const kept = before?.key === key ? before : { ...before, sinceMs: context.nowMs, version: 0 };
-  return { ...kept, periodSeconds, key, passwordPolicy, webhook, error: undefined };
+  const overwrittenMs = before?.key === key && webhook !== undefined ? before.overwrittenMs : undefined;
+  return { ...kept, periodSeconds, key, passwordPolicy, webhook, error: undefined, overwrittenMs };
 }
 
 function mergeWebhook({ entropy }: RequestContext, before: Webhook | undefined, given: Given): Webhook | undefined {
@@ -195,7 +220,8 @@ function mergeWebhook({ entropy }: RequestContext, before: Webhook | undefined, 
 function shown(context: RequestContext, name: string, row: RotationRow): { readonly [name: string]: JsonValue } {
   const metadata = KvRows.of(context).metadata(name);
   const dueMs = dueMsOf(row, metadata);
-  const idle = dueMs <= context.nowMs ? "due" : "scheduled";
+  const planned = dueMs <= context.nowMs ? "due" : "scheduled";
+  const idle = row.overwrittenMs === undefined ? planned : "overwritten";
   const isDeleted = readableVersion(metadata, context.nowMs) === undefined;
   const mandate = row.webhook && mandateIn(context, row.webhook.delegation);
   const stopped = mandate && whyStopped(mandate, context.mount, name);

@@ -54,13 +54,21 @@ export const ROTATION_JOB: JobKind = {
     if (row === undefined) return undefined;
     const lane = row.webhook === undefined ? "" : new URL(row.webhook.url).origin;
     const dueMs = nextAttemptMs(storage, name, row);
-    // A rotation that has failed on request is listed too, however far off the next one is.
-    return { dueMs: row.error !== undefined && !row.pending && dueMs > nowMs ? 0 : dueMs, lane };
+    // A rotation that has failed on request, or whose key was overwritten, is listed however far off the next one is.
+    const isListed = row.error !== undefined || row.overwrittenMs !== undefined;
+    return { dueMs: isListed && !row.pending && dueMs > nowMs ? 0 : dueMs, lane };
   },
   subject(storage, name, nowMs) {
     const [row, metadata] = [ROTATIONS.read(storage, name), storedMetadata(storage, name)];
     if (row === undefined || (readableVersion(metadata, nowMs) === undefined && !row.pending)) return undefined;
     const paths = [`data/${name}`, `metadata/${name}`, `rotation/${name}`] as const;
+    if (row.overwrittenMs !== undefined && row.error === undefined) {
+      return {
+        paths,
+        dueMs: row.overwrittenMs,
+        detail: "a write has changed the key that its webhook owns: rotate it",
+      };
+    }
     return row.key === "" ? { paths, dueMs: dueMsOf(row, metadata) } : { paths, error: row.error };
   },
   async run(work, name) {
@@ -226,7 +234,13 @@ function storeValue(context: Writer, name: string, row: RotationRow, value: stri
   const version = versionWith(context, name, row, value);
   writeVersion(context, version);
   const done = { sinceMs: context.nowMs, version: version.metadata.currentVersion + 1 };
-  ROTATIONS.write(context.storage, name, { ...row, ...done, pending: undefined, error: undefined });
+  ROTATIONS.write(context.storage, name, {
+    ...row,
+    ...done,
+    pending: undefined,
+    error: undefined,
+    overwrittenMs: undefined,
+  });
 }
 
 /** The current version with the new value. The transaction guards that version, so no write of a client is lost. */

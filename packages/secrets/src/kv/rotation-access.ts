@@ -22,6 +22,11 @@ export function requireWebhookAccess(context: RequestContext, name: string): voi
   throw denied(`for a rotation with a webhook, this token needs the capabilities "read" and "sudo" on ${shown(data)}`);
 }
 
+export function maySeeKeys(context: RequestContext, name: string): boolean {
+  const others = present(context.others, "a request changes a rotation");
+  return ["data", "subkeys"].some((section) => isGranted(others, "read", at(context, section, name)));
+}
+
 export function webhookAccess(mount: MountInfo, name: string, { url, delegation }: Webhook): StandingAccess {
   return {
     kind: "webhook",

@@ -30,14 +30,16 @@ export interface RotationRow {
   readonly busyUntilMs?: number;
   /** The reason why the last attempt failed. */
   readonly error?: string | undefined;
+  /** The time of the first write since the last rotation that has changed the key of a webhook. */
+  readonly overwrittenMs?: number | undefined;
 }
 
 export const ROTATIONS: NamedRows<RotationRow> = new NamedRows({
   folder: "rotations/",
   noun: "rotation",
-  format: 2,
-  older: { 1: (stored) => stored as RotationRow },
-  versionOf: ({ webhook }) => formatFor(webhook?.delegation),
+  format: 3,
+  older: { 1: (stored) => stored as RotationRow, 2: (stored) => stored as RotationRow },
+  versionOf: ({ webhook, overwrittenMs }) => (overwrittenMs === undefined ? formatFor(webhook?.delegation) : 3),
 });
 
 /** The end of the period. A new version moves a due date, but not a rotation: the client may have changed another key. */

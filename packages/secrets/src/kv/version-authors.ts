@@ -24,6 +24,8 @@ export const NO_AUTHORS: Uint8Array = new Uint8Array(0);
 
 /** Keeps the row of a secret with the most versions below the limit of a row. */
 const ACTOR_BYTES_MAX = 128;
+/** The operation of a rotation as it is stored, with its length. */
+const ROTATE = new ByteWriter().bytes(utf8("rotate")).finish();
 
 /** Returns undefined while a member could not read the row. */
 export function authorOf(
@@ -53,6 +55,11 @@ export function withAuthor(
     if (run.firstVersion <= oldestVersion) break;
   }
   return writer.view();
+}
+
+/** False if no rotation is among the authors. It decodes nothing, since every write asks. */
+export function mayBeRotated(authors: Uint8Array): boolean {
+  return Buffer.prototype.includes.call(authors, ROTATE);
 }
 
 export function decodeAuthors(authors: Uint8Array): AuthorRun[] {

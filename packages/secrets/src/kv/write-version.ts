@@ -10,6 +10,7 @@ import { present } from "@strongroom/runtime";
 import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
+import { noteOverwrite } from "./owned-key.ts";
 import { versionReply } from "./replies.ts";
 import { storeVersions } from "./store-versions.ts";
 import type { WriteOperation } from "./version-authors.ts";
@@ -52,8 +53,10 @@ export function writeVersion(
   { key, json, metadata, operation, how }: NewVersion,
 ): LogicalResponse {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
+  const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
   const after = storeVersions(context, context, { kind: "next", key, metadata, json, how: how ?? plain }).metadata;
   announce(context, { name: key, operation, before: metadata, after });
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");
-  return { kind: "data", data: versionReply(after, after.currentVersion, record) };
+  const data = versionReply(after, after.currentVersion, record);
+  return warning === undefined ? { kind: "data", data } : { kind: "data", data, warnings: [warning] };
 }
