@@ -173,11 +173,17 @@ groups:
         annotations:
           summary: "A scheduled job is paused, because its last runs ended with their leaders: the log of {{ $labels.instance }} names it"
       - alert: StrongroomNeedsAttention
-        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|failed_rotation|stopped_access|stopped_rollout",within="0h"}) > 0
+        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|old_secret|failed_rotation|stopped_access|stopped_rollout",within="0h"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} items of the kind {{ $labels.kind }} need attention: strongroom expiring -within=0s"
+      - alert: StrongroomRotationWaits
+        expr: max by (job) (strongroom_expiring{kind="waiting_rotation",within="0h"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} rotations wait for consumers that still use the old password: strongroom expiring -within=0s names them"
       - alert: StrongroomLinkFailing
         expr: max by (job) (strongroom_expiring{kind="failed_link",within="0h"}) > 0
         for: 10m

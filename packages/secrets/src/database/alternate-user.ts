@@ -30,7 +30,7 @@ export function withAlternate(role: StaticRoleRow, wanted: string | undefined): 
   return after;
 }
 
-function replaced({ alternate, rotation, ...role }: StaticRoleRow, username: string): StaticRoleRow {
+function replaced({ alternate, rotation, loginError: _past, ...role }: StaticRoleRow, username: string): StaticRoleRow {
   if (username === role.username) throw invalidField("alternate_username must differ from username");
   if (alternate?.isActive) {
     throw refused("the alternate user is handed out: rotate the role, then change alternate_username");

@@ -130,7 +130,7 @@ describe("a node that dies between any two steps", () => {
         await logIn();
       },
     );
-    expect(steps).toBe(7);
+    expect(steps).toBe(11);
     expect((await read()).username).not.toBe(held.username);
   });
 });

@@ -57,6 +57,13 @@ export interface Account {
   readonly username: string;
 }
 
+export interface Login {
+  readonly username: string;
+  readonly password: string;
+  /** The other user of a role with two. The login needs no access that this one lacks too. */
+  readonly peer?: string | undefined;
+}
+
 /** Bounds a change, and receives what the client should know about one that has succeeded. */
 export interface Change extends Wait {
   readonly warn?: (text: string) => void;
@@ -88,6 +95,10 @@ export interface DatabaseDriver {
 export interface Database {
   /** Whether the settings work: connects, and runs a harmless statement. */
   verify(wait: Wait): Promise<void>;
+  /** Logs in as another user than the connection's, on a session that is closed afterwards. */
+  logIn(login: Login, wait: Wait): Promise<void>;
+  /** Describes each privilege of a user in a text that names neither it nor its peer. */
+  privilegesOf(user: Omit<Login, "password">, wait: Wait): Promise<readonly string[]>;
   /** Creates the user completely or not at all. `rollback` undoes a partial creation where there are no transactions. */
   createUser(
     user: DatabaseUser & { readonly credential: Credential },

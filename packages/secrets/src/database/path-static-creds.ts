@@ -11,6 +11,8 @@ import { rotateStatic } from "./static-rotation.ts";
 
 /** While a rotation is open, the database may already have the next password. Clients read again after this time. */
 const ROTATING_TTL_S = 2;
+/** The time until a client asks again while a due rotation waits for consumers. The current user outlasts it. */
+const WAITING_TTL_S = 5;
 const ROTATING = "the password is being rotated: read it again if the database rejects it";
 
 export const pathStaticCreds: PathDefinition = definePath({
@@ -27,7 +29,7 @@ export const pathStaticCreds: PathDefinition = definePath({
         const { password, credential, rotation, alternate } = role;
         if (password === "") throw refuse("the password of the role is not known yet: rotate it with rotate-role");
         const leftS = role.paused ? PAUSED_TTL_S : Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000);
-        const ttl = rotation ? ROTATING_TTL_S : Math.max(0, leftS);
+        const ttl = rotation ? ROTATING_TTL_S : Math.max(role.waitsFor === undefined ? 0 : WAITING_TTL_S, leftS);
         const data = { username: activeUser(role), ...shownSecret(credential, password), ttl, ...shownTimes(role) };
         return { kind: "data", data, ...(rotation && !alternate && { warnings: [ROTATING] }) };
       },

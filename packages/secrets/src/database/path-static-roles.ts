@@ -18,7 +18,7 @@ import {
   rotationBusyError,
 } from "@strongroom/logical";
 import { PAUSED_FIELD, requirePausable } from "../common/paused-role.ts";
-import { hasVersion8 } from "../common/version.ts";
+import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow, requireAllowed, requireConnection } from "./connection-row.ts";
@@ -34,6 +34,7 @@ import {
 import { newSecret, prepareSecret } from "./credentials.ts";
 import { parseSchedule } from "./cron.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
+import { warnAboutUsers } from "./login-check.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 import { ROLES } from "./role-row.ts";
 import { STATIC_ROLES, type StaticRoleRow, staticRow } from "./static-role-row.ts";
@@ -47,6 +48,18 @@ const FIELDS = {
     description:
       "A second user with the same privileges. Each rotation changes the idle user and then hands that one out, " +
       "so the previous credential stays valid for another period.",
+  },
+  verify_login: {
+    type: "bool",
+    description:
+      "Whether a node logs in with each new password (default: true). A second user that fails is not handed out; " +
+      "with one user, or in a role of an earlier release, a failure only warns.",
+  },
+  wait_for_consumers: {
+    type: "duration",
+    description:
+      "How long a scheduled rotation of two users waits while a consumer reports the password that it would change " +
+      "(default: 0).",
   },
   db_name: { type: "string", description: "The name of the connection." },
   rotation_period: { type: "duration", description: "The time between two rotations, 5 seconds or more." },
@@ -158,7 +171,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   const { storage } = context;
   const name = nameOf(fields);
   const before = STATIC_ROLES.read(storage, name);
-  const role = merge(before ?? NEW, fields);
+  const role = withChecks(context, merge(before ?? NEW, fields), { fields, isNew: before === undefined });
   const row = requireConnection(storage, role.connection);
   requireAllowed(row, name);
   requireSupported(row, role.credential);
@@ -183,6 +196,26 @@ function save(context: RequestContext, fields: Given, connections: Connections):
     return { kind: "empty" };
   }
   return create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections });
+}
+
+/** Sets what precedes a rotation: the wait for consumers and the test of the login. Throws `LogicalError`. */
+function withChecks(
+  context: RequestContext,
+  { waitsFor: _stale, ...role }: StaticRoleRow,
+  { fields, isNew }: { readonly fields: Given; readonly isNew: boolean },
+): StaticRoleRow {
+  if (!hasVersion9(context)) {
+    if (!fields.has("verify_login") && !fields.get("wait_for_consumers")) return role;
+    throw refused("verify_login and wait_for_consumers need cluster version 9: upgrade all members first");
+  }
+  const verifiesLogin = fields.get("verify_login") ?? (isNew || role.verifiesLogin);
+  const waitSeconds = (fields.get("wait_for_consumers") ?? role.waitSeconds) || undefined;
+  if (waitSeconds !== undefined && role.alternate === undefined) {
+    throw invalidField(
+      "wait_for_consumers needs an alternate_username: with one user, every consumer has the password",
+    );
+  }
+  return { ...role, waitSeconds, ...(verifiesLogin !== undefined && { verifiesLogin }) };
 }
 
 /** Begins or ends the pause of an existing role, and takes the password that a paused role is given. */
@@ -221,9 +254,10 @@ function create(
   }
   const first = { row: created, password: newSecret(context, row, role.credential) };
   const claim = claimRotation(context, staticRow(name, { creates: true }), first);
-  return rotationEffect((effect, warn) =>
-    completeRotation(effect, staticPassword(effect, { name, connections, warn }), claim),
-  );
+  return rotationEffect(async (effect, warn) => {
+    await completeRotation(effect, staticPassword(effect, { name, connections, warn }), claim);
+    await warnAboutUsers(effect, { name, connections, warn });
+  });
 }
 
 /** Rotates after the commit, and passes the driver's warnings on to the client. */
@@ -299,6 +333,9 @@ function shown(role: StaticRoleRow): { readonly [name: string]: JsonValue } {
   return {
     username: role.username,
     ...(role.alternate && { alternate_username: role.alternate.username, active_username: activeUser(role) }),
+    ...(role.verifiesLogin !== undefined &&
+      (role.alternate || !role.verifiesLogin) && { verify_login: role.verifiesLogin }),
+    ...(role.waitSeconds !== undefined && { wait_for_consumers: role.waitSeconds }),
     db_name: role.connection,
     rotation_statements: role.statements,
     ...shownCredential(role.credential),

@@ -26,6 +26,14 @@ export interface StaticRoleRow {
   readonly imported: boolean;
   /** No rotation begins. */
   readonly paused?: true;
+  /** True: a second user is handed out only after a login. False: no login is tried. Absent: a failed login only warns. */
+  readonly verifiesLogin?: boolean;
+  /** The reason why the idle user was not handed out at the last attempt. */
+  readonly loginError?: string | undefined;
+  /** How long a scheduled rotation waits for the consumers of the idle user. */
+  readonly waitSeconds?: number | undefined;
+  /** Names the consumers that the due rotation waits for. */
+  readonly waitsFor?: string | undefined;
   readonly rotation?: StaticRotation;
   /** The requests that may be setting the password. Only members of earlier releases count with it. */
   readonly requests: number;
@@ -45,9 +53,12 @@ interface StaticRotation {
 export const STATIC_ROLES: NamedRows<StaticRoleRow> = new NamedRows({
   folder: "static-roles/",
   noun: "static role",
-  format: 2,
-  older: { 1: (stored) => stored as StaticRoleRow },
-  versionOf: ({ alternate, paused }) => (alternate === undefined && paused === undefined ? 1 : 2),
+  format: 3,
+  older: { 1: (stored) => stored as StaticRoleRow, 2: (stored) => stored as StaticRoleRow },
+  versionOf: ({ alternate, paused, verifiesLogin, waitSeconds }) => {
+    if (verifiesLogin !== undefined || waitSeconds !== undefined) return 3;
+    return alternate === undefined && paused === undefined ? 1 : 2;
+  },
   cached: true,
 });
 
@@ -75,7 +86,11 @@ export function staticRow(
       const requests = rotation ? 1 + Number(rotation.repeated) : 0;
       STATIC_ROLES.write(storage, name, { ...role, requests, busyUntilMs, ...(rotation && { rotation }) });
     },
-    confirm: (storage, { rotation: _ended, ...role }, { password, busyUntilMs, nowMs }) => {
+    confirm: (
+      storage,
+      { rotation: _ended, loginError: _past, waitsFor: _none, ...role },
+      { password, busyUntilMs, nowMs },
+    ) => {
       const busy = busyUntilMs > nowMs ? { requests: 1, busyUntilMs } : { requests: 0, busyUntilMs: 0 };
       const turned = role.alternate && { alternate: { ...role.alternate, isActive: !role.alternate.isActive } };
       STATIC_ROLES.write(storage, name, { ...role, ...busy, ...turned, password, rotatedMs: nowMs, imported: false });

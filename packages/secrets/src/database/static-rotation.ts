@@ -10,20 +10,17 @@ import {
 import { rotatedUser } from "./alternate-user.ts";
 import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
+import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
 import { isUncertain } from "./database-error.ts";
+import { type RotationParts, requireLogin, warnAboutUsers } from "./login-check.ts";
 import { nextRotationMs, STATIC_ROLES, STATIC_ROW, type StaticRoleRow, staticRow } from "./static-role-row.ts";
 
-interface Parts {
-  readonly name: string;
-  readonly connections: Connections;
-  readonly warn: (text: string) => void;
-}
+/** A role whose login has failed stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
+const FAILED_CHECK_MS = 86_400_000;
 
-export function staticPassword(
-  context: EngineTransactions,
-  { name, connections, warn }: Parts,
-): Rotatable<StaticRoleRow> {
+export function staticPassword(context: EngineTransactions, parts: RotationParts): Rotatable<StaticRoleRow> {
+  const { name, connections, warn } = parts;
   return {
     ...staticRow(name),
     isUncertain,
@@ -34,17 +31,23 @@ export function staticPassword(
       await connections.useCurrent(context, { name: connection, row }, (database) =>
         database.changeCredential(user, statements, { ...wait, warn }),
       );
+      await requireLogin(context, parts, { role, password, wait });
     },
   };
 }
 
 /** Rotates the password that `role` has. A rotation that another request completes meanwhile counts. */
-export async function rotateStatic(context: EngineTransactions, role: StaticRoleRow, parts: Parts): Promise<void> {
+export async function rotateStatic(
+  context: EngineTransactions,
+  role: StaticRoleRow,
+  parts: RotationParts,
+): Promise<void> {
   const row = await context.read((storage) => requireConnection(storage, role.connection));
   const password = await newSecretLater(context, row, role.credential);
   const isWanted = (now: StaticRoleRow): boolean =>
     now.paused !== true && now.password === role.password && now.credential.type === role.credential.type;
   await rotatePassword(context, staticPassword(context, parts), { password, isWanted });
+  await warnAboutUsers(context, parts);
 }
 
 export function staticRoleJob(connections: Connections): JobKind {
@@ -55,20 +58,34 @@ export function staticRoleJob(connections: Connections): JobKind {
     );
   return {
     rows: STATIC_ROLES.folder,
-    subject: (_storage, name) => ({ paths: [`static-roles/${name}`, `static-creds/${name}`] }),
+    subject(storage, name) {
+      const { loginError, waitsFor } = STATIC_ROLES.read(storage, name) ?? {};
+      // A consumer may read static-creds/, and must learn nothing about the others.
+      if (waitsFor !== undefined) return { paths: [`static-roles/${name}`], kind: "waiting_rotation", error: waitsFor };
+      return { paths: [`static-roles/${name}`, `static-creds/${name}`], error: loginError };
+    },
     plan: (storage, name, nowMs) => {
       const role = STATIC_ROLES.read(storage, name);
-      return role && dueMs(role, nowMs) < Infinity ? { dueMs: dueMs(role, nowMs), lane: role.connection } : undefined;
+      if (role === undefined || dueMs(role, nowMs) === Infinity) return undefined;
+      const isListed = role.loginError !== undefined && !role.rotation && dueMs(role, nowMs) > nowMs;
+      return { dueMs: isListed ? 0 : dueMs(role, nowMs), lane: role.connection };
     },
     run: async (context, name) => {
       const role = await context.read((storage) => STATIC_ROLES.read(storage, name));
-      if (role === undefined || dueMs(role, context.nowMs()) > context.nowMs()) return;
+      if (role === undefined) return undefined;
+      const nowMs = context.nowMs();
+      if (dueMs(role, nowMs) > nowMs) {
+        return role.loginError === undefined ? undefined : Math.min(dueMs(role, nowMs), nowMs + FAILED_CHECK_MS);
+      }
+      const checkMs = await waitForConsumers(context, name, role);
+      if (checkMs !== undefined) return checkMs;
       // A database that is down then costs no writes, and leaves no rotation open.
       const row = await context.read((storage) => requireConnection(storage, role.connection));
       await connections.use(context, { name: role.connection, row }, (database) =>
         database.verify(boundedWait(context.signal)),
       );
       await rotateStatic(context, role, { name, connections, warn: (text) => context.warn(text) });
+      return undefined;
     },
   };
 }

@@ -135,6 +135,22 @@ export function driverContract(suite: DriverSuite): void {
     });
   });
 
+  it("logs in as another user, and compares the privileges of users", async () => {
+    const database = await open();
+    const [blue, green, admin] = [user("login_blue"), user("login_green"), user("login_admin")];
+    for (const each of [blue, green]) await database.createUser(each, { ...NONE, creation }, LONG);
+    await database.createUser(admin, { ...NONE, creation: suite.adminCreation }, LONG);
+    await database.logIn({ username: blue.username, password: blue.credential.value }, LONG);
+    const error = await failure(database.logIn({ username: blue.username, password: "wr0ng-secret" }, LONG));
+    expect(error).toMatchObject({ loginRefused: true, unchanged: true });
+    expect(error.message).not.toContain("wr0ng-secret");
+    const privilegesOf = async ({ username }: typeof blue) =>
+      (await database.privilegesOf({ username }, LONG)).toSorted();
+    expect(await privilegesOf(green)).toEqual(await privilegesOf(blue));
+    expect(await privilegesOf(admin)).not.toEqual(await privilegesOf(blue));
+    for (const each of [blue, green, admin]) await database.dropUser(each, [], LONG);
+  });
+
   it.runIf(suite.tls !== undefined)("accepts only the certificate that it expects", async () => {
     const { ca = "", settings } = suite.tls ?? {};
     const verify = async (tls: ConnectionSettings["tls"]) => (await open({ ...settings?.(), tls })).verify(LONG);

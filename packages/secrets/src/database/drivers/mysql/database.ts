@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
-import type { ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
+import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { SessionPool } from "../session-pool.ts";
 import { readConnectionUrl } from "./connection-url.ts";
@@ -22,10 +22,12 @@ const MISSING_USER: ReadonlySet<number> = new Set([1133, 1141, 1147, 1269, 1396,
 
 export class MysqlDatabase implements Database {
   readonly #settings: ConnectionSettings;
+  readonly #sessions: MysqlSessions;
   readonly #pool: SessionPool<MysqlSession>;
 
   constructor(settings: ConnectionSettings, sessions: MysqlSessions) {
     this.#settings = settings;
+    this.#sessions = sessions;
     this.#pool = new SessionPool(sessions, {
       maxOpen: settings.maxOpenConnections,
       maxIdle: settings.maxIdleConnections,
@@ -35,6 +37,23 @@ export class MysqlDatabase implements Database {
 
   async verify(wait: Wait): Promise<void> {
     await this.#use(wait, { unchanged: true }, (session) => session.query("SELECT 1"));
+  }
+
+  async logIn(login: Login, wait: Wait): Promise<void> {
+    const other = new MysqlDatabase(this.#settings, this.#sessions.as(login));
+    await other.verify(wait).finally(() => other.close());
+  }
+
+  privilegesOf(user: Omit<Login, "password">, wait: Wait): Promise<readonly string[]> {
+    return this.#use(wait, { unchanged: true }, async (session) => {
+      const grants: string[] = [];
+      for (const account of (await accountsOf(session, user)) ?? []) {
+        // The rest of a line names the user, and in MariaDB the hash of its password.
+        for (const [line] of await session.query(`SHOW GRANTS FOR ${account}`))
+          grants.push(...String(line).split(/ (?:TO|FOR) /, 1));
+      }
+      return grants;
+    });
   }
 
   async createUser(

@@ -4,7 +4,7 @@ import { connect, type Socket } from "node:net";
 import { networkFailureOf } from "@strongroom/logical";
 import { clientIdentity, trustAnchors } from "@strongroom/network/tls";
 import type { Connection, SslOptions } from "mysql2";
-import type { ConnectionSettings } from "../../driver.ts";
+import type { ConnectionSettings, Login } from "../../driver.ts";
 import { MYSQL, type SqlDialect } from "../../sql-regions.ts";
 import type { SessionKind } from "../session-pool.ts";
 import { type MysqlTarget, readConnectionUrl } from "./connection-url.ts";
@@ -48,10 +48,16 @@ export class MysqlSessions implements SessionKind<MysqlSession> {
   readonly #target: MysqlTarget;
   readonly #settings: ConnectionSettings;
 
-  constructor(library: Library, settings: ConnectionSettings) {
+  constructor(library: Library, settings: ConnectionSettings, target: MysqlTarget = readConnectionUrl(settings)) {
     this.#library = library;
     this.#settings = settings;
-    this.#target = readConnectionUrl(settings);
+    this.#target = target;
+  }
+
+  /** Returns the sessions of another user, which may lack the connection's database and the right to set its variables. */
+  as({ username: user, password }: Login): MysqlSessions {
+    const target = { ...this.#target, user, password, database: "", variables: new Map() };
+    return new MysqlSessions(this.#library, this.#settings, target);
   }
 
   async open(signal: AbortSignal): Promise<MysqlSession> {

@@ -7,11 +7,12 @@ import { LogicalError, type Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Client } from "pg";
 import { DatabaseError } from "../../database-error.ts";
-import type { ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
+import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { SessionPool } from "../session-pool.ts";
 import { isConcurrent, isRolledBack, isStaleSession, PostgresqlError } from "./errors.ts";
+import { MAY_CONNECT, PRIVILEGES } from "./privileges.ts";
 import { DISOWN, DROP, END_SESSIONS, findRole, LOCKOUT, type Role } from "./removal.ts";
 import { scramVerifier } from "./scram.ts";
 import type { PostgresqlSessions } from "./sessions.ts";
@@ -32,6 +33,7 @@ SET LOCAL lock_timeout = 20000`;
 /** Its key is "Stro" in ASCII, and 1. */
 const LOCK = "SELECT pg_advisory_xact_lock(1400140399, 1)";
 const MAX_ATTEMPTS = 3;
+const INSUFFICIENT_PRIVILEGE = "42501";
 const UNDEFINED_OBJECT = "42704";
 
 export class PostgresqlDatabase implements Database {
@@ -53,6 +55,30 @@ export class PostgresqlDatabase implements Database {
 
   async verify(wait: Wait): Promise<void> {
     await this.#use(wait, (session) => session.query("SELECT 1"));
+  }
+
+  async logIn({ username: user, password, peer }: Login, wait: Wait): Promise<void> {
+    // The options of the connection's own sessions may need its privileges.
+    const sessions = this.#sessions.with({ user, password, options: "" });
+    try {
+      sessions.end(await sessions.open(wait.signal));
+    } catch (thrown) {
+      const error = new PostgresqlError(thrown, {
+        connection: this.#settings.name,
+        unchanged: true,
+        secrets: [password],
+      });
+      if (error.sqlState !== INSUFFICIENT_PRIVILEGE) throw error;
+      // The server has accepted the login. Applications may use another database than the connection does.
+      if (peer === undefined) return;
+      const { rows } = await this.#use(wait, (session) => session.query<{ may: boolean }>(MAY_CONNECT, [peer]));
+      if (rows[0]?.may === true) throw error;
+    }
+  }
+
+  async privilegesOf({ username, peer = "" }: Omit<Login, "password">, wait: Wait): Promise<readonly string[]> {
+    const { rows } = await this.#use(wait, (session) => session.query<{ text: string }>(PRIVILEGES, [username, peer]));
+    return rows.map(({ text }) => text);
   }
 
   async createUser(user: NewUser, { creation }: { readonly creation: readonly string[] }, wait: Wait): Promise<void> {
@@ -154,7 +180,7 @@ export class PostgresqlDatabase implements Database {
 
   /** Makes a change in another database of the server, on a session that is closed afterwards. */
   async #changeIn(name: string, user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
-    const other = new PostgresqlDatabase(this.#settings, this.#sessions.inDatabase(name), this.#entropy);
+    const other = new PostgresqlDatabase(this.#settings, this.#sessions.with({ database: name }), this.#entropy);
     try {
       await other.#change(user, statements, wait);
     } catch (error) {

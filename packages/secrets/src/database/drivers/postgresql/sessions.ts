@@ -10,6 +10,7 @@ import { type ConnectionTarget, readConnectionUrl, type Server } from "./connect
 import { UnsuitableServerError } from "./errors.ts";
 
 type Library = typeof import("pg");
+type Replaced = Partial<Pick<ConnectionTarget, "database" | "user" | "password" | "options">>;
 
 /** What the server has asked for during a login. */
 interface Challenge {
@@ -25,16 +26,16 @@ export class PostgresqlSessions implements SessionKind<Client> {
   /** The server of the latest session. It is tried first, so that a server that is down costs a single timeout. */
   #latest: Server | undefined;
 
-  /** `database` replaces that of the connection string. */
-  constructor(library: Library, settings: ConnectionSettings, database?: string) {
+  /** `replaced` takes the place of those parts of the connection string. */
+  constructor(library: Library, settings: ConnectionSettings, replaced: Replaced = {}) {
     this.#library = library;
     this.#settings = settings;
-    this.#target = { ...readConnectionUrl(settings), ...(database !== undefined && { database }) };
+    this.#target = { ...readConnectionUrl(settings), ...replaced };
   }
 
-  /** Returns the same sessions for another database of the server. */
-  inDatabase(database: string): PostgresqlSessions {
-    const sessions = new PostgresqlSessions(this.#library, this.#settings, database);
+  /** Returns the same sessions for another database or user of the server. */
+  with(replaced: Replaced): PostgresqlSessions {
+    const sessions = new PostgresqlSessions(this.#library, this.#settings, replaced);
     sessions.#latest = this.#latest;
     return sessions;
   }

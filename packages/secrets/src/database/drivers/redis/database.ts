@@ -5,7 +5,7 @@
 import { describeNetworkFailure, LogicalError, type Wait } from "@strongroom/logical";
 import type { Redis } from "ioredis";
 import { DatabaseError } from "../../database-error.ts";
-import type { Change, ConnectionSettings, Credential, Database, DatabaseUser } from "../../driver.ts";
+import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { unpackTexts } from "../../statements.ts";
 import { SessionPool } from "../session-pool.ts";
 import { type RedisSessions, replyCode } from "./sessions.ts";
@@ -29,11 +29,13 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
 export class RedisDatabase implements Database {
   readonly #name: string;
   readonly #username: string;
+  readonly #sessions: RedisSessions;
   readonly #pool: SessionPool<Redis>;
 
   constructor(settings: ConnectionSettings, sessions: RedisSessions) {
     this.#name = settings.name;
     this.#username = settings.username;
+    this.#sessions = sessions;
     this.#pool = new SessionPool(sessions, {
       maxOpen: settings.maxOpenConnections,
       maxIdle: settings.maxIdleConnections,
@@ -43,6 +45,25 @@ export class RedisDatabase implements Database {
 
   async verify(wait: Wait): Promise<void> {
     await this.#use(wait, { harmless: true }, (session) => session.call("ACL", "WHOAMI"));
+  }
+
+  async logIn(login: Login, { signal }: Wait): Promise<void> {
+    const sessions = this.#sessions.as(login);
+    try {
+      sessions.end(await sessions.open(signal));
+    } catch (error) {
+      const code = replyCode(error);
+      throw this.#error(reasonOf(error, code), { unchanged: true, loginRefused: code === "WRONGPASS" });
+    }
+  }
+
+  async privilegesOf({ username }: Omit<Login, "password">, wait: Wait): Promise<readonly string[]> {
+    const reply = await this.#use(wait, { harmless: true }, (session) => session.call("ACL", "GETUSER", username));
+    const entries: readonly unknown[] = Array.isArray(reply) ? reply : [];
+    return ["commands", "keys", "channels"].flatMap((name) => {
+      const rules = entries.includes(name) ? [entries[entries.indexOf(name) + 1]].flat().join(" ") : "";
+      return rules.split(" ").filter((rule) => rule !== "");
+    });
   }
 
   async createUser(

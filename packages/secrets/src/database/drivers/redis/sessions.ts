@@ -2,6 +2,7 @@
 import { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Redis } from "ioredis";
+import type { Login } from "../../driver.ts";
 import type { SessionKind } from "../session-pool.ts";
 import type { RedisTarget } from "./target.ts";
 
@@ -17,6 +18,11 @@ export class RedisSessions implements SessionKind<Redis> {
   constructor(library: Library, target: RedisTarget) {
     this.#library = library;
     this.#target = target;
+  }
+
+  /** Returns the sessions of another user. */
+  as({ username, password }: Login): RedisSessions {
+    return new RedisSessions(this.#library, { ...this.#target, username, password });
   }
 
   async open(signal: AbortSignal): Promise<Redis> {
