@@ -9,6 +9,7 @@ import { budgetsBench } from "./budgets.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
+import { consumersBench } from "./consumers.ts";
 import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { fleetBench } from "./fleet.ts";
@@ -40,6 +41,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,
+  consumers: consumersBench,
   distance: distanceBench,
   audit: auditBench,
   "audit-search": auditSearchBench,

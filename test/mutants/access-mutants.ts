@@ -198,9 +198,40 @@ const BATCH_AND_STREAM_MUTANTS = [
   ]),
 ];
 
+const CONSUMERS = `${SYSTEM}/consumers/consumers.test.ts`;
+
+const CONSUMER_MUTANTS = [
+  ...mutantsOf({ file: `${SYSTEM}/consumers/consumer-reports.ts`, test: CONSUMERS }, [
+    ["report-needs-no-read", "a token reports a secret that it may not read", " || !this.#mayRead(path)"],
+    [
+      "report-leaves-namespace",
+      "a tenant reports a secret above its namespace",
+      " && enclosingOwner(secret.namespace, token)",
+    ],
+    [
+      "reports-share-identity",
+      "a client replaces the report of another",
+      "this.#identity = key;",
+      'this.#identity = "all";',
+    ],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/consumers/consumers.ts`, test: CONSUMERS }, [
+    ["folder-shows-all-consumers", "a folder lists the consumers of a denied secret", "if (allowed.get(name)) "],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/consumers/unreported-readers.ts`, test: CONSUMERS }, [
+    [
+      "readers-need-no-audit-access",
+      "any token lists the readers of a secret",
+      "requireAuditAccess(services, context, fields.schemas)",
+      "() => {}",
+    ],
+  ]),
+];
+
 export const ACCESS_MUTANTS: readonly Mutant[] = [
   ...TOKEN_MUTANTS,
   ...POLICY_MUTANTS,
   ...NAMESPACE_MUTANTS,
   ...BATCH_AND_STREAM_MUTANTS,
+  ...CONSUMER_MUTANTS,
 ];

@@ -15,6 +15,10 @@ export const COMMANDS: Commands = {
     summary: "Print a script for completion in a shell",
     load: async () => (await import("./commands/completion/completion.ts")).completion(COMMANDS),
   },
+  consumers: {
+    summary: "List who uses which version of a secret",
+    load: async () => (await import("./commands/consumers/consumers.ts")).consumers,
+  },
   "cut-over": {
     summary: "End the pause of imported static roles",
     load: async () => (await import("./commands/cut-over.ts")).cutOver,

@@ -45,6 +45,14 @@ export class Reports {
     else if (this.#paths.delete(subscription)) this.#dropIdle();
   }
 
+  /** Forgets a subscription whose target keeps its values, and leaves its reports to expire. */
+  abandon(subscription: object, reportAs: ConsumerName | undefined): void {
+    const name = reportAs ?? this.#options.consumer;
+    for (const path of this.#paths.get(subscription) ?? [])
+      if (name) this.#reporterOf(name).abandon(subscription, path);
+    this.#paths.delete(subscription);
+  }
+
   repeat(): void {
     for (const reporter of this.#byName.values()) reporter.repeat();
   }

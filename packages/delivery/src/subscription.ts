@@ -81,19 +81,25 @@ export class Subscriber<Value> implements Subscription, Dependent {
     if (this.#status.state === "failing") this.#wake();
   }
 
-  close({ overlapMs = this.#around.overlapMs }: { overlapMs?: number } = {}): Promise<void> {
-    this.#closing ??= this.#close(overlapMs);
+  close({
+    overlapMs = this.#around.overlapMs,
+    staysInUse = false,
+  }: Parameters<Subscription["close"]>[0] = {}): Promise<void> {
+    this.#closing ??= this.#close(overlapMs, staysInUse);
     return this.#closing;
   }
 
-  async #close(overlapMs: number): Promise<void> {
+  async #close(overlapMs: number, staysInUse: boolean): Promise<void> {
     this.#cancelRetry?.();
     this.#outcome.resolve(closedError());
     this.#reading?.end();
     this.#superseded?.abort(SUPERSEDED);
     this.#onClosed();
     // A running delivery may yet write a credential to the target.
-    const release = Promise.resolve(this.#running).then(() => this.#keepOnly(new Map(), overlapMs));
+    const release = Promise.resolve(this.#running).then(() => {
+      if (staysInUse) this.#around.reports.abandon(this, this.#consumer.reportAs);
+      this.#keepOnly(new Map(), overlapMs);
+    });
     if (this.#running === undefined) await release;
   }
 

@@ -150,8 +150,11 @@ export interface Subscription {
   settled(): Promise<void>;
   /** Renders and delivers again. `reread` reads plain secrets again and checks certificates; `reissue` replaces all credentials. */
   refresh(options?: { readonly reread?: boolean; readonly reissue?: boolean }): void;
-  /** Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Idempotent. */
-  close(options?: { readonly overlapMs?: number }): Promise<void>;
+  /**
+   * Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Its reports are
+   * withdrawn, unless the target `staysInUse`. Idempotent.
+   */
+  close(options?: { readonly overlapMs?: number; readonly staysInUse?: boolean }): Promise<void>;
 }
 
 export interface SubscriptionStatus {

@@ -82,6 +82,34 @@ describe("calls", { timeout: 180_000 }, () => {
     expect(data).toMatchObject({ results: [{ error: { code: "unsupported_path" } }] });
   });
 
+  it("report the versions that a consumer has read, until it shuts down", async () => {
+    const states = async (path: string) => {
+      const listing = await root.logical.read<{ consumers: Record<string, string>[] }>(`sys/consumers/${path}`);
+      return listing?.data.consumers.map(({ host, instance, state }) => `${host}/${instance} ${state}`);
+    };
+    await postgres.query("CREATE ROLE reported LOGIN");
+    const [name] = await root.logical.list("database/config");
+    await root.logical.write("database/static-roles/reported", {
+      db_name: name,
+      username: "reported",
+      rotation_period: "1h",
+    });
+    await root.kv("secret").put("app/reported", { n: 1 });
+    const client = await connect({ token: cluster.rootToken, consumer: { host: "vm", instance: "shop" } });
+    const read = () =>
+      Promise.all([client.kv("secret").get("app/reported"), client.database().staticCredentials("reported")]);
+    const both = async () => [await states("secret/app/reported"), await states("database/reported")].flat();
+    await read();
+    await expect.poll(both, SOON).toEqual(["vm/shop current", "vm/shop current"]);
+    await root.kv("secret").put("app/reported", { n: 2 });
+    await root.logical.write("database/rotate-role/reported");
+    expect(await both()).toEqual(["vm/shop outdated", "vm/shop outdated"]);
+    await read();
+    await expect.poll(both, SOON).toEqual(["vm/shop current", "vm/shop current"]);
+    await client.shutDown();
+    await expect.poll(both, SOON).toEqual(["vm/shop stopped", "vm/shop stopped"]);
+  });
+
   it("reach any path", async () => {
     const { logical } = root;
     await logical.write("secret/data/any/a", { data: { a: 1 } });

@@ -189,6 +189,15 @@ describe("the CSI provider", () => {
     expect((await other(PASSWORD)).versions).not.toEqual(versions);
     await put({ password: "changed" });
     await soon(async () => (await poll(PASSWORD)).texts).toEqual({ password: "changed" });
+    await soon(
+      async () =>
+        (await cluster.request(0, { method: "GET", path: "sys/consumers/secret/app" })).json?.data?.["consumers"],
+    ).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ host: "default/versions", instance: "csi-app", state: "current" }),
+        expect.objectContaining({ host: "default/neighbour", state: "outdated" }),
+      ]),
+    );
     expect((await poll(PASSWORD)).versions).not.toEqual(versions);
     await put({ password: HIDDEN, other: "key" });
     await csi.stop("SIGKILL");

@@ -60,6 +60,7 @@ export class AutoAuth {
         pollMs: templateSettings.pollMs,
         renewalShare: templateSettings.renewalShare,
         follows: !exitAfterAuth,
+        consumer: parts.consumer,
         onToken: isShared ? (token) => this.#writeSinks(token) : undefined,
         onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
         onActivity: (activity) => this.#note(activity),
@@ -106,7 +107,9 @@ export class AutoAuth {
 
   close({ revoke }: { readonly revoke: boolean }): Promise<void> {
     this.#stop.abort();
-    return this.delivery.close({ revoke });
+    // On a host the files outlast the agent, and applications go on using them. In a pod they end with it.
+    const withdraw = this.#config.templates.length === 0 || Boolean(this.#parts.environment["KUBERNETES_SERVICE_HOST"]);
+    return this.delivery.close({ revoke, withdraw });
   }
 
   /** One failing sink does not keep the token from the others. */

@@ -103,7 +103,7 @@ export class Pod {
     this.#cancelIdle?.();
     const logins = [...this.#logins.values()];
     for (const login of logins) login.cancelEnd?.();
-    await Promise.all(logins.map(({ delivery }) => delivery.close(options)));
+    await Promise.all(logins.map(({ delivery }) => delivery.close({ ...options, withdraw: options.revoke })));
   }
 
   #touch(path: string): Target {
@@ -142,6 +142,10 @@ export class Pod {
       {
         connection: connectionOf(server),
         login: auth.kubernetes({ mount, role, jwt: async () => sent() ?? this.#requestToken(audience) }),
+        consumer: {
+          host: `${this.#name.namespace}/${this.#name.name}`.slice(0, 253),
+          instance: `csi-${role}`.slice(0, 253),
+        },
         overlapMs,
         pollMs: REREAD_MS,
         onActivity: ({ kind }) => metrics.requests(kind).add(),

@@ -1,5 +1,5 @@
 /** The subscriptions of one ExternalSecret: one for each login that its entries use. */
-import type { Delivery, Reader, Subscription } from "@strongroom/delivery";
+import type { ConsumerName, Delivery, Reader, Subscription } from "@strongroom/delivery";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Source } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
@@ -15,6 +15,7 @@ export interface Wish {
   /** A new scope gets new credentials. */
   readonly scope: string;
   readonly pollMs: number;
+  readonly reportAs: ConsumerName | undefined;
 }
 
 /** The values of all entries at one moment, by the fields of the entries. */
@@ -52,6 +53,7 @@ class Feed {
     this.subscription = delivery.subscribe({
       scope,
       pollMs,
+      reportAs: wish.reportAs,
       render: (reader) => Promise.all(wish.entries.map((entry) => this.#fetch(reader, entry))),
       deliver: (results) => {
         this.results = results;
@@ -110,7 +112,7 @@ export class Feeds {
     this.#current = new Map();
     for (const wish of wishes) {
       const { connection, entries, source, scope, pollMs } = wish;
-      const signature = JSON.stringify([connection.id, entries, source.generator, scope, pollMs]);
+      const signature = JSON.stringify([connection.id, entries, source.generator, scope, pollMs, wish.reportAs]);
       const feed = this.#outgoing.get(signature) ?? new Feed(wish, this.#onChange);
       this.#outgoing.delete(signature);
       this.#current.set(signature, feed);

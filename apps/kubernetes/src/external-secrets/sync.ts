@@ -115,7 +115,7 @@ export class Sync {
     } catch (error) {
       served.feeds.refuse();
       if (error instanceof NoAccessError) {
-        served.feeds.close();
+        served.feeds.close({ staysInUse: true });
         served.connections = [];
       }
       if (!this.#parts.term.signal.aborted) await this.#reportFailure(object, asError(error));
@@ -216,9 +216,12 @@ export class Sync {
     served.connections = groups.map(({ connection }) => connection);
     const scope = `${uid} ${annotations?.[FORCE_ANNOTATION] ?? ""}`;
     const pollMs = plan.refresh === "always" ? plan.intervalMs : MAX_INTERVAL_MS;
+    // Under another refresh policy, a value that has arrived may stay out of the Secret.
+    const host = keyOf(metadata).slice(0, 253);
+    const reportAs = plan.refresh === "always" ? { host, instance: KIND } : undefined;
     const opened = groups.map(async ({ title, ...group }) => {
       const delivery = await group.connection.open().catch((error: unknown) => Promise.reject(failureAt(title, error)));
-      return { ...group, delivery, scope, pollMs };
+      return { ...group, delivery, scope, pollMs, reportAs };
     });
     return Promise.all(opened);
   }

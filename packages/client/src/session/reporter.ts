@@ -34,10 +34,13 @@ export class Reporter {
   readonly #held = new Map<string, Map<unknown, HeldSecret>>();
   /** The paths whose version the cluster may not know. */
   readonly #due = new Set<string>();
+  /** The paths that the consumer has given up. Another path without a holder was abandoned. */
+  readonly #released = new Set<string>();
   #sending: Promise<void> = Promise.resolve();
   #cancelSend: Cancel | undefined;
   #cancelRefresh: Cancel | undefined;
   #isPosting = false;
+  #refreshMs = REFRESH_MS;
   #failures = 0;
   /** True after the cluster has refused a call, as one of an earlier release does. Only the refresh tries again. */
   #isRefused = false;
@@ -64,8 +67,18 @@ export class Reporter {
     if (secret !== undefined) holders.set(holder, secret);
     if (holders.size > 0) this.#held.set(path, holders);
     else this.#held.delete(path);
+    if (holders.size > 0) this.#released.delete(path);
+    else this.#released.add(path);
     this.#due.add(path);
     this.#sendIn(GATHER_MS);
+  }
+
+  /** Stops refreshing what `holder` has reported, without withdrawing it. The cluster then calls the consumer silent. */
+  abandon(holder: unknown, path: string): void {
+    const holders = this.#held.get(path);
+    if (holders?.delete(holder) !== true || holders.size > 0) return;
+    this.#held.delete(path);
+    this.#due.delete(path);
   }
 
   /** Reports all secrets again. After a login, that tells the cluster that the new token's reads are this consumer's. */
@@ -80,7 +93,7 @@ export class Reporter {
     this.#cancelSend?.();
     this.#cancelRefresh?.();
     if (withdraw) {
-      for (const path of this.#held.keys()) this.#due.add(path);
+      for (const path of this.#held.keys()) for (const paths of [this.#due, this.#released]) paths.add(path);
       this.#held.clear();
     }
     await waitFor(this.#session.context, this.#send(), { deadlineMs: CLOSE_WAIT_MS }).catch(() => undefined);
@@ -108,14 +121,17 @@ export class Reporter {
       const paths = [...this.#due].slice(0, PATHS_PER_CALL);
       for (const path of paths) this.#due.delete(path);
       const secrets = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
-      const body = { ...this.#name, secrets, released: paths.filter((path) => !this.#held.has(path)) };
+      const body = { ...this.#name, secrets, released: paths.filter((path) => this.#released.has(path)) };
       this.#isPosting = true;
       try {
         const data = await this.#post("sys/consumer-reports", body, { signal: session.context.closed });
         const seconds = data["refresh_seconds"];
         this.#failures = 0;
+        for (const path of body.released) if (!this.#due.has(path)) this.#released.delete(path);
         if (seconds === 0) this.#limitedToken = token;
-        this.#refreshIn(typeof seconds === "number" && seconds > 0 ? seconds * 1000 : REFRESH_MS);
+        else if (typeof seconds === "number")
+          this.#refreshMs = Math.ceil(Math.min(Math.max(seconds, 1) * 1000, TIMER_MS_MAX / 2));
+        this.#startRefreshes();
       } catch (error) {
         this.#failed(error, paths);
         return;
@@ -134,22 +150,19 @@ export class Reporter {
       return;
     }
     this.#isRefused = true;
-    this.#refreshIn(REFRESH_MS);
+    this.#startRefreshes();
   }
 
-  /** The random part spreads the refreshes of consumers that have started together. */
-  #refreshIn(ms: number): void {
+  /** The first refresh comes at a random time of the period, so consumers that have started together spread evenly. */
+  #startRefreshes(): void {
     const { backgroundTimers, random } = this.#session.context;
+    const refresh = (): void => {
+      this.#cancelRefresh = backgroundTimers.after(this.#refreshMs, refresh);
+      this.#isRefused = false;
+      this.repeat();
+    };
     if (this.#isClosed) return;
-    const boundedMs = Math.min(ms, TIMER_MS_MAX / 2);
-    this.#cancelRefresh ??= backgroundTimers.after(
-      Math.ceil(boundedMs) + random.below(Math.ceil(boundedMs / 5)),
-      () => {
-        this.#cancelRefresh = undefined;
-        this.#isRefused = false;
-        this.repeat();
-      },
-    );
+    this.#cancelRefresh ??= backgroundTimers.after(REFRESH_MS / 10 + random.below(this.#refreshMs), refresh);
   }
 }
 

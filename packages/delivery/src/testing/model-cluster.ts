@@ -29,6 +29,8 @@ export class ModelCluster {
   readonly parts: DeliveryParts;
   /** The paths of all requests that arrived. */
   readonly requests: string[] = [];
+  /** The bodies of the reports that it has taken, with their times. */
+  readonly reports: { atMs: number; host: string; secrets: { version?: number }[]; released: string[] }[] = [];
   /** Policies refuse the paths that begin with one of these. */
   denied: readonly string[] = [];
   /** True for a cluster before 0.4.0, whose watch says nothing when a token's rights change. */
@@ -154,7 +156,13 @@ export class ModelCluster {
     }
     if (path.startsWith("kv/data/")) {
       const data = this.#secrets.get(path.slice("kv/data/".length));
-      return data === undefined ? [404, { errors: [] }] : [200, { data: { data } }];
+      const version = this.#changes.filter((name) => `kv/data/${name}` === path).length;
+      const metadata = { version, created_time: new Date(version * 1000).toISOString() };
+      return data === undefined ? [404, { errors: [] }] : [200, { data: { data, metadata } }];
+    }
+    if (path === "sys/consumer-reports") {
+      this.reports.push({ ...(body as (typeof this.reports)[number]), atMs: this.time.monotonicMs() });
+      return [200, { data: { refresh_seconds: 600, refused: [] } }];
     }
     if (path === "db/random") return [200, { data: { value: this.requests.length } }];
     if (path.startsWith("db/creds/")) {
