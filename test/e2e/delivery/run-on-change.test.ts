@@ -47,6 +47,27 @@ function start(args: readonly string[], script: string, address = server.address
 }
 
 describe("run -on-change", { timeout: 180_000 }, () => {
+  it("reports the version that the command has, until it ends", async () => {
+    const reports = async () => {
+      const { consumers } = await server.ask<{ consumers: Record<string, string>[] }>(
+        "GET",
+        "sys/consumers/secret/told",
+      );
+      return consumers.map(({ version, state }) => `${version} ${state}`);
+    };
+    await put("told", { v: "1" });
+    const run = start(["-on-change=restart", "secret/told"], `echo $v; ${IDLE}`);
+    await expect.poll(reports, SOON).toEqual(["1 current"]);
+    await put("told", { v: "2" });
+    await expect.poll(reports, SOON).toEqual(["2 current"]);
+    await put("told", { v: "3", LD_PRELOAD: "x" });
+    await run.warns("LD_PRELOAD");
+    expect(await reports()).toEqual(["2 outdated"]);
+    run.child.kill("SIGTERM");
+    await run.closed;
+    expect(await reports()).toEqual(["2 stopped"]);
+  });
+
   it("restarts the command for a new value, and keeps it running if the secret is unusable", async () => {
     await put("a", { v: "1" });
     const run = start(["-on-change=restart", "secret/a"], `echo $v; [ $v = 3 ] && exit 7; ${IDLE}`);

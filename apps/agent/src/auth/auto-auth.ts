@@ -60,7 +60,6 @@ export class AutoAuth {
         pollMs: templateSettings.pollMs,
         renewalShare: templateSettings.renewalShare,
         follows: !exitAfterAuth,
-        consumer: parts.consumer,
         onToken: isShared ? (token) => this.#writeSinks(token) : undefined,
         onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
         onActivity: (activity) => this.#note(activity),

@@ -88,9 +88,9 @@ export class SecretFeed {
     }
   }
 
-  /** Revokes the leases, and the token of a login. Idempotent. */
+  /** Withdraws the reports, and revokes the leases and the token of a login. Idempotent. */
   close(): Promise<void> {
-    return this.delivery.close({ revoke: true });
+    return this.delivery.close({ revoke: true, withdraw: true });
   }
 
   async #render(reader: Reader): Promise<Variables> {
