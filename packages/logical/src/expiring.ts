@@ -1,6 +1,6 @@
 /** An engine's part of `sys/expiring`, the list of what needs an operator's attention. */
 
-import type { RowReader } from "./job.ts";
+import type { LogicalStorage } from "./storage.ts";
 
 interface Reported {
   /** Paths below the mount. The list shows the first, and only to a token that may read one of them. */
@@ -27,7 +27,7 @@ export interface Authority extends Reported {
 
 /** A mount's part in a search for secrets that are due by their age. */
 export interface AgeSurvey {
-  readonly storage: RowReader & {
+  readonly storage: Pick<LogicalStorage, "get" | "decoded"> & {
     /** Returns a page of the rows below a folder, at any depth. `after` is the `storageKey` of the previous page's last. */
     walk(
       folder: string,

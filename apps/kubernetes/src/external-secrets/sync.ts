@@ -157,7 +157,7 @@ export class Sync {
     };
     const target = await Target.open({ ...this.#parts, ...more }, object, plan);
     if (target.isFinal) {
-      feeds.close();
+      feeds.close({ staysInUse: true });
       return target.keep();
     }
     feeds.want(wishes);
