@@ -21,7 +21,8 @@ export async function checkAgent(
   const { config, mistakes } = examineAgentConfig(sources, context);
   const templates = [...(config?.templates ?? []), ...(config?.envTemplates ?? [])];
   const ofTemplates = templates.flatMap((template) => {
-    const { name, text } = template;
+    const { text } = template;
+    const name = template.name || "an unnamed destination";
     if ("contents" in text) return mistakesIn({ ...template, name: `the template for ${name}`, source: text.contents });
     try {
       return readsFiles ? mistakesIn({ ...template, name: text.file, source: textOf(readFileSync(text.file)) }) : [];

@@ -7,24 +7,25 @@ import { join } from "node:path";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
-import { DevServer } from "../dev-process.ts";
+import type { DevServer } from "../dev-process.ts";
 import { AgentProcess, template } from "./agent-process.ts";
-import { LISTENER } from "./agent-world.ts";
+import { AgentWorld, LISTENER } from "./agent-world.ts";
 
 const SOON = { timeout: 90_000, interval: 100 };
 const home = mkdtempSync(join(tmpdir(), "strongroom-rollout-e2e-"));
+const world = new AgentWorld();
 let server: DevServer;
 
 beforeAll(async () => {
-  server = await DevServer.start(home);
-  await server.ask("POST", "sys/policies/acl/app", { policy: 'path "secret/data/+" { capabilities = ["read"] }' });
-  await server.ask("POST", "auth/token/create", { id: "app-token", policies: ["app"], period: "1h" });
+  server = world.server;
+  const policy = ["secret/data/+", "database/static-creds/+"].map(
+    (path) => `path "${path}" { capabilities = ["read"] }`,
+  );
+  await server.ask("POST", "sys/policies/acl/narrow", { policy: policy.join("\n") });
+  await server.ask("POST", "auth/token/create", { id: "app-token", policies: ["narrow"], period: "1h" });
   writeFileSync(join(home, "token"), "app-token");
 }, 120_000);
-afterAll(async () => {
-  await server.close();
-  rmSync(home, { recursive: true });
-});
+afterAll(() => rmSync(home, { recursive: true }));
 
 const put = (name: string, v: string) => server.ask("POST", `secret/data/${name}`, { data: { v } });
 const read = (name: string): string => (existsSync(join(home, name)) ? readFileSync(join(home, name), "utf8") : "");
@@ -74,6 +75,33 @@ describe("a rollout", { timeout: 240_000 }, () => {
     await expect.poll(values, SOON).toEqual(["", "3", "3"]);
   });
 
+  it("lets an instance wait while its database user still works, and no longer", async () => {
+    for (const user of ["shop_a", "shop_b"]) await world.postgres.query(`CREATE USER ${user}`);
+    const role = { db_name: "main", username: "shop_a", alternate_username: "shop_b", rotation_period: "24h" };
+    await server.ask("POST", "database/static-roles/shop", role);
+    const failed = { group: "shop", host: "other", instance: "a", turn: "t", result: "failed" };
+    await server.ask("POST", "sys/rollouts/finish", failed, "app-token");
+    const password = async () => (await server.ask("GET", "database/static-creds/shop"))["password"];
+    const script = 'printf %s "$password" >shop; while kill -0 $PPID; do sleep 0.1; done';
+    const run = start([
+      "run",
+      "-on-change=restart",
+      "-group=shop",
+      "database/static-creds/shop",
+      "--",
+      "sh",
+      "-c",
+      script,
+    ]);
+    const first = await password();
+    await expect.poll(() => read("shop"), SOON).toBe(first);
+    await server.ask("POST", "database/rotate-role/shop", {});
+    await expect.poll(() => run.output.err, SOON).toContain("has stopped");
+    expect(read("shop")).toBe(first);
+    await server.ask("POST", "database/rotate-role/shop", {});
+    await expect.poll(() => read("shop"), SOON).toBe(await password());
+  });
+
   it("keeps the files of the other agents after a failed reload, and goes on when a new value repairs it", async () => {
     await put("api", "1");
     const value = '{{ with secret "secret/api" }}{{ .Data.data.v }}{{ end }}';
@@ -119,6 +147,9 @@ describe("render", { timeout: 120_000 }, () => {
     expect(await start(["render", "-out=result", "good.tpl"]).ended).toEqual({ code: 0, out: "", err: "" });
     const failed = await start(["render", "-out=result", "bad.tpl"]).ended;
     expect(failed).toMatchObject({ code: 1, out: "", err: expect.stringMatching(/line 2.*no secret exists/) });
+    writeFileSync(join(home, "denied.tpl"), '{{ secret "secret/a/b" }}');
+    const denied = { code: 2, err: expect.stringMatching(/secret\/a\/b failed.*permission denied/s) };
+    expect(await start(["render", "denied.tpl"]).ended).toMatchObject(denied);
     expect([read("result"), read("side"), statSync(join(home, "result")).mode & 0o777]).toEqual([
       "hunter2",
       "k",

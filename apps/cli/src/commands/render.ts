@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { renderOnce, writeOutput } from "@strongroom/agent";
-import { auth, CallError, ResponseError } from "@strongroom/delivery";
+import { auth } from "@strongroom/delivery";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../command.ts";
-import { EXIT, LocalError } from "../errors.ts";
+import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { commandError, openDelivery } from "../run/open-delivery.ts";
@@ -47,9 +47,15 @@ Credentials that the template requests are real, also with -dry-run. Their lease
     const connection = connectionFrom(context, flags);
     const login = connection.token === undefined ? undefined : auth.token(connection.token);
     const delivery = openDelivery(connection, { login, follows: false });
+    const explain = async (thrown: Error, path = "a computed path"): Promise<Error> => {
+      const error = await commandError(thrown, connection);
+      return error instanceof RemoteError
+        ? new RemoteError(`The request for ${path} failed: ${error.message.trimEnd()}`, error.status)
+        : error;
+    };
     let isInUse = false;
     try {
-      const { bytes, files } = await renderOnce(delivery, settings, environment);
+      const { bytes, files } = await renderOnce(delivery, settings, { env: environment, explain });
       const keepsMode = flags.perms === undefined && out !== undefined && existsSync(out);
       const mode = keepsMode ? undefined : Number.parseInt(perms, 8);
       const own = out === undefined ? [] : [{ path: out, bytes, mode }];
@@ -61,7 +67,7 @@ Credentials that the template requests are real, also with -dry-run. Their lease
       isInUse = !isDry;
       return EXIT.ok;
     } catch (error) {
-      if (error instanceof CallError || error instanceof ResponseError) throw await commandError(error, connection);
+      if (error instanceof LocalError || error instanceof RemoteError) throw error;
       throw error instanceof StrongroomError
         ? new LocalError(`Cannot render: ${error.message}.`, { cause: error })
         : error;

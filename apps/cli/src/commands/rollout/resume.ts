@@ -29,8 +29,8 @@ export const rolloutResume: Command = defineCommand({
     const { cleared = [] } = (body.data ?? {}) as { readonly cleared?: readonly string[] };
     const text = (): string =>
       cleared.length === 0
-        ? `The group ${group} has no failed or overdue turn.`
-        : `Success! Resumed the rollout of ${group}. Cleared: ${cleared.map((name) => display(name)).join(", ")}`;
+        ? `The group ${group} has no failed or overdue turn.\n`
+        : `Success! Resumed the rollout of ${group}. Cleared: ${cleared.map((name) => display(name)).join(", ")}\n`;
     return print(context, format, { body, table: text });
   },
 });

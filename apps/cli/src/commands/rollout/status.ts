@@ -20,7 +20,7 @@ export const rolloutStatus: Command = defineCommand({
 });
 
 function textOf(groups: readonly Group[]): string {
-  if (groups.length === 0) return "No instance has joined a group in this namespace.";
+  if (groups.length === 0) return "No instance has joined a group in this namespace.\n";
   const shown = (row: readonly string[]): string[] => row.map((cell) => display(cell));
   const summary = groups.map(({ group, state, identity, identity_id: id, last_turn: last }) =>
     shown([group, state, identity, id, last === null ? "none" : timeOf(last.finished)]),
@@ -29,7 +29,7 @@ function textOf(groups: readonly Group[]): string {
     each.map(({ consumer, state, started, reason }) => shown([group, consumer, state, timeOf(started), reason])),
   );
   const first = table(["Group", "State", "Identity", "Identity ID", "Last Healthy Turn"], summary);
-  return turns.length === 0 ? first : `${first}\n\n${table(["Group", "Instance", "Turn", "Started", "Reason"], turns)}`;
+  return turns.length === 0 ? first : `${first}\n${table(["Group", "Instance", "Turn", "Started", "Reason"], turns)}`;
 }
 
 function timeOf(timestamp: string): string {
