@@ -11,7 +11,7 @@ const WITH_SERVICES = [
   "apps/kubernetes/src/{cluster/control-plane,external-secrets/pkcs12}.test.ts",
   "packages/api/src/grpc/grpcurl.test.ts",
   "packages/audit/src/consumer/devices.test.ts",
-  "packages/backup/src/store/bucket-store.test.ts",
+  "packages/backup/src/store/{bucket-store,hesitating-bucket}.test.ts",
   "packages/cloud/src/tokens/azure-credentials.test.ts",
   "packages/system/src/rekey/pgp-keys.test.ts",
   "packages/network/src/{client-tls,http,pool}.test.ts",

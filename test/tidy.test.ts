@@ -290,7 +290,7 @@ describe("the layers", () => {
       ({ owner, file, specifier }) =>
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
-        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|restore))|validate-config))\.ts$/.test(
+        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
           file,
         ),
     );

@@ -311,6 +311,10 @@ export const COMMANDS: Commands = {
     summary: "Verify a snapshot and show its metadata",
     load: async () => (await import("./commands/operator/raft/snapshot-inspect.ts")).operatorRaftSnapshotInspect,
   },
+  "operator raft snapshot list": {
+    summary: "List the backups in a folder or bucket",
+    load: async () => (await import("./commands/operator/raft/snapshot-list.ts")).operatorRaftSnapshotList,
+  },
   "operator raft snapshot load": {
     summary: "Load a backup to recover secrets from it",
     load: async () => (await import("./commands/operator/raft/snapshot-load.ts")).operatorRaftSnapshotLoad,

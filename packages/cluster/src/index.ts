@@ -72,7 +72,7 @@ export {
 } from "./membership/join-token.ts";
 export type { MembershipParts } from "./membership/manager.ts";
 export { isCaughtUp, MembershipError, MembershipManager } from "./membership/manager.ts";
-export { inspectSnapshot } from "./offline/inspect.ts";
+export { inspectSnapshot, peekSnapshot } from "./offline/inspect.ts";
 export type { RestoreOptions } from "./offline/restore.ts";
 export { restoreSnapshot } from "./offline/restore.ts";
 export {

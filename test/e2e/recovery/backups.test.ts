@@ -2,6 +2,7 @@
 import { execFile, execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
+  chownSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -27,6 +28,7 @@ import { portBlock } from "../port-block.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
+const NOBODY = 65_534;
 const WAIT = { timeout: 90_000, interval: 100 };
 const NEVER = new AbortController().signal;
 const folder = mkdtempSync(join(tmpdir(), "strongroom-backups-"));
@@ -42,13 +44,14 @@ threeNodes(async (up) => {
   follower = ((await up.leader()) + 1) % 3;
 });
 
-/** The way to SeaweedFS. It can cut a request, hold it until the test releases it, or cut a download short. */
-let fault: (request: IncomingMessage) => "away" | "short" | Promise<void> | undefined = () => undefined;
+/** The way to SeaweedFS. It can cut or deny a request, hold it until the test releases it, or cut a download short. */
+let fault: (request: IncomingMessage) => "away" | "denied" | "short" | Promise<void> | undefined = () => undefined;
 const seen: IncomingMessage[] = [];
 const proxy = createServer((request, response) => {
   seen.push(request);
   const effect = fault(request);
   if (effect === "away") return void response.destroy();
+  if (effect === "denied") return void response.writeHead(403).end();
   const { method, url: path, headers } = request;
   const forward = (): void => {
     const sent = httpRequest({ host: "127.0.0.1", port: seaweed.port, method, path, headers }, (answer) => {
@@ -199,6 +202,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     const { out } = await run(["operator", "diagnose"], { environment });
     expect(out).toMatch(/\[warning\] +The newest verified backup of tight .* local_max_space/);
     expect(out).toMatch(/\[ok\] +The newest verified backup of daily/);
+    expect(out).toMatch(/\[warning\] +The backups of daily are on the file system of a node's data/);
     await remove("tight");
     await expect.poll(() => metric(follower, 'strongroom_backup_age_seconds{schedule="tight"}'), WAIT).toBeNaN();
   });
@@ -263,6 +267,31 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     await configure("s3", { interval: 1 });
     await failure("s3", "could not be verified");
     await expect.poll(() => objectsIn("site"), WAIT).toEqual(kept);
+  });
+
+  it("counts no failed run if only the removal of old backups is refused", async () => {
+    fault = ({ method, url }) => (method === "DELETE" && url?.endsWith(".snap") ? "denied" : undefined);
+    await configure("s3", { interval: 1 });
+    await expect
+      .poll(() => status("s3"), WAIT)
+      .toMatchObject({ consecutive_errors: 0, last_removal_error: expect.stringContaining("403") });
+    await expect.poll(() => metric(follower, 'strongroom_backup_removal_failing{schedule="s3"}'), WAIT).toBe(1);
+    fault = () => undefined;
+    await expect.poll(() => status("s3"), WAIT).toMatchObject({ last_removal_error: "" });
+    await configure("s3", { interval: "1h" });
+    await expect.poll(() => objectsIn("site"), WAIT).toHaveLength(1);
+  });
+
+  it("is listed, inspected and drilled from the bucket", async () => {
+    const [name] = await objectsIn("site");
+    const snapshot = (words: string) => commandAt(cluster, follower, `operator raft snapshot ${words}`);
+    const place = `-s3-endpoint=http://127.0.0.1:${seaweed.port} s3://backups/site/`;
+    const id = await commandAt(cluster, follower, "status -field=cluster_id");
+    expect(await snapshot("list -auto-snapshot-name=s3")).toMatch(new RegExp(`true +${name}`));
+    expect(await snapshot(`list ${place}`)).toMatch(new RegExp(`${id} +${name}`));
+    expect(await snapshot(`inspect ${place}${name}`)).toContain(id);
+    expect(await snapshot(`drill ${place} ${cluster.unsealKeys.join(" ")}`)).toMatch(/rows_failed +0/);
+    await expect(snapshot(`inspect ${place}missing.snap`)).rejects.toThrow("NoSuchKey");
   });
 
   it("never overlaps runs on a slow store, and the next leader removes the upload of one that was killed", async () => {
@@ -336,13 +365,24 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     const copy = await createCluster({ directory: join(folder, "copy"), nodes: 1, basePort: await copyPort() });
     try {
       const dataDir = copy.nodes[0]?.dataDir ?? "";
+      const asRoot = process.getuid?.() === 0;
+      mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+      if (asRoot) chownSync(dataDir, NOBODY, NOBODY);
       await commandAt(
         cluster,
         follower,
         `operator raft snapshot restore -data-dir=${dataDir} ${join(folder, "shared", original)}`,
       );
+      expect(statSync(join(dataDir, "identity.key")).uid).toBe(statSync(dataDir).uid);
       await copy.startNode(0);
       for (const share of cluster.unsealKeys.slice(0, cluster.threshold)) await copy.unseal(share, 0);
+      const load = {
+        method: "PUT",
+        path: `${AUTO}/snapshot-load/shared`,
+        body: "{}",
+        token: cluster.rootToken,
+      } as const;
+      await expect.poll(async () => (await copy.request(0, load)).json?.data?.["url"], WAIT).toContain(".snap");
       const body = JSON.stringify({ interval: 1 });
       const change = () =>
         copy.request(0, { method: "PUT", path: `${AUTO}/config/shared`, body, token: cluster.rootToken });

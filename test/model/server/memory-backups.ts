@@ -11,6 +11,7 @@ export function memoryBackups(store: MemoryStore): BackupHost {
     saved.filter(({ key }) => compareKeys(key, gte) >= 0 && compareKeys(key, lt) < 0);
   return {
     checkPath: () => {},
+    roomIn: async () => 0,
     verify: async () => verified(),
     async load(id) {
       saved = await store.rows();

@@ -30,6 +30,23 @@ async function scheduleFindings(api: ServerApi, name: string): Promise<readonly 
   const fails = Number(status["consecutive_errors"]) > 0;
   const message = fails ? `${state}; the last run failed: ${error}` : state;
   const advice = `strongroom read ${ROOT}/status/${name}`;
-  if (age > 2 * Number(config["interval"]) + GRACE_SECONDS) return [finding("backup-age", "failure", message, advice)];
-  return [fails ? finding("backup-failing", "warning", message, advice) : finding("backups", "ok", message)];
+  const others = storeFindings(name, status);
+  if (age > 2 * Number(config["interval"]) + GRACE_SECONDS)
+    return [finding("backup-age", "failure", message, advice), ...others];
+  return [fails ? finding("backup-failing", "warning", message, advice) : finding("backups", "ok", message), ...others];
+}
+
+function storeFindings(name: string, status: Readonly<Record<string, unknown>>): readonly Finding[] {
+  const findings: Finding[] = [];
+  if (status["last_removal_error"]) {
+    const message = `Old backups of ${name} stay in the store: ${display(status["last_removal_error"])}`;
+    findings.push(finding("backup-removal", "warning", message, "let the key delete, or let the store expire them"));
+  }
+  if (status["shares_data_disk"] === true) {
+    const message = `The backups of ${name} are on the file system of a node's data, and would be lost with it`;
+    findings.push(
+      finding("backup-disk", "warning", message, `strongroom write ${ROOT}/config/${name} path_prefix=FOLDER`),
+    );
+  }
+  return findings;
 }

@@ -51,6 +51,7 @@ function readBucket(reader: ObjectReader, pathPrefix: string, fail: (message: st
     endpoint: reader.string("aws_s3_endpoint"),
     disableTls: reader.boolean("aws_s3_disable_tls"),
     forcePathStyle: reader.boolean("aws_s3_force_path_style"),
+    caCertificate: reader.string("aws_s3_ca_certificate"),
     accessKey: reader.string("aws_access_key_id"),
     secretKey: reader.string("aws_secret_access_key"),
     sessionToken: reader.string("aws_session_token"),

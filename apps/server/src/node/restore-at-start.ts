@@ -3,12 +3,13 @@
  * nodes then join it. Loaded only if a restore is configured.
  */
 import { createReadStream } from "node:fs";
-import { type BackupStore, BucketStore, FolderStore, newestBackup } from "@strongroom/backup";
+import { type BackupStore, BucketStore, FolderStore } from "@strongroom/backup";
 import { abandonRestore, beginRestore, holdsData } from "@strongroom/cluster";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError, type Logger, StrongroomError } from "@strongroom/runtime";
 import { decodeSealRecord } from "@strongroom/seal";
 import type { RestoreConfig } from "../config/index.ts";
 import { buildDataDirectory, requireSignature } from "../offline/restore.ts";
+import { describeSeries, newestOfOneHistory, surveyBackups } from "../offline/stored-backups.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { initialisedPeer } from "./initialised-peer.ts";
@@ -38,7 +39,7 @@ export async function restoreAtStart(
     logger.warn("not restoring: the cluster exists, so this node joins it", { peer });
     return;
   }
-  const { url, open } = await locate(config);
+  const { url, open } = await locate(config, logger);
   logger.info("restoring a backup", { backup: url });
   beginRestore(dataDirectory, { replacesEmptyNode: true });
   try {
@@ -64,20 +65,22 @@ export async function restoreAtStart(
   }
 }
 
-async function locate({
-  source,
-  backup,
-  filePrefix,
-}: RestoreConfig): Promise<{ readonly url: string; readonly open: () => AsyncIterable<Uint8Array> }> {
+async function locate(
+  { source, backup, filePrefix }: RestoreConfig,
+  logger: Logger,
+): Promise<{ readonly url: string; readonly open: () => AsyncIterable<Uint8Array> }> {
   if ("file" in source) return { url: source.file, open: () => readLazily(source.file) };
   const store: BackupStore = "folder" in source ? new FolderStore(source.folder) : new BucketStore(source.bucket);
-  const name =
-    backup ??
-    (await newestBackup(store, filePrefix, NEVER).catch((cause: unknown) => {
-      throw new RestoreError(`Cannot restore from ${store.url(filePrefix)}: ${asError(cause).message}`, { cause });
-    }));
-  if (name === undefined)
-    throw new RestoreError(`There is no scheduled backup at ${store.url(filePrefix)}. Check the restore block.`);
+  const newest = async (): Promise<string> => {
+    const url = store.url(filePrefix);
+    const all = await surveyBackups(store, filePrefix).catch((cause: unknown) => {
+      throw new RestoreError(`Cannot restore from ${url}: ${asError(cause).message}`, { cause });
+    });
+    if (all.length === 0) throw new RestoreError(`There is no scheduled backup at ${url}. Check the restore block.`);
+    for (const series of all) logger.info("found backups", { series: describeSeries(series) });
+    return newestOfOneHistory(all, url, "Name one of them as backup in the restore block.");
+  };
+  const name = backup ?? (await newest());
   return { url: store.url(name), open: () => store.read(name, NEVER) };
 }
 

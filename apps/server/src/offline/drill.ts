@@ -2,7 +2,6 @@
  * `operator raft snapshot drill`: opens a snapshot in memory, without a node. Nothing here can revoke, rotate or write,
  * and only a key service is called.
  */
-import { createReadStream } from "node:fs";
 import {
   Barrier,
   createKeyWrap,
@@ -20,7 +19,8 @@ import { type ConfigOverrides, parseServerConfigs, readConfigFiles } from "../co
 import { openKeyServices } from "../seal/configured-key-services.ts";
 
 export interface DrillArguments {
-  readonly file: string;
+  /** Is called twice. */
+  readonly open: () => AsyncIterable<Uint8Array>;
   /** A server's configuration with the seal's key service. Empty: the snapshot is opened with key shares. */
   readonly configFiles: readonly string[];
   readonly overrides: ConfigOverrides;
@@ -33,7 +33,7 @@ export type DrilledSnapshot = Awaited<ReturnType<typeof inspectSnapshot>> & { re
 /** Throws the errors of `inspectSnapshot` and of the seal, and `SnapshotRefusedError` for a wrong signature. */
 export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnapshot> {
   const records = new Map([KEYRING_KEY, CLUSTER_KEY].map((key) => [mapKey(key), undefined as Uint8Array | undefined]));
-  const { sealRecord } = await inspectSnapshot(createReadStream(given.file), (rows) => {
+  const { sealRecord } = await inspectSnapshot(given.open(), (rows) => {
     for (const { key, value } of rows) {
       if (key.length === 1 && records.has(mapKey(key))) records.set(mapKey(key), decodeRow(value).value);
     }
@@ -50,7 +50,7 @@ export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnaps
     const { clusterId } = decodeClusterRecord(clusterRecord);
     barrier.open({ rootKey: rootKey.expose(), barrierId: record.barrierId, clusterId, keyringRecord });
     const drill = new Drill(barrier);
-    const inspected = await inspectSnapshot(createReadStream(given.file), (rows) => drill.add(rows));
+    const inspected = await inspectSnapshot(given.open(), (rows) => drill.add(rows));
     const { trailer } = inspected;
     const verify = () =>
       new SharedCommandAuthenticator(keys).verify(trailer.keyId, snapshotMacInput(trailer), trailer.mac, "snapshot");

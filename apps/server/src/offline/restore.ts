@@ -2,8 +2,8 @@
  * `operator raft snapshot restore`: turns a snapshot file into the data directory of a new cluster's first node. The
  * node must not be running; it is started and unsealed afterwards like any other, and the other nodes join it.
  */
-import { createReadStream } from "node:fs";
-import { join, resolve } from "node:path";
+import { existsSync, lchownSync, readdirSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { decodeClusterRecord, encodeClusterRecord } from "@strongroom/barrier";
 import {
   beginRestore,
@@ -25,7 +25,8 @@ import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 
 export interface RestoreArguments {
   readonly dataDirectory: string;
-  readonly file: string;
+  /** Is called twice. */
+  readonly open: () => AsyncIterable<Uint8Array>;
   readonly acceptUnsigned: boolean;
   /** The new cluster holds its work in other systems until an operator releases it. Default: false. */
   readonly hold?: boolean;
@@ -47,17 +48,37 @@ const CLUSTER_ID_BYTES = 16;
  */
 export async function restoreDataDirectory({
   dataDirectory,
-  file,
+  open,
   acceptUnsigned,
   hold = false,
 }: RestoreArguments): Promise<RestoredDirectory> {
   // LevelDB creates files with mode 0644 unless the umask prevents it.
   process.umask(0o077);
   const directory = resolve(dataDirectory);
-  const { trailer } = await inspectSnapshot(createReadStream(file));
+  const { trailer } = await inspectSnapshot(open());
   if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
+  const owner = ownerOf(directory);
   beginRestore(directory);
-  return buildDataDirectory(directory, createReadStream(file), { hold });
+  try {
+    return await buildDataDirectory(directory, open(), { hold });
+  } finally {
+    // The server's user could not open the files of root.
+    if (process.getuid?.() === 0) giveTo(owner, directory);
+  }
+}
+
+/** Returns the owner of a directory, or of the nearest one above it that exists. */
+function ownerOf(directory: string): { readonly uid: number; readonly gid: number } {
+  return existsSync(directory) ? statSync(directory) : ownerOf(dirname(directory));
+}
+
+function giveTo(owner: ReturnType<typeof ownerOf>, directory: string): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) giveTo(owner, path);
+    else lchownSync(path, owner.uid, owner.gid);
+  }
+  lchownSync(directory, owner.uid, owner.gid);
 }
 
 /** Throws `SnapshotRefusedError` for an unsigned snapshot. `option` names the setting that accepts one. */

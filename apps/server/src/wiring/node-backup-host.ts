@@ -9,6 +9,7 @@ import { checkFilePath } from "@strongroom/audit";
 import { SealedError, SharedCommandAuthenticator, type SharedKeys } from "@strongroom/barrier";
 import {
   type ClusterClient,
+  DiskWatch,
   inspectSnapshot,
   SnapshotDamagedError,
   SnapshotRefusedError,
@@ -25,14 +26,14 @@ const ROWS_METHOD = "snapshots.rows";
 const UNLOAD_METHOD = "snapshots.unload";
 const CALL = { timeoutMs: 5_000 } as const;
 const SMALL_TABLE = { cacheBytes: 1024 * 1024, writeBufferBytes: 4 * 1024 * 1024 } as const;
-/** A load must not take the room that the log needs. */
-const MIN_FREE_BYTES = 512 * 1024 * 1024;
+/** Backups and loads leave this multiple of `min_free_bytes`, so that writes go on after they have stopped. */
+const FREE_FACTOR = 2;
 /** A table that no row names may still be loading, or its row may not have reached this node. */
 const GRACE_MS = 10 * 60_000;
 const UUID = /^[\da-f-]{36}$/;
 
 export interface NodeBackupHostParts {
-  readonly settings: Pick<NodeSettings, "audit" | "dataDirectory">;
+  readonly settings: Pick<NodeSettings, "audit" | "dataDirectory" | "disk">;
   readonly cluster: Pick<ClusterClient, "call" | "serve">;
   readonly nodeId: number;
   /** The index of this worker. */
@@ -62,6 +63,16 @@ export class NodeBackupHost implements BackupHost {
     checkFilePath(path, { directories: audit.fileDirectories, own }, "backup");
   }
 
+  async roomIn(folder: string): Promise<number> {
+    const { audit, dataDirectory, disk } = this.#parts.settings;
+    const { bavail, blocks, bsize } = await statfs(folder);
+    const [device, ...own] = await Promise.all(
+      [folder, dataDirectory, audit.directory].map(async (path) => (await stat(path)).dev),
+    );
+    if (!own.includes(device ?? 0)) return Number.POSITIVE_INFINITY;
+    return bavail * bsize - FREE_FACTOR * new DiskWatch(disk).lowBytesOf(blocks * bsize);
+  }
+
   verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot> {
     return this.#verify(file);
   }
@@ -70,8 +81,7 @@ export class NodeBackupHost implements BackupHost {
     const directory = this.#pathOf(id);
     const table = await LevelTable.open(directory, SMALL_TABLE);
     const keep = async (rows: readonly SnapshotRow[]): Promise<void> => {
-      const { bavail, bsize } = await statfs(directory);
-      if (bavail * bsize < MIN_FREE_BYTES) throw invalid("this node's disk has no room for the snapshot");
+      if ((await this.roomIn(directory)) < 0) throw invalid("this node's disk has no room for the snapshot");
       await table.write(rows.filter(({ key }) => key[0] === KEY_KIND.barrier).map((row) => ({ type: "put", ...row })));
       const now = this.#parts.clock.wallMs() / 1000;
       await utimes(directory, now, now);

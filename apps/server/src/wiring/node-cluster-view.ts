@@ -7,6 +7,7 @@ import {
   encodeJoinToken,
   encodeJoinTokenRow,
   imageSource,
+  isTableDamage,
   joinTokenKey,
   type MembershipManager,
   newJoinToken,
@@ -87,10 +88,14 @@ export class NodeClusterView implements ClusterView {
   async snapshot(form: SnapshotForm, deadlineMs: number): Promise<AsyncIterable<Uint8Array>> {
     const { store, barrier } = this.#parts;
     const signer = barrier.snapshotSigner();
+    const failed = (error: unknown): never => {
+      if (isTableDamage(error)) this.damageMet();
+      throw error;
+    };
     const proven = await store.linearizableSnapshot({ deadlineMs });
     const { appliedIndex } = proven;
     proven.release();
-    const image = await imageSource(store.image("latest"), appliedIndex);
+    const image = await imageSource(store.image("latest"), appliedIndex).catch(failed);
     const source = new SnapshotSource(image ?? (await store.stateAt(appliedIndex, { deadlineMs })), {
       clusterId: barrier.clusterId,
       nodeId: toNodeId(store.nodeId),
@@ -103,7 +108,7 @@ export class NodeClusterView implements ClusterView {
       source.close();
       return ended;
     };
-    return { [Symbol.asyncIterator]: () => ({ next: () => stream.next(), return: end }) };
+    return { [Symbol.asyncIterator]: () => ({ next: () => stream.next().catch(failed), return: end }) };
   }
 
   async createJoinToken(

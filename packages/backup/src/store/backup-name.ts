@@ -2,7 +2,7 @@
  * The names of scheduled backups: `PREFIX-20270131T120000.000Z-OWNER.snap`. The owner stands for one schedule of one
  * cluster. A restored copy is another cluster, so it never writes or removes a file of the original.
  */
-import type { BackupStore } from "./backup-store.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
 
 export interface BackupName {
   readonly filePrefix: string;
@@ -10,6 +10,8 @@ export interface BackupName {
   /** 16 hexadecimal digits. */
   readonly owner: string;
 }
+
+export type StoredBackup = StoredFile & BackupName;
 
 const ENDING = /^-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z-([\da-f]{16})\.snap$/;
 const ENDING_LENGTH = 43;
@@ -26,16 +28,11 @@ export function parseBackupName(name: string): BackupName | undefined {
   return { filePrefix: name.slice(0, -ENDING_LENGTH), timeMs, owner };
 }
 
-/** Returns the name of the latest scheduled backup of any owner among the files that start with `prefix`. */
-export async function newestBackup(
-  store: BackupStore,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  let newest: { readonly name: string; readonly timeMs: number } | undefined;
-  for (const { name } of await store.list(prefix, signal)) {
-    const timeMs = parseBackupName(name)?.timeMs;
-    if (timeMs !== undefined && timeMs > (newest?.timeMs ?? -1)) newest = { name, timeMs };
-  }
-  return newest?.name;
+/** Lists the scheduled backups of all owners whose names start with `prefix`, the newest first. */
+export async function listBackups(store: BackupStore, prefix: string, signal: AbortSignal): Promise<StoredBackup[]> {
+  const backups = (await store.list(prefix, signal)).flatMap((file) => {
+    const named = parseBackupName(file.name);
+    return named === undefined ? [] : [{ ...file, ...named }];
+  });
+  return backups.sort((a, b) => b.timeMs - a.timeMs);
 }

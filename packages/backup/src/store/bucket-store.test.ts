@@ -31,7 +31,7 @@ describe("BucketStore", { timeout: 60_000 }, () => {
     vi.stubEnv("AWS_PROFILE", undefined).stubEnv("AWS_EC2_METADATA_DISABLED", "true");
     expect(await open({ accessKey: "", secretKey: "" }).list("", NEVER)).toEqual([]);
     await expect(open({ secretKey: "wrong" }).list("", NEVER)).rejects.toThrow(
-      /^cannot list the files in the bucket backups: the S3 store answered 403 \(SignatureDoesNotMatch\)$/,
+      /^cannot list the files in the bucket backups: the S3 store answered 403 \(SignatureDoesNotMatch\): The request signature/,
     );
   });
 

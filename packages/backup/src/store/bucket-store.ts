@@ -58,7 +58,13 @@ export class BucketStore implements BackupStore {
         const sent = await send({ method: "PUT", query: { partNumber: String(tags.length + 1), uploadId }, body });
         tags.push(sent.headers.etag ?? "");
       }
-      await send({ method: "POST", query: { uploadId }, headers: XML, body: completion(tags) });
+      await send({ method: "POST", query: { uploadId }, headers: XML, body: completion(tags) }).catch(
+        async (error: unknown) => {
+          // If the response to a completion was lost, its repetition finds no upload.
+          const files = await this.list(name, signal).catch(() => []);
+          if (!files.some((file) => file.name === name && file.bytes === bytes)) throw error;
+        },
+      );
       return bytes;
     } catch (error) {
       // If this fails too, `removeUnfinished` finds the upload later.

@@ -8,16 +8,24 @@ import { type BackupStore, BackupStoreError, type StoredFile } from "./backup-st
 
 /** A file is hidden, and has this ending, until it is complete. */
 const UNFINISHED = ".part";
+const ROOM_CHECK_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 256 * 1024;
+
+/** The rules of the node that writes to a folder. */
+export interface FolderGuard {
+  /** Throws a `StrongroomError` for a file that the node must not write or remove. The path has its links resolved. */
+  checkPath(path: string): void;
+  /** Returns the bytes that the node can spare in an existing folder; infinite on a file system that it does not need. */
+  roomIn(folder: string): Promise<number>;
+}
 
 export class FolderStore implements BackupStore {
   readonly #folder: string;
-  readonly #check: (path: string) => void;
+  readonly #guard: FolderGuard | undefined;
 
-  /** `check` throws for a file that this node must not write or remove. It gets the path with links resolved. */
-  constructor(folder: string, check: (path: string) => void = () => {}) {
+  constructor(folder: string, guard?: FolderGuard) {
     this.#folder = folder;
-    this.#check = check;
+    this.#guard = guard;
   }
 
   url(name: string): string {
@@ -31,10 +39,11 @@ export class FolderStore implements BackupStore {
     await disk(mkdir(folder, { recursive: true, mode: 0o700 }));
     const part = join(folder, `.${name}${UNFINISHED}`);
     const file = await disk(open(part, "wx", 0o600));
-    let bytes = 0;
+    let [bytes, allowedBytes] = [0, 0];
     try {
       for await (const chunk of chunks) {
         signal.throwIfAborted();
+        if (bytes + chunk.length > allowedBytes) allowedBytes = bytes + (await this.#room(chunk.length));
         await disk(file.writeFile(chunk));
         bytes += chunk.length;
       }
@@ -93,6 +102,15 @@ export class FolderStore implements BackupStore {
     }
   }
 
+  /** Returns the bytes that may be written before the next look at the disk, at least `needed`. */
+  async #room(needed: number): Promise<number> {
+    const room = (await this.#guard?.roomIn(this.#folder)) ?? Number.POSITIVE_INFINITY;
+    if (room >= needed) return Math.min(room, ROOM_CHECK_BYTES);
+    throw new BackupStoreError(
+      `a backup in ${this.#folder} would take the space that the node keeps free (min_free_bytes): lower retain, or use another file system`,
+    );
+  }
+
   #names(): Promise<string[]> {
     return this.#explained(
       "list the files",
@@ -102,7 +120,7 @@ export class FolderStore implements BackupStore {
 
   async #allowed(name: string): Promise<string> {
     const path = join(await this.#explained("resolve the path", resolved(this.#folder)), name);
-    this.#check(path);
+    this.#guard?.checkPath(path);
     return path;
   }
 

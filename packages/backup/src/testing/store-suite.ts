@@ -1,7 +1,7 @@
 /** The contract of `BackupStore`. */
 import { createHash, randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
-import { backupFileName, newestBackup } from "../store/backup-name.ts";
+import { backupFileName, listBackups } from "../store/backup-name.ts";
 import { type BackupStore, BackupStoreError } from "../store/backup-store.ts";
 
 export const NEVER: AbortSignal = new AbortController().signal;
@@ -20,6 +20,8 @@ export async function digestOf(chunks: AsyncIterable<Uint8Array>): Promise<strin
 
 /** `open` returns a store of an empty folder. */
 export function storeSuite(open: () => BackupStore): void {
+  const newestBackup = async (store: BackupStore, prefix: string) => (await listBackups(store, prefix, NEVER))[0]?.name;
+
   it.each([0, 1000, 8 * MIB, 17 * MIB])("returns a file of %i bytes as it was written", async (size) => {
     const store = open();
     const bytes = randomBytes(size);
@@ -69,11 +71,11 @@ export function storeSuite(open: () => BackupStore): void {
     const older = backupFileName({ filePrefix: "z", timeMs: 1000, owner: "f".repeat(16) });
     const newer = backupFileName({ filePrefix: "a", timeMs: 1001, owner: "0".repeat(16) });
     for (const name of [newer, older, "notes.snap"]) await store.write(name, chunksOf(randomBytes(9)), NEVER);
-    expect(await newestBackup(store, "", NEVER)).toBe(newer);
-    expect(await newestBackup(store, "z", NEVER)).toBe(older);
+    expect(await newestBackup(store, "")).toBe(newer);
+    expect(await newestBackup(store, "z")).toBe(older);
     await store.remove(newer, NEVER);
     await store.remove(newer, NEVER);
-    expect(await newestBackup(store, "a", NEVER)).toBeUndefined();
+    expect(await newestBackup(store, "a")).toBeUndefined();
     await expect(digestOf(store.read(newer, NEVER))).rejects.toThrow(BackupStoreError);
   });
 }

@@ -4,4 +4,5 @@ export { AwsError, ignoreMissing, keysOf, signerFor, withIam, withSts } from "./
 export type { AwsConnection } from "./connection.ts";
 export { DEFAULT_CONNECTION, endpointUrl, isRegion, serviceUrl, stsUrl } from "./connection.ts";
 export { SERVER_ID_HEADER, signIdentityRequest } from "./identity-request.ts";
-export { bucketUrl, type S3Bucket, type S3Call, S3Client, S3Error, xmlList, xmlText } from "./s3-client.ts";
+export { bucketUrl, type S3Bucket, type S3Call, S3Client, xmlList, xmlText } from "./s3-client.ts";
+export { S3Error } from "./s3-error.ts";

@@ -1,16 +1,17 @@
 /**
- * Calls to one bucket of S3 or of a compatible store. Every body is signed whole, without chunked encoding or trailing
- * checksums, so that every compatible store accepts it.
+ * Calls to one bucket of S3 or of a compatible store. Every body is signed whole and has `Content-MD5`, without
+ * chunked encoding or trailing checksums, so that every compatible store accepts it.
  */
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import { describeNetworkFailure, isLinkLocal, NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
-import { asError, LogicalError, sleep } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
+import { asError, backoffMs, LogicalError, sleep } from "@strongroom/runtime";
+import { nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { AwsError, signerFor } from "./clients.ts";
 import { endpointUrl, isRegion, serviceUrl } from "./connection.ts";
+import { attemptsFor, S3Error } from "./s3-error.ts";
 import type { SignatureV4 } from "./sdk.ts";
 
 /** An empty text stands for the default. */
@@ -28,6 +29,8 @@ export interface S3Bucket {
   readonly accessKey?: string | undefined;
   readonly secretKey?: string | undefined;
   readonly sessionToken?: string | undefined;
+  /** The PEM certificates of the store's CA. Default: the system's authorities. */
+  readonly caCertificate?: string | undefined;
 }
 
 export interface S3Call {
@@ -40,21 +43,7 @@ export interface S3Call {
   readonly signal: AbortSignal;
 }
 
-/** A refusal by the store. The message never contains a credential. */
-export class S3Error extends AwsError {
-  readonly httpStatus: number;
-  /** The store's error code, such as `NoSuchKey`. */
-  readonly reason: string;
-
-  constructor(status: number, reason: string) {
-    super(`the S3 store answered ${status}${reason === "" ? "" : ` (${reason})`}`);
-    this.httpStatus = status;
-    this.reason = reason;
-  }
-}
-
-const ATTEMPTS = 3;
-const RETRY_PAUSE_MS = 250;
+const RETRY = { minMs: 250, maxMs: 20_000 } as const;
 const MAX_DOCUMENT_BYTES = 4 * 1024 * 1024;
 const DEFAULT_SILENCE_MS = 60_000;
 /** The slowest upload that a call waits for. */
@@ -67,6 +56,8 @@ export class S3Client {
   readonly #url: URL;
   readonly #silenceMs: number;
   #signer: Promise<SignatureV4> | undefined;
+  /** The session token of the last call, which a store may quote. */
+  #token = "";
 
   /** A call fails if the store is silent for `silenceMs`. Throws as `bucketUrl`. */
   constructor(bucket: S3Bucket, silenceMs: number = DEFAULT_SILENCE_MS) {
@@ -86,25 +77,49 @@ export class S3Client {
     });
   }
 
-  /** Streams an object. Throws as `send`. */
+  /** Streams an object, and resumes a download that breaks. Throws as `send`. */
   async *read(key: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    const response = await this.#repeated(signal, async () => {
-      const opened = await this.#open({ method: "GET", key, signal });
-      if (opened.statusCode === 200) return opened;
-      await this.#document(opened);
-      throw new S3Error(opened.statusCode ?? 0, "");
-    });
-    yield* this.#chunks(response);
+    let [bytes, failures] = [0, 0];
+    let tag: string | undefined;
+    for (;;) {
+      try {
+        const rest = bytes === 0 ? {} : { range: `bytes=${bytes}-` };
+        const response = await this.#open({ method: "GET", key, headers: rest, signal });
+        let skipped = await this.#overlap(response, { bytes, tag });
+        tag = response.headers.etag;
+        for await (const chunk of this.#chunks(response)) {
+          const fresh = chunk.subarray(skipped);
+          skipped = Math.max(0, skipped - chunk.length);
+          if (fresh.length === 0) continue;
+          [bytes, failures] = [bytes + fresh.length, 0];
+          yield fresh;
+        }
+        return;
+      } catch (error) {
+        await pauseAfter(error, ++failures, signal);
+      }
+    }
+  }
+
+  /** Returns how many of the bytes that were read the response repeats, since a store may ignore `Range`. */
+  async #overlap(response: IncomingMessage, read: { bytes: number; tag: string | undefined }): Promise<number> {
+    const { statusCode: status = 0, headers } = response;
+    if (status !== 200 && status !== 206) {
+      await this.#document(response);
+      throw new S3Error({ status });
+    }
+    const start = status === 200 ? 0 : Number(/^bytes (\d+)-/.exec(headers["content-range"] ?? "")?.[1]);
+    if (start <= read.bytes && (read.bytes === 0 || headers.etag === read.tag)) return read.bytes - start;
+    response.destroy();
+    throw new AwsError("the download broke, and the S3 store continues with another file or another part of it");
   }
 
   async #repeated<T>(signal: AbortSignal, attempt: () => Promise<T>): Promise<T> {
-    for (let count = 1; ; count++) {
+    for (let failures = 1; ; failures++) {
       try {
         return await attempt();
       } catch (error) {
-        const mayPass = error instanceof NetworkError || (error instanceof S3Error && error.httpStatus >= 500);
-        if (!mayPass || count === ATTEMPTS || signal.aborted) throw error;
-        await sleep(nodeTimers, RETRY_PAUSE_MS * count, signal);
+        await pauseAfter(error, failures, signal);
       }
     }
   }
@@ -122,7 +137,8 @@ export class S3Client {
       silence.abort(),
     );
     try {
-      return await http.open({ method, url, headers, body, signal: AbortSignal.any([call.signal, silence.signal]) });
+      const signal = AbortSignal.any([call.signal, silence.signal]);
+      return await http.open({ method, url, headers, body, tls: { ca: this.#bucket.caCertificate }, signal });
     } finally {
       cancel();
     }
@@ -132,10 +148,13 @@ export class S3Client {
     this.#signer ??= bucketSigner(this.#bucket);
     const signer = await this.#signer;
     const hash = createHash("sha256").update(body ?? "");
+    const checksum = body && { "content-md5": createHash("md5").update(body).digest("base64") };
     const request = { method, protocol: url.protocol, hostname: url.hostname, path: url.pathname, query };
     try {
-      const all = { ...headers, host: url.host, "x-amz-content-sha256": hash.digest("hex") };
-      return (await signer.sign({ ...request, headers: all })).headers;
+      const all = { ...headers, ...checksum, host: url.host, "x-amz-content-sha256": hash.digest("hex") };
+      const signed = (await signer.sign({ ...request, headers: all })).headers;
+      this.#token = signed["x-amz-security-token"] ?? "";
+      return signed;
     } catch (error) {
       // The messages of the SDK's providers may quote files with credentials.
       throw new AwsError(`no access key is configured, and the AWS SDK finds no credentials (${asError(error).name})`);
@@ -177,11 +196,27 @@ export class S3Client {
     }
     // The completion of an upload reports a late failure with status 200.
     if (status >= 300 || "Error" in root) {
-      const code = xmlText(root["Error"], "Code");
-      throw new S3Error(status < 300 ? 500 : status, /^\w{1,64}$/.test(code) ? code : "");
+      const secrets = [this.#token, this.#bucket.secretKey ?? ""].filter((secret) => secret !== "");
+      throw new S3Error({
+        status: status < 300 ? 500 : status,
+        code: xmlText(root["Error"], "Code"),
+        message: secrets.reduce((text, secret) => text.replaceAll(secret, "…"), xmlText(root["Error"], "Message")),
+        headers: response.headers,
+      });
     }
     return Object.values(root)[0];
   }
+}
+
+/** Waits before the next attempt, or throws the error if there is none. */
+async function pauseAfter(error: unknown, failures: number, signal: AbortSignal): Promise<void> {
+  if (failures >= attemptsFor(error) || signal.aborted) throw error;
+  const askedMs = error instanceof S3Error ? Math.min(error.pauseMs, RETRY.maxMs) : 0;
+  await sleep(
+    nodeTimers,
+    Math.max(askedMs, backoffMs({ random: nodeRandom }, { ...RETRY, failures: failures - 1 })),
+    signal,
+  );
 }
 
 function bucketSigner({

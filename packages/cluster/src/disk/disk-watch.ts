@@ -49,9 +49,14 @@ export class DiskWatch {
     return this.#isLow;
   }
 
-  judge({ freeBytes, totalBytes, reservedBytes }: DiskRoom): DiskVerdict {
+  /** Returns the free space below which a file system of this size is low. */
+  lowBytesOf(totalBytes: number): number {
     const share = Math.max(totalBytes / 10, Math.min(UNDER_WAY_BYTES, totalBytes / 4));
-    const lowBytes = Math.min(this.#thresholds.lowBytes, Math.floor(share));
+    return Math.min(this.#thresholds.lowBytes, Math.floor(share));
+  }
+
+  judge({ freeBytes, totalBytes, reservedBytes }: DiskRoom): DiskVerdict {
+    const lowBytes = this.lowBytesOf(totalBytes);
     const reserveBytes = Math.min(this.#thresholds.reserveBytes, Math.floor(lowBytes / 4));
     const isReserved = reservedBytes >= reserveBytes;
     const isRoom = freeBytes >= lowBytes * RECOVERY;

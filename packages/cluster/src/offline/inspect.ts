@@ -38,3 +38,18 @@ export async function inspectSnapshot(
   }
   return { ...parser.finish(), ...(name && { name }), ...(sealRow && { sealRecord: decodeRow(sealRow).value }) };
 }
+
+/**
+ * Reads only the beginning of a snapshot, which says where it comes from, and verifies nothing after it. Throws like
+ * `inspectSnapshot`.
+ */
+export async function peekSnapshot(
+  stream: AsyncIterable<Uint8Array>,
+): Promise<Pick<InspectedSnapshot, "header" | "sealRecord">> {
+  const parser = new SnapshotParser();
+  for await (const bytes of stateOf(stream)) {
+    const seal = parser.push(bytes).find(({ key }) => equalBytes(key, SEAL_RECORD_KEY));
+    if (seal && parser.header) return { header: parser.header, sealRecord: decodeRow(seal.value).value };
+  }
+  return parser.finish();
+}

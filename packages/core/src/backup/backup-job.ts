@@ -3,8 +3,14 @@
  * old backups. The record commits only in the leader's own term, so a deposed leader removes no backup.
  */
 import { createHash } from "node:crypto";
-import { type BackupStore, BackupStoreError, backupFileName, parseBackupName } from "@strongroom/backup";
-import type { Barrier } from "@strongroom/barrier";
+import {
+  type BackupStore,
+  BackupStoreError,
+  backupFileName,
+  listBackups,
+  parseBackupName,
+  removeOldBackups,
+} from "@strongroom/backup";
 import { asError, type Clock, type Logger, sleep, type Timers } from "@strongroom/runtime";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
@@ -24,7 +30,6 @@ const LONGEST_REST_MS = 100;
 
 export interface BackupJobParts {
   readonly schedules: Schedules;
-  readonly barrier: Pick<Barrier, "clusterId">;
   readonly cluster: Pick<ClusterView, "snapshot">;
   readonly backups: BackupHost;
   readonly clock: Clock;
@@ -64,7 +69,6 @@ class BackupRun {
   readonly #parts: BackupJobParts;
   readonly #options: RunOptions;
   readonly #files: BackupStore;
-  /** Stands for this schedule of this cluster in file names. A restore gives the cluster a new id. */
   readonly #owner: string;
   readonly #run: Run;
 
@@ -73,7 +77,7 @@ class BackupRun {
     this.#parts = parts;
     this.#options = options;
     this.#files = storeAt(schedule.destination, parts.backups);
-    this.#owner = createHash("sha256").update(parts.barrier.clusterId).update(name).digest("hex").slice(0, 16);
+    this.#owner = parts.schedules.ownerOf(name);
     const earlierMs = Math.max(schedule.running?.startMs ?? 0, schedule.last?.startMs ?? 0);
     const startMs = Math.max(Math.floor(store.nowMs()), earlierMs + 1);
     const file = backupFileName({ filePrefix: schedule.filePrefix, timeMs: startMs, owner: this.#owner });
@@ -86,15 +90,17 @@ class BackupRun {
     try {
       await this.#begin();
       const bytes = await this.#writeAndVerify();
+      const { type, pathPrefix } = schedule.destination;
+      const sharesDisk = type === "local" && Number.isFinite(await this.#parts.backups.roomIn(pathPrefix));
       const isKept = await this.#change((now) => ({
         running: undefined,
         errors: 0,
         last: ended(""),
-        verified: { ...this.#run, bytes },
+        verified: { ...this.#run, bytes, sharesDisk },
         dueMs: this.#nextDueMs(now),
       }));
       this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
-      if (isKept) await this.#removeOld();
+      if (isKept) await this.#removeOld(this.#run.startMs);
     } catch (thrown) {
       const error = asError(thrown).message.slice(0, MAX_ERROR_LENGTH);
       if (store.isCurrent()) await this.#change(() => ({ errors: schedule.errors + 1, last: ended(error) }));
@@ -119,6 +125,8 @@ class BackupRun {
     }
     await this.#change(() => ({ running: this.#run }));
     await this.#files.removeUnfinished((file) => this.#isOurs(file), signal).catch(warn);
+    // The operator may have lowered `retain` to make room.
+    if (schedule.errors > 0 && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
   }
 
   async #writeAndVerify(): Promise<number> {
@@ -130,10 +138,10 @@ class BackupRun {
     try {
       const read = createHash("sha256");
       await backups.verify(this.#paced(this.#files.read(file, signal), read));
-      if (!read.digest().equals(written.digest())) throw new BackupStoreError("the store returns another file");
+      if (!read.digest().equals(written.digest())) throw new Error("the store returns another file");
     } catch (cause) {
-      // If this fails too, the next run removes the file.
-      await this.#files.remove(file, signal).catch(() => {});
+      // A file that the store did not return may be sound, and stays until the next run.
+      if (!(cause instanceof BackupStoreError)) await this.#files.remove(file, signal).catch(() => {});
       throw new BackupStoreError(`the backup could not be verified: ${asError(cause).message}`, { cause });
     }
     return bytes;
@@ -142,10 +150,11 @@ class BackupRun {
   /** Takes the snapshot only when the store reads it, so that a store that fails earlier leaves none open. */
   async *#snapshot(): AsyncGenerator<Uint8Array> {
     const { cluster, clock } = this.#parts;
-    const { destination } = this.#options.schedule;
+    const [{ destination }, signal] = [this.#options.schedule, this.#options.signal];
     let room = Number.POSITIVE_INFINITY;
     if (destination.type === "local" && destination.maxBytes > 0) {
-      room = (await this.#ownFiles()).reduce((left, { bytes }) => left - bytes, destination.maxBytes);
+      const files = (await listBackups(this.#files, "", signal)).filter(({ owner }) => owner === this.#owner);
+      room = files.reduce((left, { bytes }) => left - bytes, destination.maxBytes);
     }
     for await (const chunk of await cluster.snapshot("archive", clock.monotonicMs() + SNAPSHOT_WAIT_MS)) {
       room -= chunk.length;
@@ -172,21 +181,13 @@ class BackupRun {
     }
   }
 
-  /** Leaves newer files alone: another leader may have written them, and not verified them yet. */
-  async #removeOld(): Promise<void> {
+  /** A refused removal is reported apart from the run, since it takes nothing from the backup. */
+  async #removeOld(verifiedMs: number): Promise<void> {
     const { store, name, schedule, signal } = this.#options;
-    const { retain } = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
-    const older = (await this.#ownFiles()).filter(({ timeMs }) => timeMs < this.#run.startMs);
-    for (const file of older.sort((a, b) => b.timeMs - a.timeMs).slice(retain - 1)) {
-      await this.#files.remove(file.name, signal);
-    }
-  }
-
-  async #ownFiles(): Promise<{ readonly name: string; readonly bytes: number; readonly timeMs: number }[]> {
-    return (await this.#files.list("", this.#options.signal)).flatMap((file) => {
-      const named = parseBackupName(file.name);
-      return named?.owner === this.#owner ? [{ ...file, timeMs: named.timeMs }] : [];
-    });
+    const { retain, removalError = "" } = (await store.read((tx) => this.#parts.schedules.get(tx, name))) ?? schedule;
+    const error = await removeOldBackups(this.#files, { owner: this.#owner, retain, verifiedMs }, signal);
+    if (error !== "") this.#parts.logger.warn("old backups could not be removed", { schedule: name, reason: error });
+    if (error !== removalError) await this.#change(() => ({ removalError: error.slice(0, MAX_ERROR_LENGTH) }));
   }
 
   #isOurs(file: string): boolean {

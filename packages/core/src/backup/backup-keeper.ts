@@ -59,6 +59,7 @@ export class BackupKeeper implements BackgroundTask {
       gauges.age.set(ageSeconds(schedule, store.logTimeMs()));
       gauges.interval.set(schedule.intervalSeconds);
       gauges.errors.set(schedule.errors);
+      gauges.removalFails.set(schedule.removalError ? 1 : 0);
       gauges.bytes.set(schedule.verified?.bytes ?? 0);
     }
   }

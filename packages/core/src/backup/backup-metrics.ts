@@ -1,7 +1,7 @@
 /** Every unsealed node reports these from the replicated state, so they survive restarts and changes of the leader. */
 import type { Gauge, Metrics } from "@strongroom/runtime";
 
-export type BackupMetrics = Readonly<Record<"age" | "interval" | "errors" | "bytes", Gauge>>;
+export type BackupMetrics = Readonly<Record<"age" | "interval" | "errors" | "bytes" | "removalFails", Gauge>>;
 
 export function backupMetrics(metrics: Metrics, schedule: string): BackupMetrics {
   return {
@@ -14,6 +14,9 @@ export function backupMetrics(metrics: Metrics, schedule: string): BackupMetrics
       schedule,
     }),
     errors: metrics.gauge("strongroom_backup_consecutive_errors", "Failed runs of a schedule since its last success.", {
+      schedule,
+    }),
+    removalFails: metrics.gauge("strongroom_backup_removal_failing", "1 while old backups cannot be removed.", {
       schedule,
     }),
     bytes: metrics.gauge("strongroom_backup_size_bytes", "Size of a schedule's newest verified backup.", { schedule }),

@@ -1,4 +1,5 @@
 /** The schedules of backups, each with the outcome of its runs (docs/formats/backups.md). */
+import { createHash } from "node:crypto";
 import { type BackupStore, type BucketLocation, BucketStore, FolderStore } from "@strongroom/backup";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
@@ -35,7 +36,10 @@ export interface Schedule extends ScheduleSettings {
   /** A run that has begun and not ended. Its file is not verified. */
   readonly running?: Run | undefined;
   readonly last?: Run & { readonly endMs: number; readonly error: string };
-  readonly verified?: Run & { readonly bytes: number };
+  /** `sharesDisk`: the file is on the file system of its node's data. */
+  readonly verified?: Run & { readonly bytes: number; readonly sharesDisk?: boolean };
+  /** The reason why the last attempt has left old backups in the store. */
+  readonly removalError?: string;
 }
 
 const MAX_SCHEDULES = 32;
@@ -93,6 +97,11 @@ export class Schedules {
     ROWS.delete(this.view(tx), name);
   }
 
+  /** Stands for a schedule of this cluster in file names. A restore gives the cluster a new id. */
+  ownerOf(name: string): string {
+    return createHash("sha256").update(this.#parts.barrier.clusterId).update(name).digest("hex").slice(0, 16);
+  }
+
   view(tx: Transaction): BarrierView {
     const { barrier, planner } = this.#parts;
     return barrier.view(tx, SYSTEM_SCOPE, { onWrite: planner.watcher(tx, SYSTEM_SCOPE, [BACKUP_JOBS]) });
@@ -101,9 +110,7 @@ export class Schedules {
 
 /** Contacts nothing. Throws a `StrongroomError` for settings that give no address. */
 export function storeAt(destination: Destination, host: BackupHost): BackupStore {
-  return destination.type === "local"
-    ? new FolderStore(destination.pathPrefix, (path) => host.checkPath(path))
-    : new BucketStore(destination);
+  return destination.type === "local" ? new FolderStore(destination.pathPrefix, host) : new BucketStore(destination);
 }
 
 /** The time since the state of the newest verified backup, or since the schedule was created if there is none. */

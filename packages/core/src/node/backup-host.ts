@@ -1,4 +1,5 @@
 /** The parts of backups that need the snapshot format, this node's disk or other nodes. `apps/server` provides them. */
+import type { FolderGuard } from "@strongroom/backup";
 import type { KeyedRow, KeyRange } from "@strongroom/storage";
 
 export interface VerifiedSnapshot {
@@ -14,9 +15,7 @@ export interface SnapshotPlace {
   readonly nodeId: number;
 }
 
-export interface BackupHost {
-  /** Throws a `StrongroomError` unless this node may write a file at `path`. */
-  checkPath(path: string): void;
+export interface BackupHost extends FolderGuard {
   /** Throws a `StrongroomError` unless the snapshot is whole and signed with this cluster's keyring. */
   verify(file: AsyncIterable<Uint8Array>): Promise<VerifiedSnapshot>;
   /** Works like `verify`, and keeps the still encrypted rows of mounts on this node. A failure leaves nothing behind. */

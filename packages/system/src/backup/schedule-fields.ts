@@ -21,6 +21,12 @@ export const SCHEDULE_FIELDS = {
   aws_s3_endpoint: { type: "string", description: "The address of the store, if it is not AWS." },
   aws_s3_disable_tls: { type: "bool", description: "Use HTTP for an endpoint without a scheme." },
   aws_s3_force_path_style: { type: "bool", description: "Name the bucket in the path, not in the host name." },
+  aws_s3_ca_certificate: {
+    type: "string",
+    size: "large",
+    pem: ["certificate"],
+    description: "The PEM certificates of the store's CA (default: the system's authorities).",
+  },
   aws_access_key_id: {
     type: "string",
     meaning: "trimmed",
@@ -80,6 +86,7 @@ export function settingsBody({ intervalSeconds, retain, filePrefix, destination 
     ...common,
     aws_access_key_id: destination.accessKey ?? "",
     aws_s3_bucket: destination.bucket,
+    aws_s3_ca_certificate: destination.caCertificate ?? "",
     aws_s3_disable_tls: destination.disableTls === true,
     aws_s3_enable_kms: destination.encryption === "aws:kms",
     aws_s3_endpoint: destination.endpoint ?? "",
@@ -126,6 +133,7 @@ function changedBucket(before: Bucket | undefined, pathPrefix: string, fields: S
     endpoint: fields.get("aws_s3_endpoint") ?? before?.endpoint,
     disableTls: fields.get("aws_s3_disable_tls") ?? before?.disableTls,
     forcePathStyle: fields.get("aws_s3_force_path_style") ?? before?.forcePathStyle,
+    caCertificate: fields.get("aws_s3_ca_certificate") ?? before?.caCertificate,
     accessKey,
     secretKey,
     sessionToken: fields.get("aws_session_token")?.trim() ?? sameKey?.sessionToken,

@@ -4,12 +4,15 @@ import { ageSeconds, type Destination, type Schedule, storeAt } from "@strongroo
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { BackupHost } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, invalid, listResponse } from "@strongroom/logical";
+import { formatTimestamp, invalid, listResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import { changedSettings, SCHEDULE_FIELDS, settingsBody } from "./schedule-fields.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
+/** An earlier release would ignore the CA of a store. */
+const PRIVATE_CAS = 9;
 const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
@@ -54,6 +57,10 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
           }
           const before = schedules.get(transaction, name);
           const settings = changedSettings(before, fields);
+          if (fields.get("aws_s3_ca_certificate") && clusterVersionOf(transaction) < PRIVATE_CAS)
+            throw refused(
+              "a member of the cluster runs an older version without aws_s3_ca_certificate: upgrade it first",
+            );
           const urlOf = checkedUrls(settings.destination, backups);
           const createdMs = Math.floor(nowMs);
           const { verified } = before ?? {};
@@ -105,6 +112,7 @@ function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
   return {
     age_seconds: ageSeconds(schedule, nowMs),
     consecutive_errors: schedule.errors,
+    last_removal_error: schedule.removalError ?? "",
     last_snapshot_end: time(last?.endMs),
     last_snapshot_error: last?.error ?? "",
     last_snapshot_start: time(last?.startMs),
@@ -112,6 +120,7 @@ function statusBody(schedule: Schedule, nowMs: number): JsonMembers {
     last_success_bytes: verified?.bytes ?? 0,
     last_success_start: time(verified?.startMs),
     next_snapshot_start: time(schedule.dueMs),
+    shares_data_disk: verified?.sharesDisk === true,
     snapshot_start: time((running ?? last)?.startMs),
     snapshot_url: (running ?? last)?.url ?? "",
   };

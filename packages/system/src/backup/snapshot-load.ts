@@ -1,16 +1,17 @@
 /** `sys/storage/raft/snapshot-load`: makes a backup available for reads and recoveries, without restoring it. */
 import { parseBackupName } from "@strongroom/backup";
-import { type LoadedSnapshot, storeAt } from "@strongroom/core/backup";
+import type { LoadedSnapshot } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { formatTimestamp, invalid, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { formatTimestamp, invalid, type LogicalResponse, listResponse } from "@strongroom/logical";
 import { runTransaction } from "@strongroom/storage";
+import { ScheduleStore, storedBackupsPath } from "./schedule-store.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "loadedSnapshots" | "schedules">;
 
 const DOWNLOAD_LIMIT_MS = 12 * 3_600_000;
 
 export function snapshotLoadPaths(services: Services): readonly SystemPath[] {
-  return [uploadPath(services), loadedPath(services), loadFromStorePath(services)];
+  return [uploadPath(services), loadedPath(services), loadFromStorePath(services), storedBackupsPath(services)];
 }
 
 function uploadPath({
@@ -85,7 +86,7 @@ function loadedPath({
   });
 }
 
-function loadFromStorePath({ loadedSnapshots, schedules, dependencies: { store, backups } }: Services): SystemPath {
+function loadFromStorePath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/snapshot-load/:name",
     access: "sudo",
@@ -100,16 +101,15 @@ function loadFromStorePath({ loadedSnapshots, schedules, dependencies: { store, 
         summary: "Load a backup from the folder or bucket of a schedule.",
         handler: async ({ request: { deadlineMs } }, fields) => {
           const name = fields.get("name");
-          const read = await runTransaction(store, (tx) => schedules.get(tx, name), { mode: "read", deadlineMs });
-          if (read.result === undefined) throw refused(`unknown backup schedule: ${name}`);
-          const files = storeAt(read.result.destination, backups);
-          const given = fields.get("url") || (read.result.verified?.url ?? "");
+          const place = await ScheduleStore.open(services, name, deadlineMs);
+          const { files } = place;
+          const given = fields.get("url") || (await place.newest());
           const file = given.slice(given.lastIndexOf("/") + 1);
           if (parseBackupName(file) === undefined || (given !== file && given !== files.url(file))) {
             throw invalid("url must name a backup in the folder of the schedule, like last_snapshot_url of its status");
           }
           const content = files.read(file, AbortSignal.timeout(DOWNLOAD_LIMIT_MS));
-          return describe(await loadedSnapshots.load(content, { schedule: name, url: files.url(file) }));
+          return describe(await services.loadedSnapshots.load(content, { schedule: name, url: files.url(file) }));
         },
       },
     },

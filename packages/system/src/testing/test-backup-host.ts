@@ -9,6 +9,7 @@ export const NO_BACKUP_HOST: BackupHost = {
   checkPath() {
     throw new LogicalError("invalid_request", "this node writes no files");
   },
+  roomIn: async () => 0,
   verify: refuse,
   load: refuse,
   rows: refuse,

@@ -5,6 +5,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { display, print, table } from "../../../output/output.ts";
+import { fileSource } from "./snapshot-file.ts";
 import { coversEveryMajority, type Survey, type Survivor, surveySurvivors } from "./survivors.ts";
 
 export const operatorRaftRecover: Command = defineCommand({
@@ -47,7 +48,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       const restored =
         dataDirectory === undefined
           ? undefined
-          : await restoreDataDirectory({ dataDirectory, file: best.file, acceptUnsigned: true, hold });
+          : await restoreDataDirectory({ dataDirectory, open: fileSource(best.file).open, acceptUnsigned: true, hold });
       const body = {
         ...report(best, survey),
         ...(restored && { cluster_id: restored.clusterId, held: restored.held }),

@@ -7,31 +7,36 @@ import { keyValueTable, print, table } from "../../../output/output.ts";
 import { configOverrides } from "../../common/config-overrides.ts";
 import { readShare } from "../../common/read-share.ts";
 import { snapshotFacts, unreadable } from "./snapshot-file.ts";
+import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
 
 export const operatorRaftSnapshotDrill: Command = defineCommand({
   usage: "[options] FILE [SHARE…]",
-  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, writes nothing, revokes and rotates nothing, and calls nothing but the key service.
+  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, writes nothing, revokes and rotates nothing, and calls nothing but the key service and the store.
 
 It prompts for the key shares that were valid when FILE was saved, or reads them from standard input, one on each line. For a backup with a key service, -config names a server configuration with its seal block. The exit code is 0 only if no row fails.
+
+${SOURCE_HELP}
 
   strongroom operator raft snapshot drill backup.snap
   strongroom operator raft snapshot drill -config=/etc/strongroom backup.snap`,
   flags: {
     config: { kind: "list", value: "FILE", help: "A server's configuration file or directory, for its key service." },
+    ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
   },
   positional: { min: 1, max: 256 },
   async run(context, { flags, positional }) {
     const [file = "", ...shares] = positional;
     const format = formatFrom(context, flags.format);
+    const { name, open } = await snapshotSource(context, file, flags);
     const { drillSnapshot } = await import("@strongroom/server/drill");
     const drilled = await drillSnapshot({
-      file,
+      open,
       configFiles: flags.config,
       overrides: configOverrides(context.environment),
       readShares: (threshold) => readShares(context, shares, threshold),
     }).catch((error: unknown) => {
-      throw unreadable(file, error);
+      throw unreadable(name, error);
     });
     const { rows, tokens, namespaces, unopenedNamespaces, mounts } = drilled.report;
     const facts = {

@@ -9,6 +9,12 @@ import { type WriteTarget, writeTarget } from "@strongroom/runtime/files";
 import { decodeSealRecord, SealRecordError } from "@strongroom/seal";
 import { LocalError } from "../../../errors.ts";
 
+export interface SnapshotSource {
+  /** Names the snapshot in messages. */
+  readonly name: string;
+  readonly open: () => AsyncIterable<Uint8Array>;
+}
+
 type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
 
 /**
@@ -89,15 +95,19 @@ export async function saveStoppedNode(
   return readStoppedNode({ directory, workDirectory: `${beside}.work` }, take);
 }
 
+export function fileSource(file: string): SnapshotSource {
+  return { name: file, open: () => createReadStream(file) };
+}
+
 /**
  * Reads and checks a snapshot file. Throws `LocalError` if it is unreadable, `SnapshotDamagedError` if it is damaged,
  * and `SnapshotRefusedError` if this version cannot use it.
  */
-export async function readSnapshot(file: string): Promise<Inspected> {
+export async function readSnapshot({ name, open }: SnapshotSource): Promise<Inspected> {
   try {
-    return await inspectSnapshot(createReadStream(file));
+    return await inspectSnapshot(open());
   } catch (error) {
-    throw unreadable(file, error);
+    throw unreadable(name, error);
   }
 }
 

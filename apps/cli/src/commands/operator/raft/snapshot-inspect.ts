@@ -2,16 +2,20 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { readSnapshot, snapshotFacts } from "./snapshot-file.ts";
+import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
 
 export const operatorRaftSnapshotInspect: Command = defineCommand({
   usage: "[options] FILE",
   description: `Shows a snapshot's metadata with the seal and the key version that open it, and verifies without keys that nothing is missing, damaged or out of order. Whether it was made by this cluster can only be verified when it is unsealed.
 
-  strongroom operator raft snapshot inspect backup.snap`,
-  flags: FORMAT_FLAG,
+${SOURCE_HELP}
+
+  strongroom operator raft snapshot inspect backup.snap
+  strongroom operator raft snapshot inspect s3://backups/strongroom/`,
+  flags: { ...BUCKET_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
-    const facts = snapshotFacts(await readSnapshot(positional[0] ?? ""));
+    const facts = snapshotFacts(await readSnapshot(await snapshotSource(context, positional[0] ?? "", flags)));
     return print(context, formatFrom(context, flags.format), {
       body: facts,
       fields: facts,

@@ -5,7 +5,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { type ApiRequest, ServerApi } from "../../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { printSecret } from "../../../output/secret-output.ts";
-import { readSnapshot } from "./snapshot-file.ts";
+import { fileSource, readSnapshot } from "./snapshot-file.ts";
 
 export const operatorRaftSnapshotLoad: Command = defineCommand({
   usage: "[options] [FILE]",
@@ -42,6 +42,6 @@ async function loadRequest(
     throw new LocalError("Give either a file, or a schedule with -auto-snapshot-name.");
   }
   // A damaged file is reported before it is sent.
-  await readSnapshot(file);
+  await readSnapshot(fileSource(file));
   return { method: "POST", path: "sys/storage/raft/snapshot-load", upload: () => createReadStream(file) };
 }

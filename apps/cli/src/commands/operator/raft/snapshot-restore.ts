@@ -4,6 +4,7 @@ import { unsupported } from "../../../input/flags.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
 import { readSnapshot, sealFacts, snapshotFacts } from "./snapshot-file.ts";
+import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
 
 const OFFLINE_ONLY =
   "No data directory given. A restore does not change a running cluster: it works offline and creates a new cluster. Stop all nodes, then run this command with -data-dir=DIR on the first node's machine, where DIR is missing or empty. See -help.";
@@ -13,7 +14,9 @@ const TEMPORARY_CA =
 
 export const operatorRaftSnapshotRestore: Command = defineCommand({
   usage: "[options] -data-dir=DIR FILE",
-  description: `Creates the data directory of a new cluster's first node from the snapshot in FILE. Run it on that node's machine; it contacts no server. DIR must be missing or empty.
+  description: `Creates the data directory of a new cluster's first node from the snapshot in FILE. Run it on that node's machine; it contacts no server. DIR must be missing or empty. If root runs the command, the files get the owner of DIR, or of the directory above a missing one.
+
+${SOURCE_HELP}
 
 Then start the server with DIR, unseal it with the key shares or the key service's key of the time when FILE was saved, and let the other nodes join with empty directories. Never start nodes of the old cluster again: the new cluster does not accept them.
 
@@ -32,6 +35,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
       kind: "switch",
       help: "Hold revocations, rotations and backups until `operator raft hold release`. Use it for a test copy, and whenever leases may have been renewed since FILE was saved.",
     },
+    ...BUCKET_FLAGS,
     ...FORMAT_FLAG,
     ...unsupported(
       ["force"],
@@ -43,11 +47,12 @@ Then start the server with DIR, unseal it with the key shares or the key service
     const [file = ""] = positional;
     const { "data-dir": dataDirectory, "accept-unsigned": acceptUnsigned } = flags;
     if (dataDirectory === undefined) throw new LocalError(OFFLINE_ONLY);
+    const source = await snapshotSource(context, file, flags);
     // Report an unreadable file first.
-    const { sealRecord } = await readSnapshot(file);
+    const { sealRecord } = await readSnapshot(source);
     const seal = sealRecord && sealFacts(sealRecord);
     const { restoreDataDirectory } = await import("@strongroom/server/offline");
-    const restored = await restoreDataDirectory({ dataDirectory, file, acceptUnsigned, hold: flags.hold });
+    const restored = await restoreDataDirectory({ dataDirectory, open: source.open, acceptUnsigned, hold: flags.hold });
     const { index, log_time, rows, signed } = snapshotFacts(restored);
     const facts = {
       cluster_id: restored.clusterId,

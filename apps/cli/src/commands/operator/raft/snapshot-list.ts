@@ -1,0 +1,58 @@
+import { type Command, defineCommand } from "../../../command.ts";
+import { LocalError } from "../../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { ServerApi } from "../../../http/server-api.ts";
+import type { Context } from "../../../input/context.ts";
+import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { display, print, table } from "../../../output/output.ts";
+import { BUCKET_FLAGS, type BucketFlags, folderStore } from "./snapshot-source.ts";
+
+type Listed = Readonly<Record<string, string | number | boolean>>;
+
+export const operatorRaftSnapshotList: Command = defineCommand({
+  usage: "[options] [FOLDER]",
+  description: `Lists the scheduled backups in a store, the newest first. With FOLDER, which can be s3://BUCKET/FOLDER, it needs no cluster, and names the cluster that saved each backup. With a schedule's name, a node asks the store and marks the schedule's own backups.
+
+  strongroom operator raft snapshot list s3://backups/strongroom
+  strongroom operator raft snapshot list -auto-snapshot-name=hourly`,
+  flags: {
+    "auto-snapshot-name": { kind: "string", value: "NAME", help: "List the folder or bucket of this schedule." },
+    ...BUCKET_FLAGS,
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+  },
+  positional: { min: 0, max: 1 },
+  async run(context, { flags, positional: [folder] }) {
+    const format = formatFrom(context, flags.format);
+    const schedule = flags["auto-snapshot-name"];
+    if ((folder === undefined) === (schedule === undefined))
+      throw new LocalError("Give either a folder, or a schedule with -auto-snapshot-name.");
+    const backups =
+      folder === undefined
+        ? await ofSchedule(new ServerApi(connectionFrom(context, flags)), schedule ?? "")
+        : await inFolder(context, folder, flags);
+    const [title, member] = folder === undefined ? ["Own", "own"] : ["Cluster", "cluster_id"];
+    const rows = backups.map((backup) => ["time", "bytes", member, "name"].map((key) => display(backup[key])));
+    return print(context, format, {
+      body: { backups },
+      table: () =>
+        rows.length === 0 ? "There is no scheduled backup.\n" : table(["Time", "Bytes", title, "Name"], rows),
+    });
+  },
+});
+
+async function ofSchedule(api: ServerApi, name: string): Promise<readonly Listed[]> {
+  const { json } = await api.call({ method: "GET", path: `sys/storage/raft/snapshot-auto/backups/${name}` });
+  return (json?.data?.["backups"] ?? []) as readonly Listed[];
+}
+
+async function inFolder(context: Context, folder: string, flags: BucketFlags): Promise<readonly Listed[]> {
+  const { surveyBackups } = await import("@strongroom/server/backups");
+  const all = await surveyBackups(await folderStore(context, folder, flags), "");
+  return all
+    .flatMap(({ clusterId, backups }) => backups.map((backup) => ({ ...backup, clusterId })))
+    .sort((a, b) => b.timeMs - a.timeMs)
+    .map(({ name, timeMs, bytes, owner, clusterId }) => {
+      return { name, time: new Date(timeMs).toISOString(), bytes, owner, cluster_id: clusterId };
+    });
+}

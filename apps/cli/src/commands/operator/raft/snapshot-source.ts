@@ -1,0 +1,77 @@
+/** The place of a snapshot on a command line: a file, a folder of scheduled backups, or either of them in a bucket. */
+import { readFileSync, statSync } from "node:fs";
+import type { BackupStore } from "@strongroom/server/backups";
+import { LocalError } from "../../../errors.ts";
+import type { Context } from "../../../input/context.ts";
+import type { FlagValues } from "../../../input/flags.ts";
+import { fileSource, type SnapshotSource, unreadable } from "./snapshot-file.ts";
+
+export const BUCKET_FLAGS = {
+  "s3-endpoint": {
+    kind: "string",
+    value: "URL",
+    help: "Address of the store of an s3:// place, if it is not AWS.",
+    variable: "AWS_ENDPOINT_URL_S3",
+  },
+  "s3-region": { kind: "string", value: "NAME", help: "Region of the bucket.", variable: "AWS_REGION" },
+  "s3-path-style": { kind: "switch", help: "Name the bucket in the path, not in the host name." },
+  "s3-ca-cert": { kind: "string", value: "FILE", help: "PEM file with the store's CA.", variable: "AWS_CA_BUNDLE" },
+} as const;
+
+export const SOURCE_HELP =
+  "FILE can also be s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, or an s3:// address that ends with a slash, stands for its newest scheduled backup.";
+
+export type BucketFlags = FlagValues<typeof BUCKET_FLAGS>;
+
+const SCHEME = "s3://";
+const NEVER: AbortSignal = new AbortController().signal;
+
+/** Throws a `StrongroomError` if a folder has no backup, or those of unrelated clusters. */
+export async function snapshotSource(context: Context, place: string, flags: BucketFlags): Promise<SnapshotSource> {
+  const isInBucket = place.startsWith(SCHEME);
+  if (!isInBucket && !isFolder(place)) return fileSource(place);
+  const nameAt = isInBucket && place.includes("/", SCHEME.length) ? place.lastIndexOf("/") + 1 : place.length;
+  const store = await folderStore(context, place.slice(0, nameAt), flags);
+  let name = place.slice(nameAt);
+  if (name === "") {
+    const { newestOfOneHistory, surveyBackups } = await import("@strongroom/server/backups");
+    name = newestOfOneHistory(await surveyBackups(store, ""), place, "Name one of the files.");
+    context.terminal.error(`The newest backup is ${name}.\n`);
+  }
+  return { name: store.url(name), open: () => store.read(name, NEVER) };
+}
+
+/** Opens a folder of this machine or of a bucket. Contacts nothing. */
+export async function folderStore({ environment }: Context, place: string, flags: BucketFlags): Promise<BackupStore> {
+  const { BucketStore, FolderStore } = await import("@strongroom/server/backups");
+  if (!place.startsWith(SCHEME)) {
+    if (!isFolder(place)) throw new LocalError(`${place} is neither a folder nor an s3:// address.`);
+    return new FolderStore(place);
+  }
+  const [bucket = "", ...folder] = place.slice(SCHEME.length).split("/");
+  const caFile = flags["s3-ca-cert"] ?? environment["AWS_CA_BUNDLE"];
+  return new BucketStore({
+    bucket,
+    pathPrefix: folder.join("/"),
+    endpoint: flags["s3-endpoint"] ?? environment["AWS_ENDPOINT_URL_S3"] ?? environment["AWS_ENDPOINT_URL"],
+    region: flags["s3-region"] ?? environment["AWS_REGION"],
+    forcePathStyle: flags["s3-path-style"],
+    caCertificate: caFile && textOf(caFile),
+  });
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch (error) {
+    throw unreadable(file, error);
+  }
+}
