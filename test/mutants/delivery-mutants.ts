@@ -37,4 +37,22 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
       " || !connection.addresses.some((address) => addresses.includes(address))",
     ],
   ]),
+  ...mutantsOf({ ...delivery("withdrawal"), test: "apps/agent/src/agent.test.ts" }, [
+    [
+      "revoked-certificate-kept",
+      "a revoked certificate stays in its file",
+      'Number(stored["revocation_time"]) > 0',
+      "false",
+    ],
+  ]),
+  ...mutantsOf(
+    { file: "packages/system/src/streams/watcher-rights.ts", test: "packages/system/src/streams/streams.test.ts" },
+    [
+      [
+        "changed-rights-unannounced",
+        "a watch is silent when its rights change",
+        "this.#hasChanged ||= digest !== this.#digest;",
+      ],
+    ],
+  ),
 ];

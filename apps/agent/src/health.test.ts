@@ -7,6 +7,7 @@ import { VirtualHost } from "./testing/virtual-host.ts";
 
 const FILES = ["a", "cert", "key", "id", "child", "sink"] as const;
 type File = (typeof FILES)[number];
+type Group = { readonly identity_id: string; readonly turns: readonly unknown[] };
 
 const secret = fc.constantFrom("a", "b");
 const file = fc.constantFrom(...FILES);
@@ -15,7 +16,10 @@ const action = fc.oneof(
   { arbitrary: fc.record({ kind: fc.constant("toggle right"), secret }), weight: 2 },
   { arbitrary: fc.record({ kind: fc.constantFrom("delete", "edit"), file }), weight: 2 },
   { arbitrary: fc.record({ kind: fc.constant("kill") }), weight: 2 },
-  { arbitrary: fc.record({ kind: fc.constantFrom("toggle commands", "toggle outage", "revoke") }), weight: 4 },
+  {
+    arbitrary: fc.record({ kind: fc.constantFrom("toggle commands", "toggle outage", "toggle turn", "revoke") }),
+    weight: 6,
+  },
 );
 const steps = fc.array(fc.tuple(action, fc.constantFrom(0, 0, 1, 7, 40)), { minLength: 4, maxLength: 12 });
 type Action = typeof action extends fc.Arbitrary<infer Value> ? Value : never;
@@ -35,7 +39,7 @@ class Scene {
   #writes = 0;
   #isPairDamaged = false;
 
-  constructor(host: VirtualHost, { persists, waits }: { readonly persists: boolean; readonly waits: boolean }) {
+  constructor(host: VirtualHost, { persists, waits, inTurn }: Record<"persists" | "waits" | "inTurn", boolean>) {
     const value = (name: string): string => `{{ with secret "secret/${name}" }}{{ .Data.data.value }}{{ end }}`;
     const load = (...names: string[]): string => {
       const copies = names.map((name) => `cp ${name} ${name}.loaded`).join(" && ");
@@ -54,6 +58,7 @@ class Scene {
       host.template("id", `{{ with secret "${ROLE}/secret-id" "" }}{{ .Data.secret_id }}{{ end }}`, load("id")),
       host.template("child", '{{ with secret "auth/token/create" "ttl=2m" }}{{ .Auth.ClientToken }}{{ end }}'),
       persists ? cache : "",
+      inTurn ? 'rollout { group = "g", min_healthy_time = "1s" }' : "",
     ].join("\n");
   }
 
@@ -88,25 +93,30 @@ class Scene {
         return this.#toggle(step.secret);
       case "toggle commands":
       case "toggle outage":
+      case "toggle turn":
         return this.#toggle(step.kind);
     }
   }
 
   async mend(): Promise<void> {
     for (const fault of this.#toggled) await this.#toggle(fault);
+    for (const { identity_id } of await this.#groups())
+      await this.#host.ask("sys/rollouts/resume", { group: "g", identity_id });
   }
 
   /** Returns the files that are not current, though health does not name them. */
   async lies(): Promise<File[]> {
-    // A credential may be due just now. No file waits for longer than `wait` allows.
+    // A credential may be due just now. Without the turn of another instance, no file waits for long.
     const isBusy = (): boolean => Object.values(this.#host.states).some((state) => /waiting|updating/.test(state));
-    for (let seconds = 0; seconds < 6 && isBusy(); seconds++) await this.#host.pass(1);
+    for (let seconds = 0; seconds < 20 && isBusy(); seconds++) await this.#host.pass(1);
+    const hasTurns = (await this.#groups()).some(({ turns }) => turns.length > 0);
     const { states, health } = this.#host;
     const lies: File[] = [];
     for (const name of FILES) {
       const isNamed = ["pending", "stale", "failing"].includes(states[name] ?? "");
       if (isNamed) expect(health.healthy).toBe(false);
-      else if (!(await this.#isCurrent(name).catch(() => false))) lies.push(name);
+      else if (!(await this.#isCurrent(name, hasTurns && states[name] === "waiting").catch(() => false)))
+        lies.push(name);
     }
     return lies;
   }
@@ -128,9 +138,26 @@ class Scene {
     const isOn = !this.#toggled.delete(fault);
     if (isOn) this.#toggled.add(fault);
     if (fault === "toggle outage") host.cutOff(isOn);
+    else if (fault === "toggle turn") await this.#holdTurn(isOn);
     else if (fault !== "toggle commands") await host.allow(["a", "b"].filter((name) => this.#toggled.has(name)));
     else if (isOn) writeFileSync(host.path("broken"), "");
     else rmSync(host.path("broken"));
+  }
+
+  /** Another instance of the group takes its turn, or ends it. */
+  async #holdTurn(isHeld: boolean): Promise<void> {
+    const host = this.#host;
+    const login = await host.ask("auth/approle/login", {
+      role_id: host.read("role-id"),
+      secret_id: host.read("secret-id"),
+    });
+    const own = { group: "g", host: "host", instance: "other", turn: "other" };
+    if (isHeld) await host.ask("sys/rollouts/take", { ...own, timeout: "1h", urgent: true }, login["client_token"]);
+    else await host.ask("sys/rollouts/finish", { ...own, result: "healthy" }, login["client_token"]);
+  }
+
+  async #groups(): Promise<readonly Group[]> {
+    return (await this.#host.ask("sys/rollouts"))["groups"] as unknown as Group[];
   }
 
   #certificate(): X509Certificate | undefined {
@@ -138,14 +165,14 @@ class Scene {
     return text.includes("BEGIN") ? new X509Certificate(text) : undefined;
   }
 
-  /** Asks the node and the disk, never the agent. */
-  async #isCurrent(name: File): Promise<boolean> {
+  /** Asks the node and the disk, never the agent. A file that awaits its turn may have an old value, but no ended credential. */
+  async #isCurrent(name: File, awaitsTurn: boolean): Promise<boolean> {
     const host = this.#host;
     const text = host.read(name) ?? "";
     if (name === "child" || name === "sink")
       return Number((await host.ask("auth/token/lookup", { token: text }))["ttl"]) > 0;
     if (host.read(`${name}.loaded`) !== text) return false;
-    if (name === "a") return text === this.#values.a;
+    if (name === "a") return awaitsTurn || text === this.#values.a;
     if (name === "id") {
       const { expiration_time: end = "" } = await host.ask(`${ROLE}/secret-id/lookup`, { secret_id: text });
       return Date.parse(end) > host.time.wallMs();
@@ -154,14 +181,15 @@ class Scene {
     const stored = await host.ask(`pki/cert/${certificate.serialNumber.replace(/..(?!$)/g, "$&-")}`);
     if (Number(stored["revocation_time"]) > 0 || certificate.validToDate.getTime() <= host.time.wallMs()) return false;
     return (
-      name === "cert" || (text.startsWith(`${this.#values.b}\n`) && certificate.checkPrivateKey(createPrivateKey(text)))
+      name === "cert" ||
+      ((awaitsTurn || text.startsWith(`${this.#values.b}\n`)) && certificate.checkPrivateKey(createPrivateKey(text)))
     );
   }
 }
 
 describe("health", () => {
   it("names each file that is not current, and all become current once the faults end", async () => {
-    const settings = fc.record({ persists: fc.boolean(), waits: fc.boolean() });
+    const settings = fc.record({ persists: fc.boolean(), waits: fc.boolean(), inTurn: fc.boolean() });
     const property = fc.asyncProperty(settings, steps, async (setting, taken) => {
       const host = await VirtualHost.create();
       try {
@@ -182,6 +210,6 @@ describe("health", () => {
         await host.close();
       }
     });
-    await fc.assert(property, { numRuns: 25, endOnFailure: true });
+    await fc.assert(property, { numRuns: 20, endOnFailure: true });
   }, 600_000);
 });

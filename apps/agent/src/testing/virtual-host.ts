@@ -102,13 +102,17 @@ export class VirtualHost {
     return existsSync(this.path(name)) ? readFileSync(this.path(name), "utf8") : undefined;
   }
 
-  /** A request with the root token: a write if it has a body. Returns `data`, and throws for a refusal. */
-  async ask(path: string, body?: object): Promise<Data> {
+  /** A request, by default with the root token: a write if it has a body. Returns `data` or `auth`, and throws for a refusal. */
+  async ask(path: string, body?: object, token: string = this.#server.node.rootToken): Promise<Data> {
     const method = body === undefined ? "GET" : "POST";
-    const response = await this.#server.request(method, `/v1/${path}`, body && { body: JSON.stringify(body) });
+    const response = await this.#server.request(method, `/v1/${path}`, {
+      token,
+      ...(body && { body: JSON.stringify(body) }),
+    });
     const text = Buffer.from(response.body).toString();
     if (response.status >= 300) throw new Error(`${path}: ${response.status} ${text}`);
-    return text === "" ? {} : (JSON.parse(text) as { data: Data }).data;
+    const { data, auth } = JSON.parse(text || "{}") as { data?: Data; auth?: Data };
+    return data ?? auth ?? {};
   }
 
   async put(name: string, value: string): Promise<void> {
@@ -223,6 +227,7 @@ export class VirtualHost {
     return {
       ...testParts(this.time),
       timers: timersOf(this.time, () => !state.isKilled),
+      consumer: { host: "host", instance: "agent" },
       environment: { PATH: process.env["PATH"] },
       http: () => ({
         send: (request) => send(request.url, () => this.#client.send(request)),
