@@ -47,7 +47,8 @@ interface SnapshotSupport<S extends FieldSchemas> {
 }
 
 type Recovery<S extends FieldSchemas> = {
-  write(context: RequestContext, target: Fields<S>): LogicalResponse;
+  /** `mode` is the text after a colon in the snapshot's id, which says when to write. */
+  write(context: RequestContext, target: Fields<S>, mode: string | undefined): LogicalResponse;
 }["write"];
 
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {

@@ -66,6 +66,9 @@ threeNodes(
     }
     for (const name of ["one", "hr/pay", "app/a", "app/deep/b", "app/deleted"])
       await command(`kv put secret/${name} v=${name}`);
+    for (const name of ["gone", "newer", "same"]) {
+      for (const mount of ["secret", "plain"]) await command(`kv put ${mount}/shop/${name} v=${name}`);
+    }
     await command("kv delete secret/app/deleted");
     await command("kv metadata put -custom-metadata=owner=ada secret/app/a");
     // More than the 32 MiB of an ordinary request.
@@ -165,6 +168,9 @@ describe("a loaded snapshot", { timeout: 120_000 }, () => {
     expect(await command(`list -snapshot-id=${id} secret/metadata/app`)).toMatch(/a\ndeep\/\ndeleted/);
     expect(JSON.parse(await command(`recover -format=json -snapshot-id=${id} secret/app/`))).toEqual({
       recovered: ["secret/app/a", "secret/app/deep/b"],
+      replaced: [],
+      equal: [],
+      kept: [],
       skipped: ["secret/app/deleted"],
       denied: [],
     });
@@ -172,6 +178,40 @@ describe("a loaded snapshot", { timeout: 120_000 }, () => {
     await command(`recover -snapshot-id=${id} -from=secret/app/ secret/copy/`);
     expect([await value("secret/app/deep/b"), await value("secret/copy/a")]).toEqual(["app/deep/b", "app/a"]);
   });
+
+  it.each(["secret", "plain"])(
+    "skips the equal secrets of %s/, and replaces a newer one only if it may",
+    async (mount) => {
+      const environment = {
+        VAULT_ADDR: cluster.nodes[follower]?.apiAddress ?? "",
+        VAULT_CACERT: cluster.caCertificateFile,
+        VAULT_TOKEN: await tokenWith({ [`${mount}/*`]: ["recover", "list"] }),
+      };
+      const recover = (flags: readonly string[], answer?: string) =>
+        run(["recover", `-snapshot-id=${id}`, ...flags, `${mount}/shop/`], { environment, ...(answer && { answer }) });
+      const [gone, newer] = [`${mount}/shop/gone`, `${mount}/shop/newer`];
+      await command(`kv delete ${gone}`);
+      await command(`kv put ${newer} v=rotated`);
+      const equal = "Equal to the snapshot, and not written: 1\n";
+      const plan = `Would recover: ${gone}\nWould replace a newer value: ${newer}\n${equal}`;
+      expect(await recover(["-plan"])).toEqual({ code: 0, out: plan, err: "" });
+      expect(await recover([], "no")).toMatchObject({
+        code: 1,
+        err: expect.stringContaining(`${plan}Replace 1 newer value?`),
+      });
+      expect((await recover(["-missing-only"], "no")).out).toBe(
+        `Success! Recovered: ${gone}\nKept a newer value: ${newer}\n${equal}`,
+      );
+      expect([await value(gone), await value(newer)]).toEqual(["gone", "rotated"]);
+      expect(JSON.parse((await recover(["-format=json"], "yes")).out)).toMatchObject({
+        recovered: [newer],
+        replaced: [newer],
+      });
+      expect(await value(newer)).toBe("newer");
+      expect(await recover([], "no")).toEqual({ code: 0, out: equal.replace("1", "3"), err: "" });
+      expect(await command("read -field=current_version secret/metadata/shop/same")).toBe("1");
+    },
+  );
 
   it("needs only the capability recover for a secret, and says that a folder also needs list", async () => {
     const environment = {

@@ -4,19 +4,24 @@ import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
+import type { Terminal } from "../input/terminal.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
+import { withoutControls } from "../output/stream-output.ts";
 
 const RECOVERIES_AT_ONCE = 8;
 
 export const recover: Command = defineCommand({
   usage: "[options] -snapshot-id=ID PATH",
-  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. The token needs the recover capability on the secret's path. A PATH that ends in a slash recovers every secret of that folder, also those that still exist; it also needs list. Load the snapshot with: strongroom operator raft snapshot load
+  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
+
+A PATH that ends in a slash recovers a folder, and also needs list. Secrets that equal the snapshot's are not written. At a terminal, the command asks before it replaces a newer value.
 
 On a mount with versions, PATH may have data/ after the mount, as in the API. With -mount, PATH is the secret's name alone.
 
   strongroom recover -snapshot-id=ID secret/app/db
-  strongroom recover -snapshot-id=ID secret/app/
+  strongroom recover -snapshot-id=ID -plan secret/app/
+  strongroom recover -snapshot-id=ID -missing-only secret/app/
   strongroom recover -snapshot-id=ID -from=secret/app/ secret/app-yesterday/`,
   flags: {
     "snapshot-id": { kind: "string", value: "ID", help: "The loaded snapshot. Required." },
@@ -26,6 +31,9 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
       help: "The secret or folder in the snapshot, on the same mount. The token must be allowed to read it.",
       default: "PATH",
     },
+    plan: { kind: "switch", help: "Show what would be written, and change nothing." },
+    "missing-only": { kind: "switch", help: "Write only the secrets that have no value now." },
+    yes: { kind: "switch", help: "Do not ask at a terminal." },
     ...MOUNT_FLAG,
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
@@ -33,23 +41,32 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const [typed = ""] = positional;
-    const { "snapshot-id": id, from = typed } = flags;
+    const { "snapshot-id": id, from = typed, plan, "missing-only": missingOnly } = flags;
     if (!id)
       throw new LocalError("Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load");
     if (typed.endsWith("/") !== from.endsWith("/")) throw new LocalError("A folder can only be recovered as a folder.");
     const format = formatFrom(context, flags.format);
     const api = new ServerApi({ ...connectionFrom(context, flags), keepAlive: true });
     const target = await locate(api, typed, flags.mount);
-    const recovery = { api, id, target, source: from === typed ? target : await locate(api, from, flags.mount) };
-    const outcomes = typed.endsWith("/") ? await recoverFolder(recovery) : [await recoverSecret(recovery, "")];
-    const pathsOf = (result: Outcome["result"]) =>
-      outcomes.filter((each) => each.result === result).map(({ path }) => path);
-    const body = { recovered: pathsOf("recovered"), skipped: pathsOf("absent"), denied: pathsOf("denied") };
-    if (body.recovered.length + body.denied.length === 0) {
+    const source = from === typed ? target : await locate(api, from, flags.mount);
+    const recovery = { api, id, target, source, missingOnly };
+    const mode = plan ? "plan" : missingOnly ? "missing" : undefined;
+    const outcomes = typed.endsWith("/")
+      ? await recoverFolder(recovery, mode, flags.yes ? undefined : context.terminal)
+      : [await recoverSecret(recovery, "", mode)];
+    if (outcomes.every(({ result }) => result === "absent")) {
       const advice = typed.endsWith("/") ? "" : " To recover a folder, end the path with a slash.";
       throw new RemoteError(`The snapshot holds no secret at ${from}.${advice}`, 404);
     }
-    await print(context, format, { body, fields: {}, table: () => outcomes.map(lineOf).join("") });
+    const body = {
+      recovered: pathsOf(outcomes, "recovered", "replaced"),
+      replaced: pathsOf(outcomes, "replaced"),
+      equal: pathsOf(outcomes, "equal"),
+      kept: pathsOf(outcomes, "kept"),
+      skipped: pathsOf(outcomes, "absent"),
+      denied: pathsOf(outcomes, "denied"),
+    };
+    await print(context, format, { body, fields: {}, table: () => textOf(outcomes, { plan }) });
     return body.denied.length === 0 ? EXIT.ok : EXIT.remote;
   },
 });
@@ -59,11 +76,17 @@ interface Recovery {
   readonly id: string;
   readonly source: KvPath;
   readonly target: KvPath;
+  readonly missingOnly: boolean;
 }
 
+/** The server compares and writes in one transaction. Without a mode it writes in any case. */
+type Mode = "changed" | "missing" | "plan" | undefined;
+
 interface Outcome {
+  /** The name in the folder. */
+  readonly below: string;
   readonly path: string;
-  readonly result: "recovered" | "absent" | "denied";
+  readonly result: "recovered" | "replaced" | "equal" | "kept" | "absent" | "denied";
 }
 
 /** Accepts the paths of the API and those of the kv commands. A folder's name is empty or ends in a slash. */
@@ -75,33 +98,82 @@ async function locate(api: ServerApi, typed: string, mountFlag: string | undefin
   return { ...found, name: isFolder && name !== "" && !name.endsWith("/") ? `${name}/` : name };
 }
 
-async function recoverFolder(recovery: Recovery): Promise<readonly Outcome[]> {
+async function recoverFolder(
+  recovery: Recovery,
+  mode: Mode,
+  terminal: Terminal | undefined,
+): Promise<readonly Outcome[]> {
   const { api, id, source, target } = recovery;
   const query = { read_snapshot_id: id };
   const { body, denied } = await scan(api, endpoint(source, "metadata"), { query, skipDenied: true });
   const names = body.data?.["keys"] as readonly string[];
-  const outcomes: Outcome[] = denied.map((folder) => ({ path: target.mount + target.name + folder, result: "denied" }));
-  for (let at = 0; at < names.length; at += RECOVERIES_AT_ONCE) {
-    const some = names.slice(at, at + RECOVERIES_AT_ONCE);
-    outcomes.push(...(await Promise.all(some.map((name) => recoverSecret(recovery, name)))));
+  const hidden = denied.map(
+    (below): Outcome => ({ below, path: target.mount + target.name + below, result: "denied" }),
+  );
+  if (mode !== undefined || terminal?.ask === undefined) {
+    return [...hidden, ...(await inGroups(names, (name) => recoverSecret(recovery, name, mode ?? "changed")))];
+  }
+  const planned = await inGroups(names, (name) => recoverSecret(recovery, name, "plan"));
+  const newer = pathsOf(planned, "replaced").length;
+  if (newer > 0) {
+    terminal.error(textOf([...hidden, ...planned], { plan: true }));
+    const answer = await terminal.ask(`Replace ${newer} newer ${newer === 1 ? "value" : "values"}? Type "yes": `);
+    if (answer.trim() !== "yes") throw new LocalError("Nothing was changed. -missing-only keeps the newer values.");
+  }
+  // A secret that was written while the question was open is not replaced unless the plan said so.
+  const apply = async (each: Outcome): Promise<Outcome> => {
+    if (each.result !== "recovered" && each.result !== "replaced") return each;
+    return await recoverSecret(recovery, each.below, each.result === "replaced" ? "changed" : "missing");
+  };
+  return [...hidden, ...(await inGroups(planned, apply))];
+}
+
+async function inGroups<T>(items: readonly T[], work: (item: T) => Promise<Outcome>): Promise<readonly Outcome[]> {
+  const outcomes: Outcome[] = [];
+  for (let at = 0; at < items.length; at += RECOVERIES_AT_ONCE) {
+    outcomes.push(...(await Promise.all(items.slice(at, at + RECOVERIES_AT_ONCE).map(work))));
   }
   return outcomes;
 }
 
 /** `below` is the name of a secret in the folder, or empty for a single secret, whose refusal is an error. */
-async function recoverSecret({ api, id, source, target }: Recovery, below: string): Promise<Outcome> {
+async function recoverSecret(recovery: Recovery, below: string, mode: Mode): Promise<Outcome> {
+  const { api, id, source, target, missingOnly } = recovery;
   const query = {
-    recover_snapshot_id: id,
+    recover_snapshot_id: mode === undefined ? id : `${id}:${mode}`,
     ...(source !== target && { recover_source_path: endpoint(source, "data") + below }),
   };
   const request = { method: "PUT", path: endpoint(target, "data") + below, query } as const;
-  const { status } = await api.call(request, below === "" ? [404] : [403, 404]);
-  const result = status === 404 ? "absent" : status === 403 ? "denied" : "recovered";
-  return { path: target.mount + target.name + below, result };
+  const response = await api.call(request, below === "" ? [404] : [400, 403, 404]);
+  const place = { below, path: target.mount + target.name + below };
+  const { status, json, refusal } = response;
+  if (status === 400) {
+    // The snapshot was listed a moment ago.
+    if (refusal?.errors.join().includes("no snapshot with this id") !== true) throw api.failure(request, response);
+    throw new RemoteError("The snapshot was unloaded, or the node is older than 0.4 and cannot compare secrets.", 400);
+  }
+  if (status === 403 || status === 404) return { ...place, result: status === 404 ? "absent" : "denied" };
+  const found = mode === undefined ? "missing" : json?.data?.["found"];
+  if (found === "different") return { ...place, result: missingOnly || mode === "missing" ? "kept" : "replaced" };
+  return { ...place, result: found === "equal" ? "equal" : "recovered" };
 }
 
-function lineOf({ path, result }: Outcome): string {
-  if (result === "recovered") return `Success! Recovered: ${path}\n`;
-  if (result === "absent") return `Skipped, deleted in the snapshot too: ${path}\n`;
-  return `Permission denied: ${path}${path.endsWith("/") ? " (a folder also needs list)" : ""}\n`;
+function pathsOf(outcomes: readonly Outcome[], ...results: readonly Outcome["result"][]): readonly string[] {
+  return outcomes.filter(({ result }) => results.includes(result)).map(({ path }) => path);
+}
+
+function textOf(outcomes: readonly Outcome[], { plan }: { readonly plan: boolean }): string {
+  const labels = {
+    recovered: plan ? "Would recover" : "Success! Recovered",
+    replaced: plan ? "Would replace a newer value" : "Success! Replaced a newer value",
+    kept: "Kept a newer value",
+    absent: "Skipped, deleted in the snapshot too",
+    denied: "Permission denied",
+  };
+  const lines = outcomes.flatMap(({ path, result }) => {
+    const advice = path.endsWith("/") ? " (a folder also needs list)" : "";
+    return result === "equal" ? [] : [`${labels[result]}: ${withoutControls(path)}${advice}\n`];
+  });
+  const equal = pathsOf(outcomes, "equal").length;
+  return lines.join("") + (equal === 0 ? "" : `Equal to the snapshot, and not written: ${equal}\n`);
 }

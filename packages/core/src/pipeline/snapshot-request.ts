@@ -33,6 +33,8 @@ const RECOVER_SOURCE = "recover_source_path";
 export interface SnapshotUse {
   readonly id: string;
   readonly recovers: boolean;
+  /** It is a part of the id, because an older node would ignore a parameter, and write in any case. */
+  readonly mode: string | undefined;
   /** The path to recover from, with its mount, if it is not the request's own. */
   readonly sourcePath: string | undefined;
   /** The other parameters of the request. */
@@ -47,8 +49,11 @@ export function snapshotUseOf({ query, operation }: CoreRequest): SnapshotUse | 
   if (!recovers && !reads) return undefined;
   if (reads && operation !== "read" && operation !== "list") throw invalid(`only a read or a list takes ${READ_ID}`);
   if (recovers && operation !== "update") throw invalid(`only a POST, PUT or RECOVER takes ${RECOVER_ID}`);
+  const given = query.get(recovers ? RECOVER_ID : READ_ID)?.at(-1) ?? "";
+  const [id = "", mode] = recovers ? given.split(":") : [given];
   return {
-    id: query.get(recovers ? RECOVER_ID : READ_ID)?.at(-1) ?? "",
+    id,
+    mode,
     recovers,
     sourcePath: query.get(RECOVER_SOURCE)?.at(-1) || undefined,
     query: new Map([...query].filter(([name]) => name !== READ_ID && name !== RECOVER_ID && name !== RECOVER_SOURCE)),
@@ -101,7 +106,7 @@ export async function serveFromSnapshot(
   if (!use.recovers) return rows.read((then) => runCall(call, past(then)));
   const support = present(target.match?.route.snapshots, "the path supports snapshots");
   const write = await rows.read((then) => support.recover?.(past(then), source.fields));
-  if (write !== undefined) return write(context, call.fields);
+  if (write !== undefined) return write(context, call.fields, use.mode);
   throw new LogicalError("unsupported_path", "the snapshot holds no secret at this path", { fromState: true });
 }
 

@@ -16,6 +16,7 @@ import { announce } from "./changes.ts";
 import { findVersion, isDeleted } from "./find-version.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import { recoverIf } from "./recovery.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 import { VERSION_FIELD, wantedVersion } from "./version-fields.ts";
 import { checkAndSet, writeVersion } from "./write-version.ts";
@@ -87,13 +88,21 @@ function recover(past: RequestContext, source: DataFields) {
   const version = findVersion(saved, { wanted: 0, nowMs: past.nowMs });
   if (saved === undefined || !version.found) return undefined;
   const json = savedRows.data(savedKey, version.number);
-  return (context: RequestContext, target: DataFields): LogicalResponse => {
+  return (context: RequestContext, target: DataFields, mode: string | undefined): LogicalResponse => {
     const key = secretKey(target);
     const { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata } = saved;
     // A copy gets none of them, since the token may not be allowed to read the original's metadata.
     const settings = key === savedKey && { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata };
-    const metadata = KvRows.of(context).metadata(key) ?? { ...newKeyMetadata(context.nowMs), ...settings };
-    return writeVersion(context, { key, json, metadata, operation: "data-write", how: "recover" });
+    const rows = KvRows.of(context);
+    const before = rows.metadata(key);
+    const current = (): Uint8Array | undefined => {
+      const latest = findVersion(before, { wanted: 0, nowMs: context.nowMs });
+      return latest.found ? rows.data(key, latest.number) : undefined;
+    };
+    const metadata = before ?? { ...newKeyMetadata(context.nowMs), ...settings };
+    return recoverIf(mode, { saved: json, current }, () =>
+      writeVersion(context, { key, json, metadata, operation: "data-write", how: "recover" }),
+    );
   };
 }
 

@@ -16,6 +16,7 @@ import {
   scanNames,
 } from "@strongroom/logical";
 import { deletePlain, listPlain, readPlain, writePlain } from "./plain-rows.ts";
+import { recoverIf } from "./recovery.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 
 export const pathPlain: PathDefinition = definePath({
@@ -50,7 +51,12 @@ export const pathPlain: PathDefinition = definePath({
   snapshots: {
     recover(past, source) {
       const saved = readPlain(past.storage, secretKey(source));
-      return saved && ((context, target) => store(context, secretKey(target), saved.json));
+      if (saved === undefined) return undefined;
+      return (context, target, mode) => {
+        const key = secretKey(target);
+        const values = { saved: saved.json, current: () => readPlain(context.storage, key)?.json };
+        return recoverIf(mode, values, () => store(context, key, saved.json));
+      };
     },
   },
   existence: ({ storage }, _request, fields) => readPlain(storage, secretKey(fields)) !== undefined,
