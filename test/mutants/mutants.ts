@@ -1,6 +1,7 @@
 /** All mutants, by name. */
 
 import { ACCESS_MUTANTS } from "./access-mutants.ts";
+import { BRIDGE_MUTANTS } from "./bridge-mutants.ts";
 import { CLIENT_MUTANTS } from "./client-mutants.ts";
 import { CONTROLLER_MUTANTS } from "./controller-mutants.ts";
 import { CORE_MUTANTS } from "./core-mutants.ts";
@@ -21,6 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SETTINGS_MUTANTS,
   ...ACCESS_MUTANTS,
   ...STANDING_MUTANTS,
+  ...BRIDGE_MUTANTS,
   ...CONTROLLER_MUTANTS,
   ...DELIVERY_MUTANTS,
   ...CLIENT_MUTANTS,

@@ -63,7 +63,7 @@ export class RouteTable {
   static async open(mount: string): Promise<RouteTable> {
     const table = new RouteTable();
     await table.node.initialize();
-    await setClusterVersion(table.node, 8);
+    await setClusterVersion(table.node, 9);
     const { type, category, name, options } = MOUNTS.find(({ path }) => path === mount) ?? {};
     if (type !== undefined && type !== "cubbyhole") {
       await table.#require(`sys/${category === "auth" ? "auth" : "mounts"}/${name}`, { type, options });

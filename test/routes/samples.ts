@@ -68,6 +68,7 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
     policies: "default",
   },
   "transit/keys/:name": {},
+  "transit/keys/:name/reservation": { imported_from: "old/transit/" },
   "transit/encrypt/:name": { plaintext: TEXT },
   "transit/hmac/:name": { input: TEXT },
   "database/config/:name": {

@@ -3,6 +3,7 @@
  * it runs, so that help and version respond at once.
  */
 import type { Commands } from "./command.ts";
+import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 
@@ -20,7 +21,7 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/consumers/consumers.ts")).consumers,
   },
   "cut-over": {
-    summary: "End the pause of imported static roles",
+    summary: "Take over from the old server",
     load: async () => (await import("./commands/cut-over.ts")).cutOver,
   },
   debug: {
@@ -165,6 +166,7 @@ export const COMMANDS: Commands = {
     summary: "Change an auth method's settings",
     load: async () => (await import("./commands/auth/tune.ts")).authTune,
   },
+  ...BRIDGE_COMMANDS,
   "ceremony drill": {
     summary: "Prove that your key share exists",
     load: async () => (await import("./commands/ceremony/drill.ts")).ceremonyDrill,

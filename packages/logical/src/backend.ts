@@ -3,6 +3,7 @@
  * each operation. Engines know this and storage, never the core.
  */
 import { assert } from "@strongroom/runtime";
+import type { BridgeHooks } from "./bridge-hooks.ts";
 import type { SecretVersion, Watchable } from "./change.ts";
 import type { EngineTransactions, RevokeContext } from "./effect.ts";
 import type { AgeSurvey, Authority } from "./expiring.ts";
@@ -165,6 +166,8 @@ export interface Backend {
   rolesOfLogin?(storage: LogicalStorage, login: PastLogin): Promise<readonly string[]>;
   /** The links and webhooks of a mount. */
   readonly standing?: StandingHooks;
+  /** Set by a backend whose credentials an import leaves at the old server. */
+  readonly bridge?: BridgeHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

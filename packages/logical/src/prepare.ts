@@ -2,7 +2,7 @@
  * The work of an operation before its transaction that must not be repeated with it, such as hashing a password or a
  * call to another system. It reads a state that is at least as new as the request, and cannot write.
  */
-import { type Entropy, type Logger, StrongroomError } from "@strongroom/runtime";
+import { type Entropy, type Logger, type Metrics, StrongroomError } from "@strongroom/runtime";
 import type { MountInfo } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
 
@@ -15,6 +15,10 @@ export interface PrepareContext {
   readonly kdf: PasswordHasher;
   /** Takes what the operator must learn and the client must not. Renewals and revocations have none. */
   readonly logger?: Pick<Logger, "warn">;
+  /** Renewals and revocations have none. */
+  readonly metrics?: Pick<Metrics, "counter">;
+  /** True if a login with this alias would be refused, because its entity is disabled. */
+  readonly isDisabled?: (aliasName: string) => boolean;
   /** Absolute, in the clock's monotonic milliseconds. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;

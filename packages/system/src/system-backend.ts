@@ -13,6 +13,8 @@ import { auditStatusPath } from "./audit/audit-status.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
+import { bridgeOpenPaths } from "./bridge/open.ts";
+import { bridgeStatusPaths } from "./bridge/status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { ceremonyClusterPath, ceremonyMembersPath } from "./ceremony/ceremony-cluster.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
@@ -152,6 +154,7 @@ const SYSTEM_PATHS = [
   custodiansPath,
   decodeTokenPath,
   generateRootAttemptPaths,
+  bridgeOpenPaths,
   generateRootUpdatePaths,
   haStatusPath,
   healthPath,
@@ -207,6 +210,7 @@ const NAMESPACE_PATHS = [
   authMountsPath,
   authMountTunePath,
   batchReadPath,
+  bridgeStatusPaths,
   hashByAlgorithmPath,
   hashPath,
   importRecordPaths,

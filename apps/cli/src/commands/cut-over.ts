@@ -1,25 +1,28 @@
-/** `cut-over`: ends the pause of the static roles that `import` has brought. */
+/** `cut-over`: ends the pause of imported static roles, and lists the clients that would fail here. */
 
 import { Failures, inventoryOf, listed, put, reasonLines, Selection, UNAVAILABLE } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
-import { EXIT } from "../errors.ts";
+import { EXIT, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
+import { hazardsText, storedReport } from "./bridge/report.ts";
 import { transferApi } from "./common/transfer-api.ts";
+
+const NOT_EXAMINED = "\nCredentials were not examined: that needs read and sudo on sys/bridge.\n";
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",
-  description: `Ends the pause of the static roles of the database and LDAP engines, in this namespace and below it. Each role begins a new period, and then rotates here.
+  description: `Ends the pause of the static roles of the database and LDAP engines, in this namespace and below it. Each role begins a new period, and then rotates here. The command also warns of the clients that would fail here: those whose credentials did not move and have no bridge, and people who have not enrolled in TOTP.
 
-Stop the old server, or delete its static roles, before this command: two servers that rotate one password lock each other's clients out. If the old server may have rotated since the last \`import -replace\`, add -rotate.
+Delete those static roles at the old server before this command: two servers that rotate one password lock each other's clients out. If the old server may have rotated since the last \`import -replace\`, add -rotate.
 
-  strongroom cut-over -plan
+  strongroom cut-over -plan -only=team/
   strongroom cut-over -only=database/`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
-    plan: { kind: "switch", help: "List the paused roles, and change nothing." },
+    plan: { kind: "switch", help: "List the roles and clients, and change nothing." },
     only: { kind: "list", value: "PATH", help: "Only this mount or namespace. May be given more than once." },
     rotate: { kind: "switch", help: "Also rotate each password now." },
   },
@@ -31,6 +34,10 @@ Stop the old server, or delete its static roles, before this command: two server
     const { items, unread } = await inventoryOf(api, selection, ({ pauses }) => pauses === true);
     selection.requireMatches();
     const paused = [...items.values()].filter(({ kind, body }) => kind.pauses && body["paused"] === true);
+    const bridge = await storedReport(api, flags.only).catch((error: unknown) => {
+      if (error instanceof RemoteError && (error.status === 403 || error.status === 404)) return undefined;
+      throw error;
+    });
     const failures = new Failures(unread, UNAVAILABLE);
     for (const { path, mount, name } of flags.plan ? [] : paused) {
       await failures.attempt(path, async () => {
@@ -39,12 +46,17 @@ Stop the old server, or delete its static roles, before this command: two server
       });
     }
     const roles = paused.map(({ path }) => path).filter((path) => !failures.reasons.has(path));
-    const data = { [flags.plan ? "paused" : "resumed"]: roles, failed: Object.fromEntries(failures.reasons) };
+    const data = {
+      [flags.plan ? "paused" : "resumed"]: roles,
+      failed: Object.fromEntries(failures.reasons),
+      bridge: bridge ?? null,
+    };
     const table = (): string =>
       (paused.length === 0 ? "No static role is paused.\n" : "") +
       listed(flags.plan ? "Paused" : "Rotating here from now on", roles, roles.length) +
       listed("Failed", reasonLines(failures.reasons));
     await print(context, format, { body: { data }, table });
+    if (format === "table") context.terminal.error(bridge === undefined ? NOT_EXAMINED : hazardsText(bridge));
     return failures.reasons.size === 0 ? EXIT.ok : EXIT.remote;
   },
 });

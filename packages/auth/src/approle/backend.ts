@@ -8,9 +8,11 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
+import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { roleHooks } from "../common/login-roles.ts";
 import { grantOf } from "../common/token-settings.ts";
+import { APPROLE_BRIDGE } from "./bridge.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
 import { pathLocalSecretIds, rolesSettings } from "./path-role-setting.ts";
@@ -45,6 +47,7 @@ const approle: Backend = defineBackend({
       alias: { name: roleId, metadata: new Map([["role_name", name]]) },
     }),
   ),
+  ...bridged(APPROLE_BRIDGE),
   renewLogin,
   roleOfLogin: (storage, body) => findRole(storage, body.get("role_id")?.asString()?.trim() ?? "")?.name,
   lockedNames: lockedRoleIds,

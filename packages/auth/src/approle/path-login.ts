@@ -14,6 +14,7 @@ import {
 import { Networks } from "@strongroom/runtime";
 import { Lockout } from "../common/lockout.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { askAboutSecretId, oldSecretId } from "./old-secret-id.ts";
 import { findRole, type RoleRow } from "./role-row.ts";
 import {
   deleteSecretId,
@@ -36,6 +37,12 @@ export const pathLogin: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Log in.",
+      prepare: (context, request, fields) =>
+        askAboutSecretId(context, request, {
+          roleId: fields.get("role_id").trim(),
+          secretId: fields.get("secret_id").trim(),
+        }),
+      preparesOnDemand: true,
       handler: (context, request, fields) =>
         login(context, request, fields.get("role_id").trim(), fields.get("secret_id").trim()),
     },
@@ -66,7 +73,8 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   if (!role.bindSecretId) return grant(context, request, { name, role, roleId, secret: undefined }, lockout);
   if (secretId === "") throw missingSecretId();
   const hash = hashSecretId(context.storage, role, secretId);
-  const secret = readSecretId(context.storage, role, hash);
+  const secret = readSecretId(context.storage, role, hash) ?? oldSecretId(context, role, hash);
+  if (secret === "outside") throw outside();
   if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");
   if (!admits(secret.cidrList, request)) throw outside();
   takeUse(context, role, hash, secret);

@@ -6,6 +6,7 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import { unlock } from "../common/lockout.ts";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
@@ -25,10 +26,13 @@ import { randomUuid } from "./uuid.ts";
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",
   caseless: true,
-  fields: ROLE_FIELDS,
+  fields: { ...ROLE_FIELDS, imported_from: IMPORTED_FROM },
   operations: {
     read: ROLES.readOperation("Show a role.", roleName, roleBody),
-    create: { summary: "Create a role.", handler: (context, _request, fields) => write(context, fields) },
+    create: {
+      summary: "Create a role.",
+      handler: (context, _request, fields) => write(context, fields, fields.get("imported_from")),
+    },
     update: {
       summary: "Change a role; omitted settings are kept.",
       handler: (context, _request, fields) => write(context, fields),
@@ -75,10 +79,15 @@ export const pathRoleId: PathDefinition = definePath({
   description: "It identifies the role in a login and is not secret.",
 });
 
-function write(context: RequestContext, fields: RoleFields): LogicalResponse {
+function write(context: RequestContext, fields: RoleFields, source?: string): LogicalResponse {
   const name = roleName(fields);
   const before = ROLES.read(context.storage, name);
-  store(context, name, changedRole(before ?? newRole(context), fields), before);
+  store(
+    context,
+    name,
+    changedRole(before ?? { ...newRole(context), ...importedFrom(context, source) }, fields),
+    before,
+  );
   return { kind: "empty" };
 }
 

@@ -10,16 +10,19 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { bridgeTo } from "@strongroom/logical/bridge";
 import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import {
   deleteSecretId,
   hashByAccessor,
   hashSecretId,
+  isAccessor,
   isExpired,
   readSecretId,
   type SecretIdRow,
 } from "./secret-id-row.ts";
+import { isSettled, settle } from "./settled-row.ts";
 
 const BY_ID = {
   role_name: ROLE_NAME,
@@ -30,6 +33,9 @@ const BY_ACCESSOR = {
   role_name: ROLE_NAME,
   secret_id_accessor: { type: "string", description: "The accessor of the secret ID.", default: "" },
 } as const satisfies FieldSchemas;
+
+const ONLY_HERE =
+  "No secret ID here has this accessor. If one at the old server has it, it is refused here from now on, but works there.";
 
 interface Found {
   readonly role: RoleRow;
@@ -61,11 +67,11 @@ export const secretIdPaths: readonly PathDefinition[] = [
     operations: {
       update: {
         summary: "Destroy a secret ID.",
-        handler: (context, _request, fields) => end(context, byId(context, roleName(fields), fields.get("secret_id"))),
+        handler: (context, _request, fields) => endById(context, roleName(fields), fields.get("secret_id")),
       },
       delete: {
         summary: "Destroy a secret ID.",
-        handler: (context, _request, fields) => end(context, byId(context, roleName(fields), fields.get("secret_id"))),
+        handler: (context, _request, fields) => endById(context, roleName(fields), fields.get("secret_id")),
       },
     },
     synopsis: "Destroy a secret ID.",
@@ -103,19 +109,30 @@ export const secretIdPaths: readonly PathDefinition[] = [
   }),
 ];
 
+function endById(context: RequestContext, name: string, secretId: string): LogicalResponse {
+  const found = byId(context, name, secretId);
+  if (found !== undefined) return end(context, found);
+  const role = requireRole(context, name);
+  settle(context.storage, role, hashSecretId(context.storage, role, secretId));
+  return { kind: "empty" };
+}
+
 function endByAccessor(
   context: RequestContext,
   fields: { get(name: "role_name" | "secret_id_accessor"): string | undefined },
 ): LogicalResponse {
-  const found = byAccessor(context, roleName(fields), fields.get("secret_id_accessor") ?? "");
-  if (found === undefined) {
-    throw refused("invalid secret id accessor");
-  }
-  return end(context, found);
+  const [name, accessor] = [roleName(fields), fields.get("secret_id_accessor") ?? ""];
+  const found = byAccessor(context, name, accessor);
+  if (found !== undefined) return end(context, found);
+  const role = requireRole(context, name);
+  const mayBeOld = bridgeTo(context, role.imported?.from) !== undefined && isAccessor(accessor);
+  if (!mayBeOld || isSettled(context.storage, role, accessor)) throw refused("invalid secret id accessor");
+  settle(context.storage, role, accessor, { accessor });
+  return { kind: "empty", warnings: [ONLY_HERE] };
 }
 
-function end({ storage }: RequestContext, found: Found | undefined): LogicalResponse {
-  if (found !== undefined) deleteSecretId(storage, found.role, found.hash, found.row);
+function end({ storage }: RequestContext, found: Found): LogicalResponse {
+  deleteSecretId(storage, found.role, found.hash, found.row);
   return { kind: "empty" };
 }
 

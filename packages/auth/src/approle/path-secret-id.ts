@@ -17,6 +17,7 @@ import { networks } from "../common/token-settings.ts";
 import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { hashSecretId, listAccessors, readSecretId, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
+import { settle } from "./settled-row.ts";
 import { randomUuid } from "./uuid.ts";
 
 const FIELDS = {
@@ -54,7 +55,7 @@ export const pathSecretId: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create a secret ID.",
-      handler: (context, _request, fields) => create(context, fields, randomUuid(context.entropy)),
+      handler: (context, _request, fields) => create(context, fields, randomUuid(context.entropy), "random"),
     },
     list: {
       summary: "List the accessors of the role's secret IDs.",
@@ -80,7 +81,7 @@ export const pathCustomSecretId: PathDefinition = definePath({
         if (secretId === "" || secretId.length > MAX_SECRET_ID) {
           throw new LogicalError("invalid_request", "missing secret_id");
         }
-        return create(context, fields, secretId);
+        return create(context, fields, secretId, "chosen");
       },
     },
   },
@@ -88,7 +89,12 @@ export const pathCustomSecretId: PathDefinition = definePath({
   description: "A secret ID chosen by the client is only as strong as the generator that produced it.",
 });
 
-function create(context: RequestContext, fields: Fields<typeof FIELDS>, secretId: string): LogicalResponse {
+function create(
+  context: RequestContext,
+  fields: Fields<typeof FIELDS>,
+  secretId: string,
+  origin: "chosen" | "random",
+): LogicalResponse {
   const { storage, nowMs, entropy } = context;
   const name = roleName(fields);
   const role = ROLES.read(storage, name);
@@ -113,6 +119,8 @@ function create(context: RequestContext, fields: Fields<typeof FIELDS>, secretId
     tokenBoundCidrs: blocksWithin(fields.get("token_bound_cidrs"), role.token.boundCidrs, "token_bound_cidrs"),
   };
   writeSecretId(storage, role, hash, row);
+  // The old server may have the same one, whose uses must not follow these.
+  if (origin === "chosen") settle(storage, role, hash);
   return {
     kind: "data",
     data: {

@@ -2,6 +2,7 @@
 import { definePath, type LogicalStorage, type PathDefinition, type PrepareContext } from "@strongroom/logical";
 import { ROLES } from "./role-row.ts";
 import { isExpired, SECRET_ID } from "./secret-id-row.ts";
+import { SETTLED_FOLDER } from "./settled-row.ts";
 
 /** The number of rows that one request removes. The next request continues. */
 const AT_ONCE = 512;
@@ -53,11 +54,21 @@ async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly
       if (rows.length === AT_ONCE) return rows;
     }
   }
+  for (const directory of await storage.list(SETTLED_FOLDER)) {
+    if (numbers.has(directory.slice(0, -1))) continue;
+    const names = await storage.list(SETTLED_FOLDER + directory, { limit: AT_ONCE - rows.length });
+    rows.push(...names.map((name) => ({ path: SETTLED_FOLDER + directory + name, owned: false })));
+    if (rows.length === AT_ONCE) break;
+  }
   return rows;
 }
 
 /** Checks again, because the prepared data may be outdated. Role numbers are never reused. */
 function removeRow(storage: LogicalStorage, path: string, owned: boolean, nowMs: number): boolean {
+  if (path.startsWith(SETTLED_FOLDER)) {
+    storage.delete(path);
+    return false;
+  }
   const row = SECRET_ID.read(storage, path);
   if (row === undefined || (owned && !isExpired(row, nowMs))) return false;
   const number = path.split("/")[1] ?? "";

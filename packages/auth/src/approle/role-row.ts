@@ -18,6 +18,12 @@ export interface RoleRow {
   /** The setting `local_secret_ids`, which is only returned to clients. Older rows lack it. */
   readonly localSecretIds?: boolean;
   readonly token: TokenSettings;
+  /** Present if an import created the role. */
+  readonly imported?: {
+    readonly from: string;
+    /** How many secret IDs only the old server had at the last comparison. */
+    readonly oldSecretIds?: number;
+  };
 }
 
 export const ROLES: NamedRows<RoleRow> = new NamedRows({

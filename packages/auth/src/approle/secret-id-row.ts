@@ -73,7 +73,7 @@ export function hashByAccessor(
   role: RoleRow,
   accessor: string,
 ): string | undefined {
-  if (!ACCESSOR.test(accessor)) return undefined;
+  if (!isAccessor(accessor)) return undefined;
   return ACCESSOR_ROW.read(storage, accessorPath(role, accessor))?.hash;
 }
 
@@ -85,7 +85,9 @@ export function isExpired({ expirationMs }: SecretIdRow, nowMs: number): boolean
   return expirationMs !== 0 && nowMs >= expirationMs;
 }
 
-const ACCESSOR = /^[0-9a-f-]{36}$/;
+export function isAccessor(text: string): boolean {
+  return /^[0-9a-f-]{36}$/.test(text);
+}
 
 function secretIdPath(role: Pick<RoleRow, "number">, hash: string): string {
   return `secret-id/${role.number}/${hash}`;

@@ -8,9 +8,11 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
+import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
 import { roleHooks } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
+import { USERPASS_BRIDGE } from "./bridge.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathUserPassword, pathUserPolicies } from "./path-user-password.ts";
 import { pathUsers, pathUsersList } from "./path-users.ts";
@@ -26,6 +28,7 @@ const userpass: Backend = defineBackend({
     ({ metadata }) => metadata.get("username"),
     (_user, name) => ({ alias: { name, metadata: new Map() } }),
   ),
+  ...bridged(USERPASS_BRIDGE),
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),
   lockedNames,

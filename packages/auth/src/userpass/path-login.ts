@@ -13,10 +13,12 @@ import {
   PreparedStaleError,
   type RequestContext,
 } from "@strongroom/logical";
+import { bridgeTo } from "@strongroom/logical/bridge";
 import { Lockout } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { type Verdict, verdictOfOldServer } from "./bridge.ts";
 import { USERS } from "./user-row.ts";
 
 const FIELDS = {
@@ -28,6 +30,8 @@ const FIELDS = {
 interface Compared {
   readonly hash: string | undefined;
   readonly right: boolean;
+  /** Replaces the result if the old server was asked. */
+  readonly verdict: Verdict | undefined;
 }
 
 export const pathLogin: PathDefinition = definePath({
@@ -38,9 +42,9 @@ export const pathLogin: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Log in.",
-      prepare: (context, _request, fields) => {
+      prepare: (context, request, fields) => {
         const password = passwordOf(fields.get("password"));
-        return compare(context, nameOf(fields.get("username"), "username"), password);
+        return compare(context, request, nameOf(fields.get("username"), "username"), password);
       },
       handler: (context, request, fields) => login(context, request, nameOf(fields.get("username"), "username")),
     },
@@ -50,24 +54,32 @@ export const pathLogin: PathDefinition = definePath({
 });
 
 /** Wipes `password`. Throws `LogicalError` for a locked-out name before any hashing. */
-async function compare(context: PrepareContext, name: string, password: Uint8Array): Promise<Compared> {
+async function compare(
+  context: PrepareContext,
+  request: LogicalRequest,
+  name: string,
+  password: Uint8Array,
+): Promise<Compared> {
   try {
     const user = USERS.read(context.storage, name);
     new Lockout(context, name, user !== undefined).check();
     const right = await context.kdf.verify(password, user?.passwordHash ?? "");
-    return { hash: user?.passwordHash, right };
+    const verdict = user && (await verdictOfOldServer(context, request, { name, user, password, matches: right }));
+    return { hash: user?.passwordHash, right, verdict };
   } finally {
     password.fill(0);
   }
 }
 
 function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
-  const { hash, right } = context.prepared as Compared;
+  const { hash, right, verdict } = context.prepared as Compared;
   const user = USERS.read(context.storage, name);
   if (user?.passwordHash !== hash) throw new PreparedStaleError();
+  if (verdict !== undefined && bridgeTo(context, user?.imported?.from) === undefined) throw new PreparedStaleError();
   const lockout = new Lockout(context, name, user !== undefined);
   lockout.check();
-  if (user === undefined || !right) {
+  if (user !== undefined && verdict?.change) USERS.write(context.storage, name, { ...user, ...verdict.change });
+  if (user === undefined || !(verdict?.right ?? right)) {
     lockout.failed(context.storage);
     return { kind: "refusal", error: new LogicalError("invalid_request", "invalid username or password") };
   }

@@ -36,9 +36,9 @@ export const pathUserPassword: PathDefinition = definePath({
         return hash;
       },
       handler: (context, _request, fields) => {
-        change(context.storage, fields.get("username"), (user) => ({
-          ...user,
+        change(context.storage, fields.get("username"), ({ token }) => ({
           passwordHash: String(context.prepared),
+          token,
         }));
         return { kind: "empty" };
       },

@@ -8,6 +8,7 @@ import {
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
+import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
 import { unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
@@ -18,6 +19,7 @@ const FIELDS = {
   username: { type: "string", description: "The user's name; case-insensitive." },
   password: PASSWORD_FIELD,
   password_hash: PASSWORD_HASH_FIELD,
+  imported_from: IMPORTED_FROM,
   ...TOKEN_FIELDS,
 } as const satisfies FieldSchemas;
 
@@ -66,7 +68,9 @@ function write(context: RequestContext, fields: Fields<typeof FIELDS>, creating:
   const before = USERS.read(context.storage, name);
   if (creating && hash === undefined) throw new LogicalError("invalid_request", "missing password");
   USERS.write(context.storage, name, {
-    passwordHash: hash ?? before?.passwordHash ?? "",
+    // A password that is set here ends the questions to the old server.
+    ...(hash === undefined ? { passwordHash: "", ...before } : { passwordHash: hash }),
+    ...(before === undefined && importedFrom(context, fields.get("imported_from"))),
     token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
   });
   return { kind: "empty" };

@@ -7,6 +7,12 @@ export interface UserRow {
   /** argon2id in the PHC format, or bcrypt. Empty: the user cannot log in yet. */
   readonly passwordHash: string;
   readonly token: TokenSettings;
+  /** Present from an import until a password is set here. */
+  readonly imported?: {
+    readonly from: string;
+    /** The log time at which the old server was last asked about the learned password. Absent: none was learned. */
+    readonly checkedMs?: number;
+  };
 }
 
 export const USERS: NamedRows<UserRow> = new NamedRows({ folder: "user/", noun: "user", ...strictIpFormat<UserRow>() });

@@ -19,15 +19,24 @@ export function unmetNeed({ state, mode }: Attempt, { definition }: Call): Resta
 
 /** Runs the operation's `prepare`, which may call other systems, once the request is in the audit log. */
 export async function prepare(
-  { services, state, meter }: Attempt,
+  { services, state, tx, meter }: Attempt,
   { target, asked, context }: Admitted,
 ): Promise<Restart> {
   await state.trail.written();
   const { definition, fields } = callOf(target.match, asked);
   const { deadlineMs, signal } = state.request;
-  const { logger } = services.dependencies;
+  const { logger, metrics } = services.dependencies;
   const kdf = meter.hasher(services.dependencies.kdf);
-  const value = await definition.prepare?.(Object.assign(context, { kdf, logger, deadlineMs, signal }), asked, fields);
+  const isDisabled = (name: string): boolean => {
+    const alias = {
+      mountAccessor: context.mount.accessor,
+      name,
+      aliasCase: target.backend.aliasCase?.(context.storage),
+    };
+    return services.identities.entities.byAliasName(tx, alias)?.disabled === true;
+  };
+  const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, deadlineMs, signal });
+  const value = await definition.prepare?.(preparing, asked, fields);
   return { kind: "restart", reason: "prepared", value };
 }
 

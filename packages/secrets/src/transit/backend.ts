@@ -3,6 +3,9 @@
  * ciphertexts and signatures are those of Vault's transit engine. Ciphertexts are not stored.
  */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { bridged } from "@strongroom/logical/bridge";
+import { TRANSIT_BRIDGE } from "./bridge/bridge.ts";
+import { pathReservation } from "./bridge/path-reservation.ts";
 import { pathDatakey } from "./encryption/path-datakey.ts";
 import { pathDecrypt } from "./encryption/path-decrypt.ts";
 import { pathEncrypt } from "./encryption/path-encrypt.ts";
@@ -37,12 +40,14 @@ const transit: Backend = defineBackend({
   type: "transit",
   help: "This backend encrypts, signs and hashes data for clients, with named keys that they do not see.",
   mostlyReads: true,
+  ...bridged(TRANSIT_BRIDGE),
   paths: [
     pathKeyList,
     pathKeys,
     pathKeyConfig,
     pathKeyRotate,
     pathKeyTrim,
+    pathReservation,
     pathSoftDelete,
     pathSoftDeleteRestore,
     pathCsr,

@@ -1,6 +1,6 @@
 /** Ciphertexts, signatures and HMACs as clients keep them: `vault:v3:` and base64. */
 import { LogicalError, refused } from "@strongroom/logical";
-import { firstVersion, type KeySettings } from "./keys/key-settings.ts";
+import { firstVersion, isRemote, type KeySettings } from "./keys/key-settings.ts";
 
 export interface VersionedText {
   readonly version: number;
@@ -31,6 +31,7 @@ export function parseVersionedText(given: string, settings: KeySettings, what: s
   if (version > settings.latestVersion) {
     throw refused(`${what}: version is too new`);
   }
+  if (isRemote(settings, version)) throw refused(`${what}: only the old server has this version of the key`);
   if (version < settings.minDecryptionVersion || version < firstVersion(settings)) {
     const message = "ciphertext or signature version is disallowed by policy (too old)";
     throw refused(message);

@@ -5,7 +5,7 @@ import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
-import { type Body, type Item, type Kind, pick, put, without } from "./kind.ts";
+import { type Body, type Item, type Kind, pick, put, sourceOf, without } from "./kind.ts";
 import { LoginEntities } from "./login-entities.ts";
 import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
 import type { ImportRecord } from "./record.ts";
@@ -38,6 +38,8 @@ export interface Ends {
   readonly replace: boolean;
   /** New entities and groups get the IDs that they have at the source. */
   readonly keepIds: boolean;
+  /** The ID of the source's cluster. */
+  readonly clusterId: string;
 }
 
 export interface CopyOptions {
@@ -274,7 +276,14 @@ export class Copier {
       await put(target, item.mount + kind.withId.path, { id, ...pick(body, kind.withId.fields) });
       await put(target, item.path, body);
     } else {
-      const request = { ...body, ...kind.fixed, ...placeholders, ...(kind.pauses && isFirst && { paused: true }) };
+      const mark = kind.bridged && found === undefined && { imported_from: sourceOf(this.#ends, item) };
+      const request = {
+        ...body,
+        ...kind.fixed,
+        ...mark,
+        ...placeholders,
+        ...(kind.pauses && isFirst && { paused: true }),
+      };
       const data = await put(target, found?.path ?? creationPath(item), request);
       id = data["id"] ?? data["method_id"];
     }

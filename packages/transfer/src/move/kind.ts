@@ -50,6 +50,8 @@ export interface Kind {
   readonly replacesAll?: true;
   /** Further fields of each write. */
   readonly fixed?: Body;
+  /** Its credentials stay at the source, where the bridge can check them. */
+  readonly bridged?: true;
   /** Another server rotates the password until the cut-over. */
   readonly pauses?: true;
   /** Without the object, the logins of its mount, or of its namespace for `sys/`, would have more access. */
@@ -90,6 +92,11 @@ export interface Write {
   readonly body: Body;
   /** The object at the destination. */
   readonly found: Item | undefined;
+}
+
+/** Returns the value of `imported_from` for an object: the source's cluster, and the mount's whole path there. */
+export function sourceOf({ source, clusterId }: { source: PacedApi; clusterId: string }, { mount }: Place): string {
+  return `${clusterId}/${source.inNamespace ? `${source.namespace}/` : ""}${mount}`;
 }
 
 export function strings(value: unknown): readonly string[] {

@@ -217,12 +217,13 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
     "approle",
     [
       logins("role/", {
+        bridged: true,
         computed: ["local_secret_ids"],
         more: async (read, name) => (await read(`role/${name}/role-id`)) ?? {},
         credential: (body, { path }) =>
           body["bind_secret_id"] === false
             ? undefined
-            : `Issue secret IDs: ${command("write", "-f", `${path}/secret-id`)}`,
+            : `Open a bridge, or issue secret IDs: ${command("write", "-f", `${path}/secret-id`)}`,
       }),
     ],
   ],
@@ -282,5 +283,16 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
     "radius",
     [mappings("users"), logins("config", { what: "settings", secrets: () => ["secret"], placeholders: true })],
   ],
-  ["userpass", [logins("users/", { what: "users", secrets: () => ["password"], placeholders: true })]],
+  [
+    "userpass",
+    [
+      logins("users/", {
+        what: "users",
+        bridged: true,
+        secrets: () => ["password"],
+        placeholders: true,
+        credential: (_body, { path }) => `Open a bridge, or set the password: ${writeCommand(path, {}, ["password"])}`,
+      }),
+    ],
+  ],
 ]);

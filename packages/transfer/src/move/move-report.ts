@@ -70,7 +70,7 @@ function deletionLine({ item, path, kept }: Deletion): string {
 
 export function moveReport(
   { ends, secrets: secretsPlan, deletions }: MovePlan,
-  { copier, secrets, certificates, deleter, access, disabled, exposed }: MoveOutcome,
+  { copier, secrets, certificates, deleter, bridge, access, disabled, exposed }: MoveOutcome,
 ): { readonly report: Report; readonly complete: boolean; readonly gained: boolean } {
   const plan = withSettings({ ...secretsPlan, leftOut: certificates.leftOut }, ends, copier);
   const nameOf = (path: string): string => labelOf(ends.from.items.get(path), path);
@@ -104,6 +104,7 @@ export function moveReport(
     ]),
     warnings: new Map([
       ...secrets.warnings,
+      ...bridge,
       ...renamed.map((path) => [path, "Its name has the ID of an object that has another ID here."] as const),
       ...(ends.record.problem === undefined
         ? []

@@ -7,6 +7,7 @@ import type { Selection } from "../selection.ts";
 import { secretNames } from "../server-outline.ts";
 import { ServerSource } from "../server-source.ts";
 import { type Outcome, type Plan, type Progress, planTransfer, transfer } from "../transfer.ts";
+import { reserveKeys, syncBridge } from "./bridge.ts";
 import {
   type CertificatesOutcome,
   copyCertificates,
@@ -47,6 +48,8 @@ export interface MoveOutcome {
   readonly certificates: CertificatesOutcome;
   readonly deleter: Deleter;
   readonly access: AccessReport;
+  /** The names that were not reserved, and the problems of bridges. */
+  readonly bridge: ReadonlyMap<string, string>;
   /** The entities that arrived disabled, and the issuers that publish nothing, with sentences that say why. */
   readonly disabled: ReadonlyMap<string, string>;
   /** The logins and issuers that work here although a restriction is missing, with the reasons. */
@@ -67,7 +70,7 @@ export async function planMove({ deletes, ...options }: MoveOptions, selection: 
   }
   const record = new ImportRecord(target, name);
   await record.read();
-  const ends = { ...options, from, to, record };
+  const ends = { ...options, from, to, record, clusterId: name.slice(0, name.indexOf(" ")) };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 
@@ -124,6 +127,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
     await copier.copy(item, { override: isSilent(item, ends, copier) ? silenced(item) : undefined });
     guard.note(item);
   });
+  const unreserved = await reserveKeys(ends, copier);
   await keepCaseOfNames(ends, copier);
   const exposed = new Map<string, string>();
   await run("login", async (item) => {
@@ -152,7 +156,17 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan.secrets, progress);
   await record.save();
   await run("last");
-  return { copier, secrets, certificates, deleter, disabled, exposed, access: await compareAccess(ends, copier) };
+  const bridge = new Map([...unreserved, ...(await syncBridge(ends))]);
+  return {
+    copier,
+    secrets,
+    bridge,
+    certificates,
+    deleter,
+    disabled,
+    exposed,
+    access: await compareAccess(ends, copier),
+  };
 }
 
 /** True for an issuer that the import brings, and whose revocations have not all arrived yet. */

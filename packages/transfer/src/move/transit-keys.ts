@@ -42,7 +42,7 @@ export const TRANSIT_KEYS: Kind = {
   obstacle: (body, { mount }) =>
     body["exportable"] === true && (body["allow_plaintext_backup"] === true || isRebuildable(body))
       ? undefined
-      : `The source does not hand them out, so their ciphertexts do not open here. To allow it for good, write exportable=true and allow_plaintext_backup=true to ${mount}keys/NAME/config there`,
+      : `The source does not hand them out, so their ciphertexts open here only through a bridge, and their names are reserved. To move one, write exportable=true and allow_plaintext_backup=true to ${mount}keys/NAME/config there`,
   write: async (write) => {
     const { source, target, item, body, found } = write;
     const [old, next] = [found?.body["versions"] ?? {}, body["versions"]] as [Body, Body];

@@ -1,6 +1,7 @@
 /** `decrypt/:name`. */
-import { definePath, type FieldSchemas, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { definePath, type FieldSchemas, type Fields, LogicalError, type PathDefinition } from "@strongroom/logical";
 import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
+import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
 import { refuseSoftDeleted } from "../keys/rotation.ts";
@@ -22,9 +23,12 @@ export const pathDecrypt: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Decrypt data.",
-      handler: ({ storage, timers }, _request, fields) => {
+      prepare: (context, _request, fields) => askForPlaintexts(context, nameOf(fields), itemsIn(fields).items),
+      preparesOnDemand: true,
+      handler: (context, _request, fields) => {
+        const { storage, timers } = context;
         const name = nameOf(fields);
-        const items = itemsOf(fields, fields.get("batch_input"), ["ciphertext", "context", "associated_data", "nonce"]);
+        const items = itemsIn(fields);
         requireCiphertexts(items);
         const settings = requireSettings(storage, name, "encryption key not found");
         refuseSoftDeleted(settings);
@@ -34,8 +38,12 @@ export const pathDecrypt: PathDefinition = definePath({
           failureStatus: 400,
           partialStatus: fields.get("partial_failure_response_code"),
         } as const;
+        const prepared = context.prepared as OldPlaintexts | undefined;
+        const open = decrypter(context, { name, settings, items: items.items, prepared }, (item) =>
+          encryption.decrypt(item.ciphertext ?? "", item),
+        );
         const decrypt = (item: Item): { readonly plaintext: string } => ({
-          plaintext: encryption.decrypt(item.ciphertext ?? "", item).toString("base64"),
+          plaintext: open(item).toString("base64"),
         });
         return answerItems(items, { ...options, timers, isSlow: settings.type.family !== "aead" }, decrypt);
       },
@@ -44,6 +52,10 @@ export const pathDecrypt: PathDefinition = definePath({
   synopsis: "Decrypts data.",
   description: "Returns the plaintext in base64.",
 });
+
+function itemsIn(fields: Fields<typeof FIELDS>): Items {
+  return itemsOf(fields, fields.get("batch_input"), ["ciphertext", "context", "associated_data", "nonce"]);
+}
 
 /** Throws `LogicalError` if the request lacks a ciphertext. */
 export function requireCiphertexts({ items, isBatch }: Items): void {

@@ -1,8 +1,10 @@
 /** `rewrap/:name`: encrypts anew with the latest version, without showing the plaintext to the client. */
-import { definePath, type FieldSchemas, type PathDefinition } from "@strongroom/logical";
-import { answerItems, BATCH_INPUT, type Item, itemsOf } from "../batch.ts";
+import { definePath, type FieldSchemas, type Fields, type PathDefinition } from "@strongroom/logical";
+import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf } from "../batch.ts";
+import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
-import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
+import { readSettings } from "../keys/key-rows.ts";
+import { isDue, prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
 import { requireCiphertexts } from "./path-decrypt.ts";
 
@@ -16,29 +18,40 @@ const FIELDS = {
   batch_input: BATCH_INPUT,
 } as const satisfies FieldSchemas;
 
+interface Prepared {
+  readonly rotation: unknown;
+  readonly plaintexts: OldPlaintexts;
+}
+
 export const pathRewrap: PathDefinition = definePath({
   pattern: "rewrap/:name",
   fields: FIELDS,
   operations: {
     update: {
       summary: "Encrypt anew with the latest version.",
-      prepare: prepareRotation,
+      async prepare(context, request, fields): Promise<Prepared> {
+        const name = nameOf(fields);
+        const settings = readSettings(context.storage, name);
+        const rotates = settings !== undefined && isDue(settings, context.nowMs);
+        return {
+          rotation: rotates ? await prepareRotation(context, request, fields) : undefined,
+          plaintexts: await askForPlaintexts(context, name, itemsIn(fields).items),
+        };
+      },
       preparesOnDemand: true,
       handler: (context, _request, fields) => {
         const { storage, entropy, timers } = context;
         const name = nameOf(fields);
-        const items = itemsOf(fields, fields.get("batch_input"), [
-          "ciphertext",
-          "context",
-          "associated_data",
-          "nonce",
-          "key_version",
-        ]);
+        const items = itemsIn(fields);
         requireCiphertexts(items);
-        const settings = settingsForUse(context, name, "encryption key not found");
+        const { rotation, plaintexts } = (context.prepared ?? {}) as Partial<Prepared>;
+        const settings = settingsForUse({ ...context, prepared: rotation }, name, "encryption key not found");
         const encryption = new Encryption({ storage, name, settings });
+        const open = decrypter(context, { name, settings, items: items.items, prepared: plaintexts }, (item) =>
+          encryption.decrypt(item.ciphertext ?? "", item),
+        );
         const rewrap = (item: Item): ReturnType<Encryption["encrypt"]> => {
-          const plaintext = encryption.decrypt(item.ciphertext ?? "", item);
+          const plaintext = open(item);
           const result = encryption.encrypt(plaintext, item.key_version ?? 0, item, entropy);
           plaintext.fill(0);
           return result;
@@ -50,3 +63,13 @@ export const pathRewrap: PathDefinition = definePath({
   synopsis: "Encrypts ciphertexts anew with the latest version.",
   description: "The client does not see the plaintext, so it needs no access to decryption.",
 });
+
+function itemsIn(fields: Fields<typeof FIELDS>): Items {
+  return itemsOf(fields, fields.get("batch_input"), [
+    "ciphertext",
+    "context",
+    "associated_data",
+    "nonce",
+    "key_version",
+  ]);
+}

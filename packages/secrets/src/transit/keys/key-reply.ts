@@ -42,6 +42,7 @@ export function keyReply(
     min_decryption_version: settings.minDecryptionVersion,
     min_encryption_version: settings.minEncryptionVersion,
     name,
+    ...(settings.remoteVersions !== undefined && { remote_versions: settings.remoteVersions }),
     ...(restore && { restore_info: copyReply(restore) }),
     soft_deleted: settings.softDeleted,
     supports_decryption: supportsEncryption(type),

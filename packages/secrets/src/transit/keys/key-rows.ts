@@ -2,10 +2,11 @@
  * The rows of a key: `keys/NAME` has its settings, `public/NAME` what clients are shown of each version, and
  * `versions/NAME/N` the key material of one version. docs/formats/transit.md describes them.
  */
-import { JsonRow, type LogicalStorage, refused } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type RowReader, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import { decodeKeySettings, encodeKeySettings, firstVersion, type KeySettings } from "./key-settings.ts";
+import { RESERVATIONS } from "./reservation-row.ts";
 import { decodeVersionKey, type KeyMaterial, VersionKey } from "./version-key.ts";
 
 /** What clients are shown of a version. */
@@ -33,10 +34,20 @@ export function readSettings(storage: Reading, name: string): KeySettings | unde
 }
 
 /** Reads the settings of a key. Throws `LogicalError` with the message `missing` if there is no such key. */
-export function requireSettings(storage: Reading, name: string, missing: string): KeySettings {
+export function requireSettings(storage: RowReader, name: string, missing: string): KeySettings {
   const settings = readSettings(storage, name);
-  if (settings === undefined) throw refused(missing);
-  return settings;
+  if (settings !== undefined) return settings;
+  refuseReserved(storage, name);
+  throw refused(missing);
+}
+
+function refuseReserved(storage: RowReader, name: string): void {
+  const reservation = RESERVATIONS.read(storage, name);
+  if (reservation === undefined) return;
+  const advice = reservation.taken ? "it was deleted here" : (reservation.obstacle ?? "open a bridge to it");
+  throw refused(
+    `the name ${name} is reserved for a key of the old server: ${advice}. For a new key, delete keys/${name}/reservation first`,
+  );
 }
 
 export function writeSettings(storage: LogicalStorage, name: string, settings: KeySettings): void {
@@ -65,14 +76,25 @@ export interface NewVersion {
   readonly createdMs: number;
 }
 
-/** Stores a key that does not exist yet, with its first version. */
+/** Stores a key that does not exist yet, with its first version. Throws `LogicalError` for a reserved name. */
 export function createKey(
   storage: LogicalStorage,
   name: string,
   given: Omit<KeySettings, "latestVersion" | "rotatedMs">,
   first: NewVersion,
 ): KeySettings {
-  return append(storage, name, { ...given, latestVersion: 0, rotatedMs: 0 }, [], first);
+  refuseReserved(storage, name);
+  return createKeyAfter(storage, name, given, first);
+}
+
+/** Stores a key whose first version here follows its `remoteVersions`. */
+export function createKeyAfter(
+  storage: LogicalStorage,
+  name: string,
+  given: Omit<KeySettings, "latestVersion" | "rotatedMs">,
+  first: NewVersion,
+): KeySettings {
+  return append(storage, name, { ...given, latestVersion: given.remoteVersions ?? 0, rotatedMs: 0 }, [], first);
 }
 
 /** False if the key has so many versions that some must be trimmed before it can get another. */

@@ -29,6 +29,8 @@ export interface KeySettings {
   readonly imported: boolean;
   /** Whether an imported key may get versions that are made here. */
   readonly importedRotation: boolean;
+  /** The versions up to this one are at the old server, and only decrypt, through the bridge. */
+  readonly remoteVersions?: number;
   readonly backup?: CopyInfo;
   readonly restore?: CopyInfo;
 }
@@ -51,6 +53,11 @@ export function decodeKeySettings(row: Uint8Array): KeySettings {
 }
 
 /** The lowest version that is still stored. */
-export function firstVersion({ minAvailableVersion }: KeySettings): number {
-  return Math.max(1, minAvailableVersion);
+export function firstVersion({ minAvailableVersion, remoteVersions = 0 }: KeySettings): number {
+  return Math.max(remoteVersions + 1, minAvailableVersion);
+}
+
+/** True for a version that may decrypt, and that only the old server has. */
+export function isRemote({ remoteVersions = 0, minDecryptionVersion }: KeySettings, version: number): boolean {
+  return version >= minDecryptionVersion && version <= remoteVersions;
 }

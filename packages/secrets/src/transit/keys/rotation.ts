@@ -39,7 +39,7 @@ export function refuseSoftDeleted({ softDeleted }: KeySettings): void {
   if (softDeleted) throw refused("refusing to use soft-deleted key");
 }
 
-function isDue(settings: KeySettings, nowMs: number): boolean {
+export function isDue(settings: KeySettings, nowMs: number): boolean {
   const { autoRotateSeconds, rotatedMs } = settings;
   return autoRotateSeconds > 0 && nowMs >= rotatedMs + autoRotateSeconds * 1000 && mayRotate(settings);
 }

@@ -20,6 +20,8 @@ import {
   writeSettings,
   writeVersion,
 } from "../keys/key-rows.ts";
+import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
+import { RESERVATIONS } from "../keys/reservation-row.ts";
 import { VersionKey } from "../keys/version-key.ts";
 import { decodeBackup } from "./decode-backup.ts";
 import { encodeBackup } from "./encode-backup.ts";
@@ -56,7 +58,7 @@ export const pathBackup: PathDefinition = definePath({
           shown,
           key: readVersion(storage, name, shown.version),
         }));
-        return { kind: "data", data: { backup: encodeBackup(name, settings, versions) } };
+        return { kind: "data", data: { backup: encodeBackup(name, withoutRemoteVersions(settings), versions) } };
       },
     },
   },
@@ -88,6 +90,18 @@ export const pathRestoreAs: PathDefinition = definePath({
   ...RESTORE,
 });
 
+/** A backup has no place for versions at the old server, so they count as trimmed in it. */
+function withoutRemoteVersions(settings: KeySettings): KeySettings {
+  if (settings.remoteVersions === undefined) return settings;
+  const first = firstVersion(settings);
+  return {
+    ...settings,
+    minAvailableVersion: first,
+    minDecryptionVersion: Math.max(first, settings.minDecryptionVersion),
+    minEncryptionVersion: Math.max(first, settings.minEncryptionVersion),
+  };
+}
+
 function restore(
   { storage, nowMs }: RequestContext,
   fields: Fields<typeof RESTORE_FIELDS>,
@@ -104,6 +118,7 @@ function restore(
     }
     deleteKey(storage, name, existing);
   }
+  if (RESERVATIONS.read(storage, name) !== undefined) RESERVATIONS.delete(storage, name);
   writeSettings(storage, name, {
     ...settings,
     restore: { timeMs: Math.floor(nowMs), version: settings.latestVersion },

@@ -1,0 +1,8 @@
+/** The bridge to an old server. It is an entry point of its own, so that importing the contract loads no TLS. */
+
+export type { BridgeHooks, BridgeSync, ImportedObject, OldServerReply, OldServerRule } from "../bridge-hooks.ts";
+export { countCheck } from "./bridge-metrics.ts";
+export { BRIDGE, type Bridge, bridgeTo, isOpen } from "./bridge-row.ts";
+export { IMPORTED_FROM, importedFrom, requireBridgeVersion } from "./imported-from.ts";
+export { OldServer, OldServerError, type OldServerSettings, revocationPath, unexpected } from "./old-server.ts";
+export { bridged, syncBridge } from "./sync.ts";

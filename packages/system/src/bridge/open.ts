@@ -1,0 +1,249 @@
+/** `sys/bridge/open`, `close` and `policy`. They exist only in the root namespace, and reach the mounts of all. */
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type FieldSchemas,
+  type Fields,
+  invalid,
+  type LogicalResponse,
+  parseDuration,
+  readPemField,
+  refused,
+} from "@strongroom/logical";
+import {
+  BRIDGE,
+  isOpen,
+  type OldServerRule,
+  type OldServerSettings,
+  requireBridgeVersion,
+} from "@strongroom/logical/bridge";
+import { toHex } from "@strongroom/runtime";
+import { clusterVersionOf, runTransaction } from "@strongroom/storage";
+import {
+  type BridgedMount,
+  type Context,
+  type Search,
+  type Services,
+  searchMounts,
+  syncMounts,
+  withSlash,
+  workOf,
+} from "./bridged-mounts.ts";
+import { checkOldServer, TOKEN_RULES } from "./old-server-check.ts";
+
+const MAX_OPEN_MS = 366 * 86_400_000;
+
+const PLACES = {
+  mounts: {
+    type: "comma-string-slice",
+    description: "Mounts such as auth/approle/ or transit/. A namespace stands for its mounts with imported objects.",
+  },
+  namespace: { type: "string", description: "The namespace that was imported into. Paths begin in it.", default: "" },
+} as const satisfies FieldSchemas;
+
+const POLICY_FIELDS = {
+  ...PLACES,
+  remote_namespace: { type: "string", description: "The namespace that was imported from.", default: "" },
+} as const satisfies FieldSchemas;
+
+const OPEN_FIELDS = {
+  ...POLICY_FIELDS,
+  address: { type: "string", description: "The https address of the old server.", default: "" },
+  ca_cert: {
+    type: "string",
+    size: "large",
+    pem: ["certificate"],
+    description: "The old server's CA in PEM.",
+    default: "",
+  },
+  token: { type: "string", description: "The bridge's token at the old server.", default: "" },
+  until: {
+    type: "string",
+    meaning: "time",
+    description: "When the bridge closes: a duration, a date or a time of RFC 3339.",
+    default: "",
+  },
+} as const satisfies FieldSchemas;
+
+const ENDPOINT = { access: "sudo", run: "effect", reply: "envelope" } as const;
+
+export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
+  return [
+    defineSystemPath({
+      ...ENDPOINT,
+      pattern: "bridge/open",
+      fields: OPEN_FIELDS,
+      operations: {
+        update: {
+          summary: "Open the bridge for mounts, or replace its settings there.",
+          handler: (context, fields) => open(services, context, fields),
+        },
+      },
+      synopsis: "Open the bridge to the server that mounts were imported from.",
+      description: "Passwords, secret IDs and ciphertexts that did not move are then checked or decrypted there.",
+    }),
+    defineSystemPath({
+      ...ENDPOINT,
+      pattern: "bridge/close",
+      fields: PLACES,
+      operations: {
+        update: {
+          summary: "Close the bridge for mounts, or for all.",
+          handler: (context, fields) => close(services, context, fields),
+        },
+      },
+      synopsis: "Close the bridge, and erase its token.",
+      description: "Credentials that were learned keep working. The others no longer do.",
+    }),
+    defineSystemPath({
+      ...ENDPOINT,
+      pattern: "bridge/policy",
+      fields: POLICY_FIELDS,
+      operations: {
+        update: {
+          summary: "Return the policy that the bridge's token needs at the old server.",
+          handler: (context, fields) => policy(services, context, fields),
+        },
+      },
+      synopsis: "The policy of the bridge's token.",
+      description: "It also covers the mounts whose bridge is open already, so that one token serves all.",
+    }),
+  ];
+}
+
+async function open(
+  services: Services,
+  context: Context,
+  fields: Fields<typeof OPEN_FIELDS>,
+): Promise<LogicalResponse> {
+  const { store, entropy } = services.dependencies;
+  const { deadlineMs, signal } = context.request;
+  const settings = settingsOf(fields);
+  const nowMs = Math.floor(store.logTimeMs());
+  const untilMs = untilMsOf(fields.get("until"), nowMs);
+  requireBridgeVersion((await runTransaction(store, clusterVersionOf, { mode: "read", deadlineMs, signal })).result);
+  const mounts = await selected(services, context, await search(services, context, fields), fields);
+  const needs = { rules: await rulesOf(services, context, mounts), seconds: (untilMs - nowMs) / 1000 };
+  const { clusterId, warnings } = await checkOldServer(settings, needs, signal);
+  const state = { id: toHex(entropy.bytes(8)), untilMs, attemptedMs: nowMs, syncedMs: 0, problems: [] };
+  for (const mount of mounts) {
+    const bridge = {
+      ...settings,
+      ...state,
+      mount: mount.path,
+      source: `${clusterId}/${settings.namespace}${mount.path}`,
+    };
+    await workOf(services, context, mount).write((storage) => BRIDGE.write(storage, bridge));
+  }
+  const problems = await syncMounts(services, context, mounts);
+  return { kind: "data", data: { problems }, ...(warnings.length > 0 && { warnings }) };
+}
+
+async function close(services: Services, context: Context, fields: Fields<typeof PLACES>): Promise<LogicalResponse> {
+  const found = await search(services, context, fields);
+  const names = namesIn(found, fields);
+  const closed: string[] = [];
+  for (const mount of found.mounts.filter(({ path }) => names.length === 0 || isNamed(names, path))) {
+    const hadBridge = await workOf(services, context, mount).write((storage) => {
+      if (BRIDGE.read(storage) === undefined) return false;
+      storage.delete(BRIDGE.path);
+      return true;
+    });
+    if (hadBridge) closed.push(mount.path);
+  }
+  const sealed = found.sealed.filter((path) => names.length === 0 || isNamed(names, path));
+  return { kind: "data", data: { closed, sealed } };
+}
+
+async function policy(
+  services: Services,
+  context: Context,
+  fields: Fields<typeof POLICY_FIELDS>,
+): Promise<LogicalResponse> {
+  const mounts = [...(await selected(services, context, await search(services, context, fields), fields))];
+  const namespace = remoteNamespaceOf(fields);
+  for (const mount of (await searchMounts(services, context)).mounts) {
+    const work = workOf(services, context, mount);
+    const bridge = await work.read((storage) => BRIDGE.read(storage));
+    if (bridge?.namespace === namespace && isOpen(bridge, work.nowMs())) mounts.push({ ...mount, path: bridge.mount });
+  }
+  const rules = (await rulesOf(services, context, mounts)).map(
+    ({ path, capability }) => `path ${JSON.stringify(path)} { capabilities = ["${capability}"] }\n`,
+  );
+  return { kind: "data", data: { policy: rules.join("") } };
+}
+
+function search(services: Services, context: Context, fields: { get(name: "namespace"): string }): Promise<Search> {
+  return searchMounts(services, context, withSlash(fields.get("namespace")));
+}
+
+type Named = { get(name: "mounts"): readonly string[] | undefined };
+
+/** Throws `LogicalError` for a name that is neither a mount that can have a bridge, nor a namespace. */
+function namesIn({ mounts, namespaces }: Search, fields: Named): readonly string[] {
+  const names = (fields.get("mounts") ?? []).map(withSlash);
+  const root = namespaces[0]?.path ?? "";
+  const known = new Set([...mounts.map(({ path }) => path), ...namespaces.map(({ path }) => path.slice(root.length))]);
+  const unknown = names.find((name) => !known.has(name));
+  if (unknown === undefined) return names;
+  throw refused(`${unknown} is no mount of userpass, AppRole or transit, and no unsealed namespace`);
+}
+
+function isNamed(names: readonly string[], path: string): boolean {
+  return names.some((name) => path.startsWith(name));
+}
+
+/** Returns the named mounts, and those of the named namespaces that have imported objects. */
+async function selected(
+  services: Services,
+  context: Context,
+  found: Search,
+  fields: Named,
+): Promise<readonly BridgedMount[]> {
+  const names = namesIn(found, fields);
+  if (names.length === 0) throw invalid("missing mounts");
+  const mounts: BridgedMount[] = [];
+  for (const mount of found.mounts.filter(({ path }) => isNamed(names, path))) {
+    const isWanted =
+      names.includes(mount.path) ||
+      (await workOf(services, context, mount).read((storage) => mount.hooks.imported(storage))).length > 0;
+    if (isWanted) mounts.push(mount);
+  }
+  if (mounts.length === 0) throw refused("no mount there has imported users, roles or reserved keys: import first");
+  return mounts;
+}
+
+async function rulesOf(
+  services: Services,
+  context: Context,
+  mounts: readonly BridgedMount[],
+): Promise<readonly OldServerRule[]> {
+  const rules = [...TOKEN_RULES];
+  for (const mount of mounts) {
+    rules.push(...(await workOf(services, context, mount).read((storage) => mount.hooks.rules(storage, mount.path))));
+  }
+  return [...new Map(rules.map((rule) => [rule.path, rule])).values()];
+}
+
+function remoteNamespaceOf(fields: { get(name: "remote_namespace"): string }): string {
+  return withSlash(fields.get("remote_namespace")).replace(/^root\/$/, "");
+}
+
+function untilMsOf(text: string, nowMs: number): number {
+  const isDate = /^\d{4}-\d\d-\d\d(?:T[\d:.]{5,18}(?:Z|[+-]\d\d:\d\d))?$/.test(text);
+  const untilMs = isDate ? Date.parse(text) : nowMs + (parseDuration(text) ?? 0) * 1000;
+  if (untilMs > nowMs && untilMs <= nowMs + MAX_OPEN_MS) return untilMs;
+  throw invalid("until must lie within the next year: give a duration such as 30d, a date, or a time of RFC 3339");
+}
+
+function settingsOf(fields: Fields<typeof OPEN_FIELDS>): OldServerSettings {
+  const url = URL.parse(fields.get("address"));
+  if (url?.protocol !== "https:" || url.href !== `${url.origin}/`) {
+    throw invalid("address must be like https://old-vault:8200: passwords cross the bridge, so it needs verified TLS");
+  }
+  const [token, caCertificate] = [fields.get("token").trim(), fields.get("ca_cert")];
+  if (!/^[\x21-\x7e]+$/.test(token)) throw invalid("token must be a token of the old server");
+  if (caCertificate !== "" && readPemField("ca_cert", caCertificate, ["certificate"]).length === 0) {
+    throw invalid("ca_cert has no certificate in PEM");
+  }
+  return { address: url.origin, caCertificate, token, namespace: remoteNamespaceOf(fields) };
+}
