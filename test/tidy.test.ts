@@ -180,6 +180,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "push-secrets",
     "sealed-secrets",
     "controller",
+    "takeover",
   ],
   "apps/server": [
     "backends.ts",

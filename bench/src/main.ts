@@ -16,6 +16,7 @@ import { fleetBench } from "./fleet.ts";
 import { identityBench } from "./identity.ts";
 import { importBench } from "./import.ts";
 import { kubernetesBench } from "./kubernetes.ts";
+import { kubernetesCheckBench } from "./kubernetes-check.ts";
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
@@ -49,6 +50,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   identity: identityBench,
   import: importBench,
   kubernetes: kubernetesBench,
+  "kubernetes-check": kubernetesCheckBench,
   leaks: leaksBench,
   leases: leasesBench,
   "login-timing": loginTimingBench,

@@ -3,6 +3,7 @@
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const SOURCES = "apps/kubernetes/src";
+const CHECK_TEST = "apps/cli/src/commands/kubernetes/check.test.ts";
 
 const beside = (unit: string, tested = unit) => ({
   file: `${SOURCES}/${unit}.ts`,
@@ -31,6 +32,15 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
       "auth.approle({ mount: checkedPath(path)",
       "auth.approle({ mount: path",
     ],
+  ]),
+  ...mutantsOf({ file: `${SOURCES}/takeover/kv-view.ts`, test: CHECK_TEST }, [
+    [
+      "check-reads-any-engine",
+      "a store makes the check issue a credential",
+      'type !== "kv" && type !== "generic"',
+      "false",
+    ],
+    ["check-rotates-key", "the check rotates a sealing key", "return isHarmless", "return true"],
   ]),
   ...mutantsOf(beside("external-secrets/catalog"), [
     [

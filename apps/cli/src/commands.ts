@@ -183,6 +183,14 @@ export const COMMANDS: Commands = {
     summary: "Show a ceremony live",
     load: async () => (await import("./commands/ceremony/watch.ts")).ceremonyWatch,
   },
+  "kubernetes adopt": {
+    summary: "Copy unmanaged Secrets into KV",
+    load: async () => (await import("./commands/kubernetes/adopt.ts")).kubernetesAdopt,
+  },
+  "kubernetes check": {
+    summary: "Say what a takeover would change",
+    load: async () => (await import("./commands/kubernetes/check.ts")).kubernetesCheck,
+  },
   "kubernetes controller": {
     summary: "Keep Kubernetes Secrets current",
     load: async () => (await import("./commands/kubernetes/controller.ts")).kubernetesController,

@@ -46,7 +46,7 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** The name of a file must not control the terminal. */
-function printable(text: string): string {
+/** A name from outside must not control the terminal. */
+export function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, (character) => (character === "\t" ? " " : "?"));
 }

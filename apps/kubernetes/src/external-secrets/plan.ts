@@ -34,7 +34,7 @@ export interface Plan {
 /** Changing this annotation fetches or logs in anew. The name is that of external-secrets. */
 export const FORCE_ANNOTATION = "force-sync";
 export const OWN_PREFIX = "strongroom.io/";
-const MAX_ENTRIES = 1000;
+export const MAX_ENTRIES = 1000;
 const MIN_INTERVAL_MS = 1000;
 /** Timers hold 32 bits. */
 export const MAX_INTERVAL_MS: number = 2 ** 31 - 1;

@@ -11,7 +11,7 @@ export const kubernetesController: Command = defineCommand({
   usage: "[options]",
   description: `Keeps Kubernetes Secrets equal to secrets in Strongroom, as ExternalSecret objects describe them. Runs until it gets SIGINT or SIGTERM. Of several replicas, one works and the others stand by.
 
-  strongroom kubernetes crds | kubectl apply --server-side -f -
+  strongroom kubernetes crds -installable | kubectl apply --server-side -f -
   strongroom kubernetes controller -namespace=strongroom
 
 The address and the login come from each SecretStore, never from this command's flags or environment.

@@ -1,0 +1,48 @@
+/** The CustomResourceDefinitions that a cluster has, which may be those of other tools. */
+import { statusOf } from "../cluster/errors.ts";
+import type { KubeApi } from "../cluster/kube-api.ts";
+import type { Resource } from "../cluster/objects.ts";
+import { customResourceDefinitions } from "../controller/definitions.ts";
+import { memberAt } from "./inventory.ts";
+
+const DEFINITIONS: Resource = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  plural: "customresourcedefinitions",
+};
+
+/**
+ * Returns our definitions that the cluster lacks or has from us, and the names of those that it has from another tool.
+ * The description in the schema tells them apart. A label would stay when another tool replaces the schema.
+ */
+export async function installableDefinitions(api: KubeApi): Promise<{ installable: object[]; foreign: string[] }> {
+  const result = { installable: [] as object[], foreign: [] as string[] };
+  for (const ours of customResourceDefinitions()) {
+    const name = String(memberAt(ours, "metadata", "name"));
+    const installed = await api.get(DEFINITIONS, { name });
+    const description = memberAt(schemasOf(ours)[0], "description");
+    const isOurs = schemasOf(installed).every((schema) => memberAt(schema, "description") === description);
+    if (isOurs) result.installable.push(ours);
+    else result.foreign.push(name);
+  }
+  return result;
+}
+
+/** Older releases of external-secrets lack this policy. A client that may not read definitions assumes ours. */
+export async function allowsCreateOrMerge(api: KubeApi): Promise<boolean> {
+  const installed = await api
+    .get(DEFINITIONS, { name: "externalsecrets.external-secrets.io" })
+    .catch((error: unknown) => {
+      if (statusOf(error) !== 403) throw error;
+    });
+  return schemasOf(installed).every((schema) => {
+    const path = ["spec", "target", "creationPolicy"].flatMap((name) => ["properties", name]);
+    const policies = memberAt(schema, ...path, "enum");
+    return !Array.isArray(policies) || policies.includes("CreateOrMerge");
+  });
+}
+
+function schemasOf(definition: unknown): unknown[] {
+  const versions = (memberAt(definition, "spec", "versions") ?? []) as readonly unknown[];
+  return versions.filter((one) => memberAt(one, "served")).map((one) => memberAt(one, "schema", "openAPIV3Schema"));
+}

@@ -1,0 +1,116 @@
+/**
+ * Reads KV with the operator's token, in place of the logins of the stores. A read of another engine could issue a
+ * credential, so each path must be proven to lie in a KV mount first.
+ */
+import { isRecord } from "@strongroom/cloud/kubernetes";
+import { CallError, type Delivery, type Reader, replyOf } from "@strongroom/delivery";
+import { asError } from "@strongroom/runtime";
+import { SetupError } from "../cluster/errors.ts";
+import { NotSeenError } from "./finding.ts";
+
+/** The methods throw `NotSeenError` if the token may not look or the server is away. */
+export class KvView {
+  readonly #delivery: Delivery;
+  /** The types of the engines, by their mounts. */
+  readonly #engines = new Map<string, string>();
+  readonly #answers = new Map<string, Promise<Readonly<Record<string, unknown>> | undefined>>();
+  /** A failure that all further requests would have too, so that thousands of them need not wait for it. */
+  #outage: NotSeenError | undefined;
+
+  /** The delivery must not follow its secrets. */
+  constructor(delivery: Delivery) {
+    this.#delivery = delivery;
+  }
+
+  /** Runs `work` once, with a reader that reaches only KV. */
+  read<Result>(work: (reader: Reader) => Promise<Result>): Promise<Result> {
+    const { promise, resolve, reject } = Promise.withResolvers<Result>();
+    const subscription = this.#delivery.subscribe({
+      render: (reader) => work(this.#guarded(reader)),
+      deliver: resolve,
+      failed: reject,
+    });
+    return promise.finally(() => subscription.close());
+  }
+
+  /** Returns the data at a path that describes the server, such as a role, or undefined if nothing is there. */
+  describe(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+    const answer = this.#answers.get(path) ?? this.#get(path);
+    this.#answers.set(path, answer);
+    return answer;
+  }
+
+  /** Reads a transit key or decrypts with it. Any other request is refused, such as the one that rotates a due key. */
+  call(...[request, options]: Parameters<Delivery["call"]>): ReturnType<Delivery["call"]> {
+    const isHarmless = request.method === "GET" || request.path.split("/").at(-2) === "decrypt";
+    return isHarmless
+      ? this.#delivery.call(request, options)
+      : Promise.reject(new NotSeenError("the check writes nothing"));
+  }
+
+  close(): Promise<void> {
+    return this.#delivery.close();
+  }
+
+  /** Makes a request, and turns the failures that say nothing about the object into `NotSeenError`. */
+  async looking<Result>(path: string, request: () => Promise<Result>): Promise<Result> {
+    if (this.#outage !== undefined) throw this.#outage;
+    try {
+      return await request();
+    } catch (error) {
+      if (error instanceof CallError && error.subcode === "invalid_token") {
+        this.#outage = new NotSeenError("Strongroom does not accept your token");
+        throw this.#outage;
+      }
+      if (replyOf(error)?.status === 403) throw new NotSeenError(`your token may not use ${path}`);
+      const status = replyOf(error)?.status ?? 500;
+      if (!(error instanceof CallError) || (status < 500 && status !== 429)) throw error;
+      const failure = new NotSeenError(`Strongroom does not answer: ${asError(error).message}`);
+      if (replyOf(error) === undefined || status === 503) this.#outage = failure;
+      throw failure;
+    }
+  }
+
+  #guarded(reader: Reader): Reader {
+    const inKv = async <Result>(path: string, request: () => Promise<Result>): Promise<Result> => {
+      const type = await this.#engineOf(path);
+      if (type !== "kv" && type !== "generic") throw new NotSeenError(`a read of ${path} might issue a credential`);
+      return this.looking(path, request);
+    };
+    return {
+      secret: (path, query, options) => inKv(path, () => reader.secret(path, query, { ...options, method: "GET" })),
+      list: (path, options) => inKv(path, () => reader.list(path, options)),
+      certificate: () => Promise.reject(new NotSeenError("the check issues no certificate")),
+    };
+  }
+
+  async #engineOf(path: string): Promise<string | undefined> {
+    const known = (): string | undefined => [...this.#engines].find(([mount]) => `${path}/`.startsWith(mount))?.[1];
+    if (known() !== undefined || /^(?:sys|auth)\//.test(path)) return known();
+    const mount = await this.#get(`sys/internal/ui/mounts/${path}`).catch((error: unknown) =>
+      this.#explain(path, error),
+    );
+    if (typeof mount?.["path"] === "string") this.#engines.set(mount["path"], String(mount["type"]));
+    return known();
+  }
+
+  /** The server answers alike for a missing mount and a hidden one. Only the list of mounts tells them apart. */
+  async #explain(path: string, error: unknown): Promise<never> {
+    if (!(error instanceof NotSeenError)) throw error;
+    const mounts = await this.describe("sys/mounts").catch(() => undefined);
+    const isMissing = mounts !== undefined && !Object.keys(mounts).some((mount) => `${path}/`.startsWith(mount));
+    if (isMissing) throw new SetupError(`no secrets engine is mounted at ${path}`);
+    throw this.#outage ?? new NotSeenError(`your token sees no secrets engine at ${path}`, { cause: error });
+  }
+
+  async #get(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+    try {
+      const { data } = await this.looking(path, () => this.#delivery.call({ method: "GET", path }));
+      return isRecord(data) ? data : undefined;
+    } catch (error) {
+      const isAbsent = error instanceof CallError && replyOf(error)?.status === 404;
+      if (isAbsent && error.code !== "namespace_not_found") return undefined;
+      throw error;
+    }
+  }
+}

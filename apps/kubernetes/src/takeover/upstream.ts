@@ -1,0 +1,48 @@
+/** The Strongroom that a check compares with. The operator's token goes there, and never to a server that a store names. */
+import type { Delivery } from "@strongroom/delivery";
+import { parseHttpUrl } from "@strongroom/network/http";
+import { SetupError } from "../cluster/errors.ts";
+import { NotSeenError } from "./finding.ts";
+import { KvView } from "./kv-view.ts";
+
+export interface UpstreamOptions {
+  /** Connects to a namespace with the operator's token, or to the operator's own. Undefined if there is no token. */
+  readonly connect: ((namespace?: string) => Delivery) | undefined;
+  /** The values of a store's `server` that mean this Strongroom. */
+  readonly addresses: readonly string[];
+}
+
+/** The methods throw `NotSeenError` if there is no token. */
+export class Upstream {
+  readonly #connect: UpstreamOptions["connect"];
+  readonly #origins: readonly string[];
+  readonly #views = new Map<string | undefined, KvView>();
+
+  /** Throws `SetupError`. */
+  constructor({ connect, addresses }: UpstreamOptions) {
+    this.#connect = connect;
+    this.#origins = addresses.map((address) => {
+      const origin = parseHttpUrl(address)?.origin;
+      if (origin === undefined) throw new SetupError(`the store address "${address}" is not an http or https URL`);
+      return origin;
+    });
+  }
+
+  /** Returns the view of a store's namespace. Throws `NotSeenError` if the store names another server. */
+  of({ server, namespace }: { readonly server: string; readonly namespace?: string | undefined }): KvView {
+    const origin = parseHttpUrl(server)?.origin ?? "";
+    if (this.#connect === undefined || this.#origins.includes(origin)) return this.view(namespace ?? "");
+    throw new NotSeenError(`the store names ${origin}: if that is this Strongroom, add -store-address=${origin}`);
+  }
+
+  view(namespace?: string): KvView {
+    if (this.#connect === undefined) throw new NotSeenError("there is no token for Strongroom");
+    const view = this.#views.get(namespace) ?? new KvView(this.#connect(namespace));
+    this.#views.set(namespace, view);
+    return view;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#views.values()].map((view) => view.close()));
+  }
+}
