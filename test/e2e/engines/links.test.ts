@@ -15,25 +15,9 @@ const moto = new Moto();
 
 const command = (line: string): Promise<string> => commandAt(cluster, follower, line);
 const soon = (look: () => Promise<unknown>) => expect.poll(look, { timeout: 90_000, interval: 250 });
+const aws = (action: string, request: object) => moto.secretsManager(action, request);
 const textIn = async (SecretId: string) => (await aws("GetSecretValue", { SecretId }))["SecretString"];
 const versionsOf = async (SecretId: string) => (await aws("ListSecretVersionIds", { SecretId }))["Versions"];
-
-/** moto takes the service and the region from the header, and checks no signature by default. */
-async function aws(action: string, request: object): Promise<Record<string, unknown>> {
-  const authorization =
-    "AWS4-HMAC-SHA256 Credential=test/20300101/eu-west-1/secretsmanager/aws4_request, SignedHeaders=host, Signature=0";
-  const headers = {
-    authorization,
-    "content-type": "application/x-amz-json-1.1",
-    "x-amz-target": `secretsmanager.${action}`,
-  };
-  const response = await fetch(`http://127.0.0.1:${moto.port}/`, {
-    method: "POST",
-    headers,
-    body: JSON.stringify(request),
-  });
-  return (await response.json()) as Record<string, unknown>;
-}
 
 async function createLink(name: string, flags: string): Promise<void> {
   const [policy, key] = ["policy.hcl", "key"].map((file) => join(temporaryDirectory(), file)) as [string, string];

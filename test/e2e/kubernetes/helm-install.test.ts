@@ -11,6 +11,7 @@ import { portBlock } from "../port-block.ts";
 import { NAMESPACE, Release } from "./helm-release.ts";
 import { testInjectedPods } from "./injected-pods.ts";
 import { callPlugin, runKubeseal } from "./kubernetes-clients.ts";
+import { blocksOf } from "./move/world.ts";
 import type { Pod, PodProcess } from "./pod-processes.ts";
 import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
 
@@ -345,40 +346,37 @@ describe("the controller", () => {
     expect(await release.object("secret/sealed", "-n", "shop")).toMatchObject({ data: { a: btoa("b") } });
   });
 
+  it("delivers the first ExternalSecret of the manual as it is typed", async () => {
+    const manifest = blocksOf("README.md", { language: "yaml" }).find((block) => block.includes("ExternalSecret"));
+    const commands = blocksOf("README.md").find((block) => block.includes("web-secret.yaml"));
+    const printed = await release.shell(
+      release.moveAddresses(`cat > web-secret.yaml <<'END'\n${manifest}END\n${commands}`),
+    );
+    const password = await release.asRoot(["kv", "get", "-field=password", "secret/shop/web"]);
+    expect(printed.split("\n").at(-1)).toBe(password.trim());
+  });
+
   it("keeps a Secret current and restarts a workload, with the permissions of its service account", async () => {
     const metadata = { name: "web", namespace: "shop" };
-    const vault = {
-      server: release.moveAddresses("https://strongroom.secrets.svc:8200"),
-      path: "secret",
-      caProvider: { type: "ConfigMap", name: "web", key: "ca.crt" },
-      auth: { kubernetes: { role: "web", serviceAccountRef: { name: "web" } } },
-    };
     const apiVersion = "external-secrets.io/v1";
     const labels = { app: "web" };
     const { spec } = template({});
     const pods = { metadata: { labels }, spec: { ...spec, restartPolicy: "Always" } };
     await apply(
       {
-        apiVersion: "v1",
-        kind: "ConfigMap",
-        metadata,
-        data: { "ca.crt": serverCa() },
-      },
-      {
         apiVersion: "apps/v1",
         kind: "Deployment",
         metadata,
         spec: { replicas: 0, selector: { matchLabels: labels }, template: pods },
       },
-      { apiVersion, kind: "SecretStore", metadata, spec: { provider: { vault } } },
       {
         apiVersion,
         kind: "ExternalSecret",
-        metadata: { ...metadata, annotations: { "strongroom.io/restart": "Deployment/web" } },
-        spec: { secretStoreRef: { name: "web" }, dataFrom: [{ extract: { key: "shop/late" } }] },
+        metadata: { ...metadata, name: "late", annotations: { "strongroom.io/restart": "Deployment/web" } },
+        spec: { secretStoreRef: { name: "strongroom" }, dataFrom: [{ extract: { key: "shop/late" } }] },
       },
     );
-    const value = async () => atob((await release.object<{ data: { a: string } }>("secret/web", "-n", "shop")).data.a);
+    const value = async () => atob((await release.object<{ data: { a: string } }>("secret/late", "-n", "shop")).data.a);
     await eventually(async () => expect(await value(), controller.log).toBe("b"));
     await release.asRoot(["kv", "put", "secret/shop/late", "a=c"]);
     await expect.poll(value).toBe("c");
@@ -392,8 +390,8 @@ describe("the controller", () => {
       "--timeout=60s",
       "-n",
       "shop",
-      "externalsecret/web",
-      "secretstore/web",
+      "externalsecret/late",
+      "secretstore/strongroom",
     ]);
     expect(controller.log).not.toContain("forbidden");
   });

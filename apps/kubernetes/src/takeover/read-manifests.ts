@@ -55,7 +55,7 @@ function filesAt(path: string): string[] {
 function manifestsIn(file: string, text: string, gaps: string[]): unknown[] {
   // The API server reads YAML 1.1, in which `yes` is true, but it leaves times as text.
   const customTags = <Tag>(tags: Tag[]): Tag[] =>
-    tags.filter((tag) => !/:timestamp$/.test(String(memberAt(tag, "tag"))));
+    tags.filter((tag) => !String(memberAt(tag, "tag")).endsWith(":timestamp"));
   const documents = parseAllDocuments(text, { logLevel: "silent", version: "1.1", uniqueKeys: false, customTags });
   return documents.flatMap((document, i): unknown[] => {
     try {

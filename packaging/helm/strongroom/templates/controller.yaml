@@ -41,6 +41,7 @@ bitnami.com: [sealedsecrets]
 - { apiGroups: [""], resources: [configmaps], verbs: [get] }
 # The controller warns about objects of these kinds that no controller answers.
 - { apiGroups: [external-secrets.io], resources: [pushsecrets{{ if $isWide }}, clusterexternalsecrets{{ end }}], verbs: [list, watch] }
+- { apiGroups: [bitnami.com], resources: [sealedsecrets], verbs: [list, watch] }
 {{- if $isWide }}
 - { apiGroups: [""], resources: [namespaces], verbs: [list, watch] }
 {{- end }}
@@ -102,6 +103,17 @@ bitnami.com: [sealedsecrets]
 {{- fail "controller.clusterExternalSecrets.enabled does not work with controller.watchNamespace: use controller.onlyNamespaces" }}
 {{- end }}
 {{- $ca := include "strongroom.caSecret" . }}
+{{- if and $ca $servesStores }}
+{{- $addresses := list (include "strongroom.address" .) }}
+{{- if not .Values.global.externalVaultAddr }}
+{{- $service := include "strongroom.fullname" . }}
+{{- $host := print $service "." .Release.Namespace }}
+{{- range list (print $host ".svc." .Values.global.clusterDomain) $host $service }}
+{{- $addresses = append $addresses (printf "https://%s:8200" .) }}
+{{- end }}
+{{- end }}
+{{- range $addresses }}{{ $args = append $args (printf "-store-ca=%s=/etc/strongroom-ca/ca.crt" .) }}{{ end }}
+{{- end }}
 {{- with $values.sealedSecrets }}
 {{- if .enabled }}
 {{- $sealing := list (print "-sealing-key=" .key) "-sealing-listen=:8081" "-method=kubernetes" (print "-role=" .role) (print "-auth-mount=" .authMount) }}

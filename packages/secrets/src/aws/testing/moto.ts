@@ -44,6 +44,23 @@ export class Moto extends Service {
     return withSts(connectionTo(this.port, keys), AbortSignal.timeout(CALL_LIMIT_MS), use);
   }
 
+  /** Calls Secrets Manager in eu-west-1. moto takes the service and the region from the header, and checks no signature by default. */
+  async secretsManager(action: string, request: object): Promise<Record<string, unknown>> {
+    const authorization =
+      "AWS4-HMAC-SHA256 Credential=test/20300101/eu-west-1/secretsmanager/aws4_request, SignedHeaders=host, Signature=0";
+    const headers = {
+      authorization,
+      "content-type": "application/x-amz-json-1.1",
+      "x-amz-target": `secretsmanager.${action}`,
+    };
+    const response = await fetch(`http://127.0.0.1:${this.port}/`, {
+      method: "POST",
+      headers,
+      body: JSON.stringify(request),
+    });
+    return (await response.json()) as Record<string, unknown>;
+  }
+
   /** Creates a user with all permissions. */
   createUser(UserName: string): Promise<Keys> {
     return this.iam(async (iam) => {
