@@ -1,5 +1,6 @@
 /** The controller takes over what external-secrets and Sealed Secrets have left, with the chart's account and flags. */
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
 import {
@@ -11,8 +12,10 @@ import {
   type Vault,
   vaultOf,
 } from "@strongroom/kubernetes/testing";
-import { afterAll, describe, expect, it } from "vitest";
-import { commandAt, threeNodes } from "../three-nodes.ts";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCluster } from "../local-cluster.ts";
+import { portBlock } from "../port-block.ts";
+import { commandAt } from "../three-nodes.ts";
 import { NAMESPACE, Release } from "./helm-release.ts";
 import { leaveExternalSecret, leaveSealedSecret, now, RESTART, setStatus } from "./takeover/left-behind.ts";
 
@@ -67,6 +70,7 @@ const TARGETS = [
 ];
 
 const soon = <T>(read: () => Promise<T>) => expect.poll(read, { interval: 200, timeout: 90_000 });
+const directory = mkdtempSync(join(tmpdir(), "takeover-"));
 const starting = ControlPlane.start();
 let cluster: LocalCluster;
 let vault: Vault;
@@ -76,8 +80,12 @@ let bank: Tenant;
 let controller: ControllerProcess;
 let startController: () => Promise<void>;
 
-threeNodes(async (up) => {
-  [cluster, vault, plane] = [up, vaultOf(up), await starting];
+const basePort = portBlock({ nodes: 1 });
+
+beforeAll(async () => {
+  cluster = await createCluster({ directory, nodes: 1, workers: 1, basePort: await basePort() });
+  await cluster.up();
+  [vault, plane] = [vaultOf(cluster), await starting];
   await plane.kubectl(["create", "namespace", NAMESPACE]);
   const release = new Release(plane, 0);
   await release.helm("install", [
@@ -102,10 +110,11 @@ threeNodes(async (up) => {
   startController = async () => {
     controller = await ControllerProcess.start(kubeconfig, [...flags, ...login]);
   };
-});
+}, 300_000);
 afterAll(async () => {
   await controller?.stop();
-  await (await starting).stop();
+  await Promise.all([cluster?.close(), (await starting).stop()]);
+  rmSync(directory, { recursive: true, force: true });
 });
 
 const put = (path: string, data: object) => vault.write(`secret/data/${path}`, { data });

@@ -28,6 +28,14 @@ describe("a Secret", () => {
     expect(ownerOf(stored())).toBe("ExternalSecret/first");
   });
 
+  it("for a service account keeps the keys that Kubernetes has added", async () => {
+    const type = "kubernetes.io/service-account-token";
+    const data = { token: btoa("t"), "ca.crt": btoa("c"), stray: btoa("s") };
+    const { write, stored } = start(objectOf("Secret", { name: "db", namespace: "shop" }, { type, data }));
+    await write(FIRST, "a", { type, adopts: () => true });
+    expect(Object.keys(stored().data ?? {})).toEqual(["token", "ca.crt", "a"]);
+  });
+
   it("of another owner is neither replaced, adopted nor deleted", async () => {
     const { api, secrets, write, stored } = start();
     await write(FIRST, "a");

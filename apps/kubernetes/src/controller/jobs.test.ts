@@ -84,9 +84,12 @@ describe("the controller", () => {
       syncedResourceVersion: "1-a",
       refreshTime: new Date(model.cluster.time.wallMs() - ageMs).toISOString(),
     });
+    const spec = { ...SPEC, secretStoreRef: { name: "aws" } };
+    await shop.add("ExternalSecret", "early", { spec });
+    await pass();
     await shop.add("SecretStore", "aws", { spec: { provider: { aws: {} } } });
     await pass();
-    const spec = { ...SPEC, secretStoreRef: { name: "aws" } };
+    expect(model.events("HandedOver")).toEqual([expect.stringMatching(/^early: .*its provider "aws"/)]);
     await shop.add("ExternalSecret", "new", { spec });
     await shop.add("ExternalSecret", "fresh", { spec, status: synced(0) });
     await shop.add("ExternalSecret", "stale", { spec, status: synced(7_200_000) });
@@ -98,6 +101,7 @@ describe("the controller", () => {
     await pass(60);
     expect(model.events("Unanswered").sort()).toEqual([
       expect.stringMatching(/^aws: .*its provider "aws" is not vault/),
+      expect.stringMatching(/^early: /),
       expect.stringMatching(/^everywhere: .*-cluster-external-secrets/),
       expect.stringMatching(/^new: .*the SecretStore "aws": its provider/),
       expect.stringMatching(/^push: .*-push-secrets/),

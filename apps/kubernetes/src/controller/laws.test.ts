@@ -92,6 +92,15 @@ const ACCIDENTS = {
   relabel: editSecret({ labels: { team: "b" } }),
   stripLabels: editSecret({ labels: null }),
   stripAnnotations: editSecret({ annotations: null }),
+  upgrade: (scene: Scene) =>
+    restart(scene, async () => {
+      const { annotations = {} } = (await scene.shop.get("Secret", "web"))?.metadata ?? {};
+      const receipts = Object.entries(annotations).filter(([name]) => name.startsWith("strongroom.io/receipt-"));
+      // Release 0.3.0 wrote four fields.
+      await editSecret({
+        annotations: Object.fromEntries(receipts.map(([name, text]) => [name, text.split(",", 4).join()])),
+      })(scene);
+    }),
   restart: (scene: Scene) => restart(scene),
   loseState: (scene: Scene) => restart(scene, () => scene.model.loseState()),
   restore: (scene: Scene) =>

@@ -26,6 +26,7 @@ interface Watched {
   readonly whyLeft: (object: Custom) => string | undefined;
 }
 
+const MISSING_STORE = /^the \w{1,63} "[^"]{1,253}" does not exist$/;
 const SWEEP_MS = 10_000;
 /** Another controller has this long to answer. */
 const PATIENCE_MS = 30_000;
@@ -105,8 +106,8 @@ export class Unanswered implements Job {
     const { metadata, status, spec } = object;
     const [condition] = status?.conditions ?? [];
     if (metadata.deletionTimestamp !== undefined || condition === undefined) return false;
-    // A controller that fails writes its status only once.
-    if (condition.status !== "True") return true;
+    // A controller that fails writes its status only once. This one may have done so before the store appeared.
+    if (condition.status !== "True") return !MISSING_STORE.test(condition.message);
     const { syncedResourceVersion, observedGeneration, refreshTime } = status ?? {};
     const { refreshPolicy = "Periodic", refreshInterval = "1h", target } = isRecord(spec) ? spec : {};
     const intervalMs = (typeof refreshInterval === "string" && parseDurationMs(refreshInterval)) || 0;

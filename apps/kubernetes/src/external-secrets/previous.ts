@@ -44,7 +44,8 @@ export async function previousOf(digests: Digests, subject: Subject): Promise<Pr
   if (claim === undefined && text === undefined && !wasWrittenFor(subject)) return undefined;
 
   const present = dataOf(secret);
-  const keys = claim?.data ?? (isShared ? (keysWrittenFor(owner, secret) ?? []) : [...present.keys()]);
+  const managed = keysWrittenFor(owner, secret) ?? [];
+  const keys = claim?.data ?? (isShared || managed.length > 0 ? managed : [...present.keys()]);
   const pick = (map: TextMap | undefined, wanted: readonly string[] = []): Values =>
     new Map(Object.entries(map ?? {}).filter(([key]) => key !== name && wanted.includes(key)));
   const content = {

@@ -88,7 +88,7 @@ export class Revision {
     if (previous !== undefined && previous.state !== "edited" && keepsCredentials && (isKnown || holdsGenerated)) {
       const { receipt, content } = previous;
       if (receipt.sources === sources || hasOldInputs) kept = content.data;
-      else if (receipt.sources === "" && (receipt.inputs === "" || !isKnown)) {
+      else if (receipt.sources === "") {
         kept = this.#explained(previous, { inputs, values: recovered, unknown });
       }
     }

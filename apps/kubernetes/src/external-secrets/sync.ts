@@ -96,6 +96,10 @@ export class Sync {
     const ours = found !== undefined && this.#serves(found) ? found : undefined;
     const isDeleted = found === undefined || found.metadata.deletionTimestamp !== undefined;
     const object = isDeleted ? undefined : ours;
+    if (!isDeleted && ours === undefined && this.#served.has(key)) {
+      const message = `this controller no longer serves the object: ${this.#parts.catalog.whyLeft(found)}`;
+      this.#parts.term.events.record(found, { type: "Warning", reason: "HandedOver", message });
+    }
     if (this.#served.get(key)?.uid !== object?.metadata.uid) this.#release(key);
     if (isDeleted && ours !== undefined)
       await removeFinalizer(this.#parts.term, this.informer.resource, ours, FINALIZER);

@@ -52,6 +52,20 @@ export function testOptions(): void {
     expect(controller.log).not.toContain(password);
   });
 
+  it("replaces a certificate that was revoked", async () => {
+    await vault.write("sys/mounts/revoking", { type: "pki" });
+    await vault.write("revoking/root/generate/internal", { common_name: "root", key_type: "ec", ttl: "48h" });
+    await vault.write("revoking/roles/web", { allow_any_name: true, key_type: "ec", ttl: "1h" });
+    const request = { path: "revoking/issue/web", method: "POST", parameters: { common_name: "web.test" } };
+    await shop.add("VaultDynamicSecret", "revoking", { spec: { provider: shop.provider, ...request } });
+    const dataFrom = [{ sourceRef: { generatorRef: { kind: "VaultDynamicSecret", name: "revoking" } } }];
+    const { serial_number: serial } = await synced("revoked", { dataFrom, refreshPolicy: "CreatedOnce" });
+    await vault.write("revoking/revoke", { serial_number: serial });
+    // A running controller would notice within a minute.
+    await restart();
+    await soon(async () => (await shop.data("revoked"))?.["serial_number"] ?? serial).not.toBe(serial);
+  });
+
   it("names the rule that no password can satisfy", async () => {
     await shop.add("Password", "impossible", { spec: { length: 64 } });
     await shop.addExternalSecret("impossible", { dataFrom: [generated("impossible")] });

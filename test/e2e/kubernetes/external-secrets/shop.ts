@@ -22,7 +22,7 @@ path "old/*" { capabilities = ["read", "list"] }
 path "database/*" { capabilities = ["read"] }
 path "sys/leases/revoke" { capabilities = ["update"] }
 path "sys/tools/random" { capabilities = ["update"] }
-path "pki/issue/web" { capabilities = ["update"] }`;
+path "+/issue/web" { capabilities = ["update"] }`;
 const FLAGS = ["-overlap=500ms", "-log-level=debug"];
 /** A value that must appear nowhere but in Secrets. */
 export const HIDDEN = "hidden value";
