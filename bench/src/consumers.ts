@@ -86,7 +86,11 @@ class Fleet {
     const parts = { clock: nodeClock, timers: nodeTimers, random: nodeRandom, entropy: nodeEntropy };
     const { nodes, caCertificateFile } = this.#cluster;
     this.#caller ??= new HttpCaller(
-      { addresses: nodes.map(({ apiAddress }) => apiAddress), caCert: readFileSync(caCertificateFile, "utf8") },
+      {
+        addresses: nodes.map(({ apiAddress }) => apiAddress),
+        caCert: readFileSync(caCertificateFile, "utf8"),
+        deadlineMs: 60_000,
+      },
       { ...parts, http: () => new HttpClient() },
     );
     const unused = { namespace: undefined, savedToken: undefined, backoff: undefined, onLogin() {}, onRenewal() {} };
