@@ -42,7 +42,9 @@ export async function consumersBench(args: readonly string[]): Promise<void> {
     await command(cluster, consumers, "-wait");
     const commandMs = await timesOf(() => command(cluster, consumers));
     const reportsOnlyMs = await timesOf(() => command(cluster, consumers, "-since=0"));
-    const requestMs = await timesOf(() => cluster.request(0, { method: "GET", path: "sys/consumers/secret/app" }));
+    const requestMs = await timesOf(() =>
+      cluster.request(0, { method: "GET", path: "sys/consumers/secret/app", query: { limit: "0" } }),
+    );
     // The first refreshes begin after a tenth of the period, and the server skips those within a real minute.
     fleet.refresh();
     await sleep(((1.1 * REFRESH_S) / speed) * 1000);

@@ -80,7 +80,7 @@ describe("sys/consumers", () => {
     });
     time.advance(31 * MINUTE_MS);
     expect(await states()).toEqual(["a current 2", "b silent 1", "c stopped 1"]);
-    expect(await states("kv/app/db", { query: query({ pending: "true" }) })).toEqual(["b silent 1"]);
+    expect(await states("kv/app/db", { query: query({ limit: "0" }) })).toEqual(["b silent 1"]);
     time.advance(24 * 60 * MINUTE_MS);
     expect(await states()).toEqual([]);
   });

@@ -58,7 +58,7 @@ export function consumersPath(services: Services, systems: () => readonly System
     omitsAuditedData: true,
     fields: {
       path: { type: "string", description: "A mount with a secret, folder or static role, such as secret/app." },
-      pending: { type: "bool", description: "List only outdated and silent consumers.", default: false },
+      limit: { type: "int", description: "The most current consumers to list, and stopped ones.", default: ITEMS_MAX },
       consumer: { type: "string", description: "The consumer to forget: HOST or HOST/INSTANCE.", default: "" },
     },
     operations: {
@@ -67,6 +67,8 @@ export function consumersPath(services: Services, systems: () => readonly System
         async handler(context, fields) {
           const { transaction: tx, nowMs, followedPrefix } = context;
           const currents = new Map<string, SecretVersion | undefined>();
+          const limit = Math.min(fields.get("limit"), ITEMS_MAX);
+          const limitOf = (state: State): number => (state === "current" || state === "stopped" ? limit : ITEMS_MAX);
           const counts = { outdated: 0, silent: 0, current: 0, stopped: 0 };
           const listed = new Map<State, JsonValue[]>(STATES.map((state) => [state, []]));
           const { isComplete } = await visit(context, fields.get("path") ?? "", (found, consumed) => {
@@ -74,12 +76,13 @@ export function consumersPath(services: Services, systems: () => readonly System
             if (!currents.has(name)) currents.set(name, currentVersionOf(services, tx, { ...consumed, name }, nowMs));
             const current = currents.get(name);
             const state = stateOf(found, current);
-            const isWanted = !fields.get("pending") || state === "outdated" || state === "silent";
-            if (++counts[state] > ITEMS_MAX || !isWanted) return;
+            if (++counts[state] > limitOf(state)) return;
             listed.get(state)?.push(itemOf(found, followedPrefix + consumed.mount.info.path, state, current));
           });
           const items = [...listed.values()].flat();
-          const isCut = items.length > ITEMS_MAX || Object.values(counts).some((count) => count > ITEMS_MAX);
+          const isCut =
+            items.length > ITEMS_MAX ||
+            STATES.some((state) => limitOf(state) === ITEMS_MAX && counts[state] > ITEMS_MAX);
           const data = { consumers: items.slice(0, ITEMS_MAX), counts, complete: isComplete };
           return withWarnings({ kind: "data", data }, [
             ...(isCut ? [`At most ${ITEMS_MAX} consumers are listed; the counts include all.`] : []),

@@ -25,7 +25,7 @@ export interface Readers {
 }
 
 /** More current consumers than this would push the others off the screen. */
-const CURRENT_SHOWN = 50;
+export const CURRENT_SHOWN = 50;
 
 export function isDone({ counts: { current, outdated, silent }, complete }: Listing): boolean {
   return complete && current > 0 && outdated + silent === 0;

@@ -11,7 +11,7 @@ import { print, printDone } from "../../output/output.ts";
 import { ProgressBar } from "../../output/progress-bar.ts";
 import { pause } from "../../wait.ts";
 import { EXIT_INCOMPLETE } from "../audit/records.ts";
-import { consumersText, isDone, type Listing, type Readers, readersText } from "./consumers-text.ts";
+import { CURRENT_SHOWN, consumersText, isDone, type Listing, type Readers, readersText } from "./consumers-text.ts";
 
 const POLL_MS = 500;
 /** A large listing is asked for less often, so that waiting takes a small part of a worker's time. */
@@ -55,13 +55,14 @@ Exit codes with -wait: 0 once all reporting consumers have the current version, 
     if (flags.forget !== undefined) return printDone(context, format, await forget(api, path, flags.forget));
     const timeoutMs = timeoutSeconds * 1000 || Number.POSITIVE_INFINITY;
     if (flags.wait) await waitForAll(context, { api, path, timeoutMs });
-    const [body, readers] = await Promise.all([
-      list(api, path, {}),
-      since === "0" ? undefined : readersOf(api, path, since),
-    ]);
+    const body = await list(api, path, format === "table" && !all ? { limit: String(CURRENT_SHOWN) } : {});
     const listing = body.data as unknown as Listing;
-    const table = (): string => [consumersText(path, listing, { all }), readersText(readers)].join("\n");
-    await print(context, format, { body: { ...body, data: { ...body.data, unreported: readers ?? null } }, table });
+    // The search of the audit trail takes longer, so the table of reports does not wait for it.
+    if (format === "table")
+      await print(context, format, { body, table: () => `${consumersText(path, listing, { all })}\n` });
+    const unreported = since === "0" ? undefined : await readersOf(api, path, since);
+    const whole = format === "table" ? {} : { ...body, data: { ...body.data, unreported: unreported ?? null } };
+    await print(context, format, { body: whole, table: () => `${readersText(unreported)}\n` });
     return !flags.wait || isDone(listing) ? EXIT.ok : EXIT_INCOMPLETE;
   },
 });
@@ -77,7 +78,7 @@ async function consumedPath(api: ServerApi, given: string): Promise<string> {
   if (!isVersioned) return mount + name.replace(SECTIONS[String(type)] ?? "", "");
   if (!name.startsWith("data/")) return full;
   // The mount may have a folder with that name.
-  const { data } = await list(api, full, { pending: "true" });
+  const { data } = await list(api, full, { limit: "0" });
   return Object.values((data as unknown as Listing).counts).some(Boolean) ? full : mount + name.slice("data/".length);
 }
 
@@ -98,8 +99,7 @@ async function waitForAll(
   try {
     for (;;) {
       const startMs = nodeClock.monotonicMs();
-      const { current, outdated, silent } = ((await list(api, path, { pending: "true" })).data as unknown as Listing)
-        .counts;
+      const { current, outdated, silent } = ((await list(api, path, { limit: "0" })).data as unknown as Listing).counts;
       const nowMs = nodeClock.monotonicMs();
       if (outdated + silent === 0 || nowMs >= endMs) return;
       // Consumers come and go, so each count gets a bar of its own.
