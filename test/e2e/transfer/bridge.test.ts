@@ -243,6 +243,7 @@ describe("through the bridge", () => {
 
   it("reports a key that the old server has rotated", async () => {
     await there("transit/keys/derived/rotate");
+    expect([(await command("bridge status team/")).code, (await command("bridge status taem/")).code]).toEqual([0, 1]);
     const { code, out } = await command("bridge status transit/");
     expect(code).toBe(3);
     expect(out).toMatch(/keys\/signing: .*no signatures.*Problems:\n.*derived: the old server has rotated the key/s);

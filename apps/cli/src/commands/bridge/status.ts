@@ -1,5 +1,5 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
+import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
@@ -22,6 +22,9 @@ Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
     const report = await currentReport(new ServerApi(connectionFrom(context, flags)), positional);
+    if (positional.length > 0 && report.mounts.length + report.totp_missing.length + report.sealed.length === 0) {
+      throw new LocalError(`No mount at ${positional.join(", ")} has a bridge, or imported users, roles or keys.`);
+    }
     await print(context, format, { body: { data: report }, table: () => reportText(report) });
     const { mounts, totp_missing: totp, sealed } = report;
     const left = [waitingLines(mounts), mounts.flatMap(({ problems }) => problems), totp, sealed].flat();
