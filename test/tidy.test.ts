@@ -160,6 +160,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "login",
     "run",
     "pki",
+    "reconcile",
     "demo",
     "diagnose",
     "debug",

@@ -1,10 +1,11 @@
-/** Mutants of the decisions about access that the proxy and the import make. */
+/** Mutants of the decisions about access that the proxy, the import and the reconciliation of a restore make. */
 
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/move";
 const IDENTITY = "packages/system/src/identity/import-identity";
+const HOLD = "packages/system/src/raft/hold-names";
 
 const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });
 const move = (unit: string) => ({ file: `${MOVE}/${unit}.ts`, test: `${MOVE}/guard.test.ts` });
@@ -120,6 +121,14 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
       "an imported group gets the members of a deleted one",
       "groups.awaitsSweep(tx, id)",
       "false",
+    ],
+  ]),
+  ...mutantsOf({ file: `${HOLD}.ts`, test: `${HOLD}.test.ts` }, [
+    [
+      "reconcile-crosses-tenants",
+      "the record of a tenant's request ends a token of another namespace",
+      'one.namespace.path.startsWith(fields.get("within"))',
+      "one !== undefined",
     ],
   ]),
   ...mutantsOf(move("compare-access"), [

@@ -285,6 +285,14 @@ export const COMMANDS: Commands = {
     summary: "Make a voter a learner",
     load: async () => (await import("./commands/operator/raft/demote.ts")).operatorRaftDemote,
   },
+  "operator raft hold done": {
+    summary: "Take tasks off the list of a restore",
+    load: async () => (await import("./commands/operator/raft/hold-done.ts")).operatorRaftHoldDone,
+  },
+  "operator raft hold reconcile": {
+    summary: "Repeat the revocations since the backup",
+    load: async () => (await import("./commands/operator/raft/hold-reconcile.ts")).operatorRaftHoldReconcile,
+  },
   "operator raft hold release": {
     summary: "Let a restored cluster revoke and rotate",
     load: async () => (await import("./commands/operator/raft/hold-release.ts")).operatorRaftHoldRelease,

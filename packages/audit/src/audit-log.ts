@@ -14,6 +14,7 @@ import {
   countedRequestJson,
   type EncodedAuth,
   encodeAuth,
+  endedJson,
   requestJson,
   responseJson,
 } from "./record/encode.ts";
@@ -230,7 +231,7 @@ export class AuditLog {
     // After a login the identity is known.
     const auth = to.auth !== "" || given === "" ? to.auth : `,"auth":${given}`;
     to.bytes += this.#streams.add(
-      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}`,
+      `{"time":"${this.#writer.time()}","type":"response"${auth}${to.request}${member}${errorJson(error)}${outcomeJson(outcome)}${outcome?.ended === undefined ? "" : endedJson(outcome.ended, options.salt)}`,
       to,
       "response",
     );

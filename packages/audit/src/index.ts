@@ -27,6 +27,7 @@ export type { SaltSource } from "./salt.ts";
 export { AuditSalt } from "./salt.ts";
 export type { ClientNames, Principal } from "./search/client-names.ts";
 export { isNamed, literalNames, NO_NAMES, roleNameOf } from "./search/client-names.ts";
+export { readStreams, type Silence, surveyFiles } from "./search/lost-period.ts";
 export { mergePages, positionOf } from "./search/page.ts";
 export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";
 export { searchFiles } from "./search/search-files.ts";
@@ -34,7 +35,7 @@ export type { FoundRequest, SearchGap, SearchPage, SearchQuery } from "./search/
 export { HeadKeeper } from "./signing/head-keeper.ts";
 export type { HeadUpdate } from "./signing/head-update.ts";
 export { updatedHeads } from "./signing/head-update.ts";
-export type { StreamHeads } from "./signing/heads.ts";
+export type { AuditHeads, StreamHeads } from "./signing/heads.ts";
 export { MAX_HEADS } from "./signing/heads.ts";
 export { auditPublicKey } from "./signing/signature.ts";
 export type { ControlEvent } from "./stream/control-record.ts";

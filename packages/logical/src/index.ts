@@ -63,7 +63,7 @@ export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./d
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
 export { invalid, invalidField, refused, refusedField } from "./errors.ts";
-export type { AgeSurvey, Authority } from "./expiring.ts";
+export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";
 export { Fields } from "./field.ts";
@@ -94,6 +94,7 @@ export type { PasswordHasher, PrepareContext } from "./prepare.ts";
 export { PreparedStaleError } from "./prepare.ts";
 export type {
   Caller,
+  Ended,
   JsonObject,
   LogicalRequest,
   MountConfig,

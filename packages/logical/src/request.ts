@@ -51,6 +51,16 @@ export interface OtherPaths {
   recordRead(path: string): void;
 }
 
+/** A credential that a request has revoked or used up. */
+export interface Ended {
+  /** `parent_token` is a token whose children stay valid. */
+  readonly kind: "token" | "parent_token" | "secret_id" | "lease" | "certificate";
+  /** The accessor of a token or a secret ID, the ID of a lease, or the serial number of a certificate. */
+  readonly name: string;
+  /** The role of a secret ID if the path does not name it, or the ID of a certificate's issuer. */
+  readonly of?: string | undefined;
+}
+
 export interface RequestContext {
   readonly storage: LogicalStorage;
   /**
@@ -77,6 +87,8 @@ export interface RequestContext {
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */
   readonly others?: OtherPaths;
+  /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
+  readonly recordEnd?: ((ended: Ended) => void) | undefined;
   /**
    * Delegates these policies of the request's token, or all of its permissions. Call it before the handler writes. Throws
    * `LogicalError` for a policy that the token does not hold.

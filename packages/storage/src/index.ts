@@ -41,7 +41,7 @@ export {
   TooLargeError,
   UnavailableError,
 } from "./errors.ts";
-export { decodeHold, encodeHold, HOLD_KEY, HOLD_VERSION } from "./hold-row.ts";
+export { decodeHold, encodeHold, HOLD_KEY, HOLD_VERSION, type Hold } from "./hold-row.ts";
 export type { KeyKind, KeyRange } from "./keys.ts";
 export {
   CLUSTER_KEY,

@@ -78,6 +78,8 @@ import { policiesValidatePath } from "./policies/policies-validate.ts";
 import { policiesWhoCanPath } from "./policies/policies-who-can.ts";
 import { leaseQuotaPath, leaseQuotasPath } from "./quotas/lease-count.ts";
 import { quotasConfigPath, rateLimitPath, rateLimitsPath } from "./quotas/quotas.ts";
+import { holdNamePaths } from "./raft/hold-names.ts";
+import { holdTaskPaths } from "./raft/hold-tasks.ts";
 import { raftAutopilotConfigurationPath, raftAutopilotStatePath } from "./raft/raft-autopilot.ts";
 import { raftBootstrapPaths } from "./raft/raft-bootstrap.ts";
 import { raftConfigurationPath } from "./raft/raft-configuration.ts";
@@ -178,6 +180,8 @@ const SYSTEM_PATHS = [
   raftDemotePath,
   raftDigestPath,
   raftHoldPath,
+  holdNamePaths,
+  holdTaskPaths,
   raftJoinPath,
   raftJoinTokenPath,
   raftPromotePath,

@@ -3,7 +3,7 @@
  * concatenation, because the records of a request and its response share most of their text.
  */
 import { createHash } from "node:crypto";
-import { encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
+import { type Ended, encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
 import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";
@@ -172,6 +172,12 @@ export function responseJson(
     .json("wrap_info", response.wrap === undefined ? "" : wrapJson(response.wrap, options))
     .json("headers", headersJson(hashedHeaders(response.headers, salt)))
     .object();
+}
+
+/** The member `ended`, with its comma. An accessor is enough to revoke its credential, so it is always an HMAC. */
+export function endedJson({ kind, name, of }: Ended, salt: AuditSalt): string {
+  const shown = kind === "lease" || kind === "certificate" ? name : salt.hash(name);
+  return `,"ended":${new Members().text("kind", kind).text("name", shown).text("of", of).object()}`;
 }
 
 /** Replaces lists by Vault's counts, for devices with `elide_list_responses` and for very long lists. */

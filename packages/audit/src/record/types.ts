@@ -1,5 +1,5 @@
 /** The content of a record in clear. HMACs are computed when it is written. */
-import type { JsonValue, TokenCreators } from "@strongroom/logical";
+import type { Ended, JsonValue, TokenCreators } from "@strongroom/logical";
 
 /** The caller, or the identity created by a login. Empty and absent members are left out of the record. */
 export interface AuditAuth {
@@ -37,6 +37,7 @@ export interface AuditOutcome {
   readonly status: string;
   /** The version of the KV secret that the response describes. */
   readonly version?: number;
+  readonly ended?: Ended;
 }
 
 export interface AuditMount {

@@ -34,6 +34,19 @@ export class Coverage {
     }
   }
 
+  /** The times of the first and the last record of each stream. */
+  spans(): ReadonlyMap<string, { readonly firstTime: string; readonly lastTime: string }> {
+    const spanOf = (runs: readonly Run[]) => ({
+      firstTime: runs.reduce((time, { firstTime }) => (firstTime < time ? firstTime : time), "~"),
+      lastTime: runs.reduce((time, { lastTime }) => (lastTime > time ? lastTime : time), ""),
+    });
+    return new Map([...this.#streams].map(([stream, runs]) => [stream, spanOf(runs)]));
+  }
+
+  forget(stream: string): void {
+    this.#streams.delete(stream);
+  }
+
   /** Returns the gaps that reach into a period. Empty times leave it open. */
   gaps({ since, until }: { readonly since: string; readonly until: string }): SearchGap[] {
     const messages: string[] = [];

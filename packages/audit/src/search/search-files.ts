@@ -24,19 +24,24 @@ const OTHER_COMPRESSION = /\.(?:bz2|xz|zst|lz4|zip)$/;
 /** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
 export async function searchFiles(paths: readonly string[], query: SearchQuery): Promise<SearchPage> {
   const [collector, coverage] = [new Collector(query, true), new Coverage()];
+  await readFiles(paths, (lines) => {
+    collector.read(lines);
+    coverage.read(lines);
+  });
+  if (coverage.isEmpty) throw new AuditFileError(`there are no audit records in ${paths.join(", ")}`);
+  const page = collector.page();
+  return { ...page, gaps: [...page.gaps, ...coverage.gaps(query)] };
+}
+
+/** Passes on whole lines of the files that `searchFiles` would read, and throws like it. */
+export async function readFiles(paths: readonly string[], onLines: (lines: Buffer) => void): Promise<void> {
   for (const path of paths) {
     for (const file of await filesOf(path)) {
-      await readFile(file, (lines) => {
-        collector.read(lines);
-        coverage.read(lines);
-      }).catch((cause: unknown) => {
+      await readFile(file, onLines).catch((cause: unknown) => {
         throw new AuditFileError(`${file}: ${asError(cause).message}`, { cause });
       });
     }
   }
-  if (coverage.isEmpty) throw new AuditFileError(`there are no audit records in ${paths.join(", ")}`);
-  const page = collector.page();
-  return { ...page, gaps: [...page.gaps, ...coverage.gaps(query)] };
 }
 
 async function filesOf(path: string): Promise<string[]> {

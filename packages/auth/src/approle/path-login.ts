@@ -78,6 +78,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");
   if (!admits(secret.cidrList, request)) throw outside();
   takeUse(context, role, hash, secret);
+  if (secret.numUses === 1) context.recordEnd?.({ kind: "secret_id", name: secret.accessor, of: name });
   return grant(context, request, { name, role, roleId, secret }, lockout);
 }
 

@@ -131,8 +131,9 @@ function endByAccessor(
   return { kind: "empty", warnings: [ONLY_HERE] };
 }
 
-function end({ storage }: RequestContext, found: Found): LogicalResponse {
+function end({ storage, recordEnd }: RequestContext, found: Found): LogicalResponse {
   deleteSecretId(storage, found.role, found.hash, found.row);
+  recordEnd?.({ kind: "secret_id", name: found.row.accessor });
   return { kind: "empty" };
 }
 

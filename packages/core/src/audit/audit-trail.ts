@@ -12,7 +12,7 @@ import {
   REFUSED_OWNER,
   type RecordedRequest,
 } from "@strongroom/audit";
-import type { JsonObject, Operation } from "@strongroom/logical";
+import type { Ended, JsonObject, Operation } from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
 import { outermost, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -68,6 +68,7 @@ export class AuditTrail {
   identity: Identity = EMPTY_IDENTITY;
   body: JsonObject | undefined;
   grantedBy: readonly string[] = [];
+  ended: Ended | undefined;
   /** The size of the request's records, once its response or its error is recorded. */
   bytes = 0;
 
@@ -133,7 +134,14 @@ export class AuditTrail {
     try {
       this.#recorded ??= this.#log.request(this.#request(this.#table.latest), this.#who(true));
       for (const read of this.#reads?.values() ?? []) this.#log.response(read, undefined);
-      this.#log.response(this.#recorded, auditResponse(result, wrap), undefined, auditOutcome(result, this.mount));
+      const { ended } = this;
+      const outcome = auditOutcome(result, this.mount);
+      this.#log.response(
+        this.#recorded,
+        auditResponse(result, wrap),
+        undefined,
+        ended ? { ...outcome, ended } : outcome,
+      );
       this.#count();
       await this.#log.recorded();
     } catch (error) {

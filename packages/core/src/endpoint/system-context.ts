@@ -28,6 +28,7 @@ export class SystemContext implements RequestContext {
   readonly #bearer: Bearer | undefined;
   /** Audits that the request takes the value of another path, as a read of that path. */
   readonly recordRead: (path: string, namespace: Namespace) => void;
+  readonly recordEnd: RequestContext["recordEnd"];
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;
@@ -45,6 +46,7 @@ export class SystemContext implements RequestContext {
     readonly prepared?: unknown;
     readonly approvals?: Approvals | undefined;
     readonly recordRead?: SystemContext["recordRead"];
+    readonly recordEnd?: RequestContext["recordEnd"];
   }) {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
@@ -54,6 +56,7 @@ export class SystemContext implements RequestContext {
     this.prepared = parts.prepared;
     this.approvals = parts.approvals;
     this.recordRead = parts.recordRead ?? noTrail;
+    this.recordEnd = parts.recordEnd;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }

@@ -92,6 +92,7 @@ function engineContext(
       () => policies.aclOf(tx, present(entry, "a login involves no other paths"), mode),
       (path) => state.trail.read(path),
     ),
+    recordEnd: (ended) => Object.assign(state.trail, { ended }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
     delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), names),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
@@ -113,5 +114,6 @@ function systemContext({ services, state, tx, bearer, nowMs }: Attempt, target: 
     prepared: state.prepared?.value,
     approvals: state.approvals,
     recordRead: (path, namespace) => state.trail.read(path, namespace),
+    recordEnd: (ended) => Object.assign(state.trail, { ended }),
   });
 }

@@ -11,7 +11,10 @@ export function hasVersion8({ clusterVersion }: Pick<RequestContext, "clusterVer
   return clusterVersion === undefined || clusterVersion() >= 8;
 }
 
-/** Whether all members know the checks before a rotation, the guard of a webhook's key and the maximum age of secrets. */
+/**
+ * Whether all members know the checks before a rotation, the guard of a webhook's key, the maximum age of secrets, and the
+ * lost versions of transit keys.
+ */
 export function hasVersion9({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
   return clusterVersion === undefined || clusterVersion() >= 9;
 }

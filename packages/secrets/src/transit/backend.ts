@@ -14,6 +14,7 @@ import { pathCsr } from "./keys/path-csr.ts";
 import { pathDeriveKey } from "./keys/path-derive-key.ts";
 import { pathKeyConfig } from "./keys/path-key-config.ts";
 import { pathKeyRotate } from "./keys/path-key-rotate.ts";
+import { pathKeySkip } from "./keys/path-key-skip.ts";
 import { pathKeyTrim } from "./keys/path-key-trim.ts";
 import { pathKeyList, pathKeys } from "./keys/path-keys.ts";
 import { pathSetCertificate } from "./keys/path-set-certificate.ts";
@@ -46,6 +47,7 @@ const transit: Backend = defineBackend({
     pathKeys,
     pathKeyConfig,
     pathKeyRotate,
+    pathKeySkip,
     pathKeyTrim,
     pathReservation,
     pathSoftDelete,

@@ -1,6 +1,6 @@
 /** Ciphertexts, signatures and HMACs as clients keep them: `vault:v3:` and base64. */
 import { LogicalError, refused } from "@strongroom/logical";
-import { firstVersion, isRemote, type KeySettings } from "./keys/key-settings.ts";
+import { firstVersion, isLost, isRemote, type KeySettings, LOST } from "./keys/key-settings.ts";
 
 export interface VersionedText {
   readonly version: number;
@@ -28,6 +28,7 @@ export function parseVersionedText(given: string, settings: KeySettings, what: s
   }
   // Vault once numbered versions from 0.
   const version = Math.max(1, Number(number));
+  if (isLost(settings, version)) throw refused(`${what}: ${LOST}`);
   if (version > settings.latestVersion) {
     throw refused(`${what}: version is too new`);
   }

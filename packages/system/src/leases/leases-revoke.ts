@@ -43,6 +43,7 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
           const found = leases.manager.find(context.transaction, leaseId, "write");
           if (found === undefined) return { kind: "empty" };
           leases.manager.queue(context.transaction, found, { force: false });
+          context.recordEnd?.({ kind: "lease", name: leaseId });
           if (!fields.get("sync")) return { kind: "empty", status: 202, warnings: [QUEUED] };
           context.doAfterCommit(() =>
             awaitRevocation(dependencies.store, context.request, async (tx) => revocationOf(tx, leases, found.ref)),

@@ -1,17 +1,21 @@
 /** `sys/storage/raft/hold`: shows what a restored cluster holds back, and releases it. */
 
-import { isBehindSeal, ownerId } from "@strongroom/core/common";
+import { inNamespace, isBehindSeal, ownerId } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { DUE_JOBS, isHeldJob, mountOfJob } from "@strongroom/core/jobs";
 import { DUE_LEASES, leaseIdOf, leaseOwner } from "@strongroom/core/lease";
-import { SYSTEM_MOUNT } from "@strongroom/core/mounts";
+import { findMount, SYSTEM_MOUNT } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp } from "@strongroom/logical";
+import { formatTimestamp, type JobSubject, jobAt } from "@strongroom/logical";
+import { shellQuoted } from "@strongroom/runtime";
 import { decodeHold, HOLD_KEY, type KeyedRow, type KeyRange, type Transaction } from "@strongroom/storage";
+import { deleteTasks, type Task, tasksBody } from "./hold-tasks.ts";
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
 const ROWS_PER_PAGE = 512;
+/** The paths of the static roles of the database and LDAP engines. */
+const STATIC_ROLE = /^static-roles?\/(.+)$/;
 
 export function raftHoldPath(
   services: Pick<CoreServices, "jobs" | "leases" | "mounts" | "namespaceKeys" | "namespaces">,
@@ -24,22 +28,30 @@ export function raftHoldPath(
     fields: {},
     operations: {
       read: {
-        summary: "Show the hold, and the work that is due.",
+        summary: "Show the hold, the work that is due, and the operator's tasks.",
         handler: async ({ transaction: tx, nowMs }) => {
           const row = tx.get(HOLD_KEY);
           if (row === undefined) return { kind: "data", data: { held: false } };
-          const { snapshotMs, restoredMs } = decodeHold(row.value);
+          const hold = decodeHold(row.value);
+          const { snapshotMs, restoredMs } = hold;
           const jobs = await firstOf(tx, DUE_JOBS.until(nowMs), ({ key }) => isHeldJob(DUE_JOBS.idOf(key)));
           // The leader parks each lease that it may not revoke.
           const leases = await firstOf(tx, DUE_LEASES.parked, () => true);
+          const due = jobs.rows.map((each) => jobOf(services, { tx, nowMs }, each));
           const data = {
             held: true,
             snapshot_time: formatTimestamp(snapshotMs),
             restore_time: formatTimestamp(restoredMs),
             job_count: jobs.count,
-            jobs: jobs.rows.map((each) => jobBody(services, tx, each)),
+            jobs: due.map(({ namespace, mount, name, dueMs }) => ({
+              namespace,
+              mount,
+              name,
+              due_time: formatTimestamp(dueMs),
+            })),
             lease_count: leases.count,
             leases: leases.rows.map((each) => leaseBody(services, tx, each)),
+            ...tasksBody(services, tx, hold, due.filter(({ dueMs }) => dueMs <= restoredMs).flatMap(passwordTask)),
           };
           return { kind: "data", data };
         },
@@ -48,6 +60,7 @@ export function raftHoldPath(
         summary: "Release the hold: all work that is due starts at once.",
         handler: ({ transaction: tx }) => {
           if (tx.get(HOLD_KEY) !== undefined) tx.delete(HOLD_KEY);
+          deleteTasks(services, tx);
           return { kind: "empty" };
         },
       },
@@ -72,24 +85,48 @@ async function firstOf(
   return { rows, count: Math.min(count, MAX_COUNTED) };
 }
 
-function jobBody(
+interface DueJob {
+  readonly namespace: string;
+  readonly mount: string;
+  /** The path of the job's row. Empty if its namespace is sealed. */
+  readonly name: string;
+  readonly dueMs: number;
+  /** Undefined unless the job is a rotation or a reminder. */
+  readonly subject: JobSubject | undefined;
+}
+
+/** The old cluster has probably made a rotation that was due before the restore. */
+function passwordTask({ namespace, mount, subject, dueMs }: DueJob): readonly Task[] {
+  const [at = ""] = subject?.paths ?? [];
+  const role = STATIC_ROLE.exec(at)?.[1];
+  const isRotatedSecret = subject?.paths.at(-1)?.startsWith("rotation/") === true && subject.dueMs === undefined;
+  if (role === undefined && !isRotatedSecret) return [];
+  const path = namespace + mount + (role === undefined ? at.replace(/^data/, "rotate") : `rotate-role/${role}`);
+  const remedy = `Its rotation was due, so it may hand out a dead password: strongroom write -f ${shellQuoted(path)}`;
+  return [{ kind: "password", path, remedy, time: formatTimestamp(dueMs) }];
+}
+
+function jobOf(
   services: Pick<CoreServices, "jobs" | "mounts" | "namespaceKeys" | "namespaces">,
-  tx: Transaction,
+  { tx, nowMs }: { readonly tx: Transaction; readonly nowMs: number },
   { key }: KeyedRow,
-): JsonMembers {
+): DueJob {
   const { namespaces, namespaceKeys, mounts, jobs } = services;
   const id = DUE_JOBS.idOf(key);
   const owner = mountOfJob(id);
   const namespace = namespaces.tree(tx, "read").ownerOf(owner);
   const isReadable = namespace !== undefined && !isBehindSeal(namespace) && namespaceKeys.isOpen(namespace);
-  return {
-    namespace: namespace?.path ?? "",
-    mount:
-      mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ??
-      (owner.uuid === SYSTEM_MOUNT.uuid ? SYSTEM_MOUNT.path : ""),
-    name: isReadable ? jobs.pathOf(tx, id) : "",
-    due_time: formatTimestamp(jobs.get(tx, id)?.dueMs ?? 0),
+  const path =
+    mounts.all(tx, "read").entries.enabled(owner.uuid)?.path ??
+    (owner.uuid === SYSTEM_MOUNT.uuid ? SYSTEM_MOUNT.path : "");
+  const name = isReadable ? jobs.pathOf(tx, id) : "";
+  const subjectOf = (): JobSubject | undefined => {
+    const mount = findMount(mounts.table(tx, "read"), path);
+    const job = jobAt(mount?.backend.jobs ?? [], name);
+    return mount && job?.kind.subject?.(mounts.storage(tx, mount), job.name, nowMs);
   };
+  const subject = isReadable ? inNamespace(tx, namespace, subjectOf) : undefined;
+  return { namespace: namespace?.path ?? "", mount: path, name, dueMs: jobs.get(tx, id)?.dueMs ?? 0, subject };
 }
 
 function leaseBody(

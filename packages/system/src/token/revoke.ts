@@ -115,6 +115,7 @@ async function revoke(
   namespaceOfNamed(services, own.transaction, entry);
   const begun = entry.closing ? revoker.closingOf(own.transaction, hash) : closing;
   if (!entry.closing) revoker.mark(own.transaction, hash, entry, closing);
+  own.recordEnd?.({ kind: begun === "orphan" ? "parent_token" : "token", name: entry.accessor });
   own.doAfterCommit((commands) =>
     begun === "orphan" ? revoker.orphanChildren(commands, hash) : revoker.markDescendants(commands, [hash]),
   );

@@ -15,6 +15,7 @@ export function rewrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPa
         handler: (context, fields) => {
           const found = wrapper.find(context.transaction, presentedToken(context, fields.get("token")), context.nowMs);
           context.answerWrap(wrapper.rewrap(context.transaction, found, context.nowMs));
+          context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "empty" };
         },
       },

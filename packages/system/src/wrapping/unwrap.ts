@@ -17,6 +17,7 @@ export function unwrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPa
         handler: (context, fields) => {
           const found = wrapper.find(context.transaction, presentedToken(context, fields.get("token")), context.nowMs);
           context.recordRead(found.creationPath, found.namespace);
+          context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "data", data: new RawJson(wrapper.unwrap(context.transaction, found)) };
         },
       },

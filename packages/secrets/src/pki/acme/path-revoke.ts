@@ -39,7 +39,7 @@ async function revoke({ context, payload, account, key }: SignedCall): Promise<A
   return async (effect) => {
     const orders = await effect.read((storage) => ordersOf(storage, account.id));
     if (!proveAll(orders, ownership.names, effect.nowMs())) throw unauthorized();
-    return effect.write((storage) => revokeOnce({ storage, nowMs: effect.nowMs() }, der));
+    return effect.write((storage) => revokeOnce({ storage, nowMs: effect.nowMs(), recordEnd: context.recordEnd }, der));
   };
 }
 

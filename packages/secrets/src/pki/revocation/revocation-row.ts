@@ -1,7 +1,9 @@
 /** The record of a revoked certificate, which is written together with its entry in the CRL's log. */
 import { formatTimestamp, JsonRow, type LogicalStorage, type RowReader, refused } from "@strongroom/logical";
+import { withColons } from "@strongroom/x509";
 import type { CertificateFacts } from "../certificates/certificate-row.ts";
 import { serialPath } from "../certificates/serial-folder.ts";
+import { allIssuers } from "../issuers/issuer-row.ts";
 import type { WriteContext } from "../settings.ts";
 import { unixSeconds } from "../times.ts";
 import { appendEntry, removeEntry, type Slot } from "./crl-log.ts";
@@ -36,6 +38,11 @@ export function recordRevocation(
   if (earlier?.authority === authority) return earlier;
   if (earlier !== undefined)
     throw refused("a certificate of another issuer with this serial number is already revoked");
+  context.recordEnd?.({
+    kind: "certificate",
+    name: withColons(serial),
+    of: allIssuers(context.storage).find((issuer) => issuer.authority === authority)?.id,
+  });
   const slot = appendEntry(context, authority, serial, revokedMs);
   const revocation = { serial, authority, notAfterMs, revokedMs, slot };
   ROW.write(context.storage, serialPath("revoked", serial), revocation);

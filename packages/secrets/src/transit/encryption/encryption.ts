@@ -5,7 +5,7 @@ import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import type { Item } from "../batch.ts";
 import { readVersion } from "../keys/key-rows.ts";
-import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
+import { firstVersion, isLost, type KeySettings } from "../keys/key-settings.ts";
 import { type AeadKeyType, supportsEncryption } from "../keys/key-types.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
@@ -127,6 +127,7 @@ export function versionToUse(settings: KeySettings, requested: number, purpose: 
   if (requested < 0) throw new LogicalError("invalid_request", `${what} is negative`);
   const refuse = (why: string): LogicalError => refused(`${what} is ${why}`);
   if (requested > latestVersion) throw refuse("higher than the latest key version");
+  if (isLost(settings, requested)) throw refuse("one that a restore has lost");
   if (requested < Math.max(minEncryptionVersion, firstVersion(settings))) {
     throw refuse(`less than the minimum ${purpose} key version`);
   }

@@ -4,7 +4,7 @@ import { formatTimestamp, type JsonValue, type LogicalResponse, type LogicalStor
 import { assert } from "@strongroom/runtime";
 import { toPem } from "@strongroom/x509/pem";
 import { type PublicVersion, readPublicVersions, readVersion } from "./key-rows.ts";
-import type { CopyInfo, KeySettings } from "./key-settings.ts";
+import { type CopyInfo, isLost, type KeySettings } from "./key-settings.ts";
 import { isSeeded, type KeyType, supportsDerivation, supportsEncryption, supportsSigning } from "./key-types.ts";
 import { SEED_BYTES, seededMaterial } from "./seeded-key.ts";
 
@@ -38,6 +38,7 @@ export function keyReply(
       ? { key_size: settings.keyBytes }
       : { keys: versions(storage, name, settings, context) }),
     latest_version: settings.latestVersion,
+    ...(settings.lostVersions && { lost_versions: settings.lostVersions }),
     min_available_version: settings.minAvailableVersion,
     min_decryption_version: settings.minDecryptionVersion,
     min_encryption_version: settings.minEncryptionVersion,
@@ -67,7 +68,7 @@ function versions(
   const { type, derived, minDecryptionVersion } = settings;
   const replies = new Map<string, JsonValue>();
   for (const version of readPublicVersions(storage, name)) {
-    if (version.version < minDecryptionVersion) continue;
+    if (version.version < minDecryptionVersion || isLost(settings, version.version)) continue;
     const number = String(version.version);
     if (type.family === "aead") replies.set(number, Math.floor(version.createdMs / 1000));
     else {

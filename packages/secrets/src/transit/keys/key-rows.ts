@@ -6,6 +6,7 @@ import { JsonRow, type LogicalStorage, type RowReader, refused } from "@strongro
 import { present } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
 import { decodeKeySettings, encodeKeySettings, firstVersion, type KeySettings } from "./key-settings.ts";
+import { afterLostKey } from "./lost-key.ts";
 import { RESERVATIONS } from "./reservation-row.ts";
 import { decodeVersionKey, type KeyMaterial, VersionKey } from "./version-key.ts";
 
@@ -94,7 +95,8 @@ export function createKeyAfter(
   given: Omit<KeySettings, "latestVersion" | "rotatedMs">,
   first: NewVersion,
 ): KeySettings {
-  return append(storage, name, { ...given, latestVersion: given.remoteVersions ?? 0, rotatedMs: 0 }, [], first);
+  const empty = { ...given, latestVersion: given.remoteVersions ?? 0, rotatedMs: 0 };
+  return append(storage, name, afterLostKey(storage, name, empty), [], first);
 }
 
 /** False if the key has so many versions that some must be trimmed before it can get another. */

@@ -26,6 +26,8 @@ export interface KeySettings {
   readonly rotatedMs: number;
   /** Of an HMAC key; otherwise 0. */
   readonly keyBytes: number;
+  /** The first and the last of each run of versions that a restore has lost. Their numbers are never used. */
+  readonly lostVersions?: readonly (readonly [first: number, last: number])[];
   readonly imported: boolean;
   /** Whether an imported key may get versions that are made here. */
   readonly importedRotation: boolean;
@@ -39,6 +41,13 @@ export interface KeySettings {
 export interface CopyInfo {
   readonly timeMs: number;
   readonly version: number;
+}
+
+/** The reason for which a text of a lost version is refused. */
+export const LOST = "this version of the key was lost in a restore";
+
+export function isLost({ lostVersions = [] }: KeySettings, version: number): boolean {
+  return lostVersions.some(([first, last]) => version >= first && version <= last);
 }
 
 const ROW = new JsonRow<Omit<KeySettings, "type"> & { readonly type: string }>("a transit key", { format: 1 });

@@ -3,12 +3,16 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { display, keyValueTable, print, table } from "../../../output/output.ts";
+import type { Task } from "../../../reconcile/recorded-request.ts";
+import { tasksText } from "./hold-tasks-text.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 
 export const operatorRaftHoldStatus: Command = defineCommand({
   usage: "[options]",
   description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations and backups, and the leases whose credentials would be revoked.
+
+It also lists what is still to be done: what "operator raft hold reconcile" has left, and the static roles that may hand out a dead password. "operator raft hold done" takes a task off that list.
 
 To keep the credential of a listed lease, delete the lease with "lease revoke -force -prefix LEASE_ID" before the release.
 
@@ -18,13 +22,14 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
   async run(context, { flags }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const data = (await api.call({ method: "GET", path: "sys/storage/raft/hold" })).json?.data ?? {};
-    const { jobs, leases, ...summary } = data;
+    const { jobs, leases, tasks = [], ...summary } = data;
     const sections = () => [
       keyValueTable(summary),
       ...listed(jobs, { Namespace: "namespace", Mount: "mount", Job: "name", Due: "due_time" }),
       ...listed(leases, { Namespace: "namespace", Lease: "lease_id", Expiry: "expire_time" }),
     ];
-    const shown = { body: data, fields: data, table: () => sections().join("\n") };
+    const todo = tasksText(tasks as readonly Task[], Number(data["task_count"] ?? 0));
+    const shown = { body: data, fields: data, table: () => sections().join("\n") + todo };
     return print(context, formatFrom(context, flags.format), shown, flags.field);
   },
 });

@@ -1,0 +1,29 @@
+import { type Command, defineCommand } from "../../../command.ts";
+import { EXIT, LocalError } from "../../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { ServerApi } from "../../../http/server-api.ts";
+import type { Task } from "../../../reconcile/recorded-request.ts";
+
+const HOLD = "sys/storage/raft/hold";
+
+export const operatorRaftHoldDone: Command = defineCommand({
+  usage: "[options] PATH...",
+  description: `Takes tasks off the list that "operator raft hold status" shows. A PATH with a slash at the end stands for all tasks below it.
+
+  strongroom operator raft hold done sys/policies/acl/ci secret/data/app/`,
+  flags: { ...CONNECTION_FLAGS },
+  positional: { min: 1, max: Number.POSITIVE_INFINITY },
+  async run(context, { flags, positional: paths }) {
+    const api = new ServerApi(connectionFrom(context, flags));
+    const status = async () => (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
+    const tasks = ((await status())["tasks"] ?? []) as readonly Task[];
+    const unknown = paths.find(
+      (given) => !tasks.some(({ path }) => (given.endsWith("/") ? path.startsWith(given) : path === given)),
+    );
+    if (unknown !== undefined)
+      throw new LocalError(`No task has the path ${unknown}. "operator raft hold status" lists them.`);
+    await api.call({ method: "PUT", path: `${HOLD}/done`, body: JSON.stringify({ paths }) });
+    context.terminal.out(`Success! Tasks left: ${String((await status())["task_count"])}.\n`);
+    return EXIT.ok;
+  },
+});

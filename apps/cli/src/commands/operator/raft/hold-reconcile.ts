@@ -1,0 +1,65 @@
+import { listed } from "@strongroom/transfer";
+import { type Command, defineCommand } from "../../../command.ts";
+import { EXIT } from "../../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { print } from "../../../output/output.ts";
+import { ProgressBar } from "../../../output/progress-bar.ts";
+import { reconcile } from "../../../reconcile/reconcile.ts";
+import type { Revocation } from "../../../reconcile/revocations.ts";
+import { transferApi } from "../../common/transfer-api.ts";
+import { tasksText } from "./hold-tasks-text.ts";
+
+const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
+  token: "tokens and wrapped responses",
+  parent_token: "tokens without their children",
+  secret_id: "secret IDs",
+  lease: "leases",
+  certificate: "certificates",
+  batch: "batch tokens of entities",
+  request: "prefixes of leases, and issuers",
+  unnamed: "others",
+};
+
+export const operatorRaftHoldReconcile: Command = defineCommand({
+  usage: "[options] [PATH...]",
+  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, or a directory of such files. Give those of all nodes. The cluster must be on hold, and the token needs sudo in the root namespace.
+
+It repeats the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
+
+The command can be repeated. The exit code is 2 if a revocation could not be repeated, or if records are missing.
+
+  strongroom operator raft hold reconcile -plan old/*/audit
+  strongroom operator raft hold reconcile /var/log/strongroom/audit.log*`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    plan: { kind: "switch", help: "Show what would be done, and do nothing." },
+  },
+  positional: { min: 0, max: Number.POSITIVE_INFINITY },
+  async run(context, { flags, positional: files }) {
+    const format = formatFrom(context, flags.format);
+    const api = transferApi({ ...connectionFrom(context, flags), namespace: undefined }, 0);
+    const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
+    const { backupTime, repeated, advanced, tasks, isComplete } = await reconcile(
+      api,
+      { files, isPlan: flags.plan },
+      progress,
+    );
+    const data = {
+      complete: isComplete,
+      snapshot_time: backupTime,
+      revoked: repeated.map(({ kind, name, path, time }) => ({ kind, name, path, time })),
+      crls: advanced,
+      tasks,
+    };
+    const counts = [...Map.groupBy(repeated, ({ kind }) => kind)].map(([kind, all]) => `${NOUNS[kind]}: ${all.length}`);
+    const table = (): string =>
+      `The backup is from ${backupTime}.${counts.length === 0 ? " The records show nothing to revoke again." : ""}\n` +
+      listed(flags.plan ? "Will revoke again" : "Revoked again", counts) +
+      listed(flags.plan ? "Will publish CRLs with higher numbers" : "Published CRLs with higher numbers", advanced) +
+      tasksText(tasks, tasks.length);
+    await print(context, format, { body: { data }, table });
+    return isComplete || flags.plan ? EXIT.ok : EXIT.remote;
+  },
+});

@@ -1,0 +1,145 @@
+/** Collects from audit files what a cluster has done after its backup. */
+import { readStreams, type Silence, surveyFiles } from "@strongroom/audit";
+import { type LostWrite, lostWriteOf } from "./lost-writes.ts";
+import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+import { type Revocation, revocationOf, spentToken } from "./revocations.ts";
+
+/** The clocks of the nodes differ from the log's, and repeating the revocation of one credential does no harm. */
+const OVERLAP_MS = 60_000;
+/** The errors after which a request may have taken effect. */
+const UNCERTAIN = /outcome_unknown|deadline/;
+const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
+
+export interface History {
+  readonly revocations: readonly Revocation[];
+  /** The last one to each path. */
+  readonly writes: readonly LostWrite[];
+  /** The highest version that each transit key has had, by the key's path. */
+  readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
+  readonly silences: readonly Silence[];
+}
+
+/** Throws the errors of reading the files. */
+export async function readHistory(
+  files: readonly string[],
+  period: Parameters<typeof surveyFiles>[1],
+): Promise<History> {
+  const { streams, silences } = await surveyFiles(files, period);
+  const collector = new Collector(period.backupTime);
+  const since = shifted(period.backupTime, -OVERLAP_MS);
+  await readStreams(files, { streams, since }, (record) => collector.read(record as RequestRecord));
+  const { revocations, ...rest } = collector.finish();
+  const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
+  const names = new Map<string, { readonly accessor: string; readonly uses?: unknown }>();
+  if (wanted.size > 0) {
+    await readStreams(files, { streams, since: "" }, (record) => {
+      for (const [value, accessor, uses] of credentialsIn(record as RequestRecord)) {
+        if (wanted.has(String(value)) && typeof accessor === "string") names.set(String(value), { accessor, uses });
+      }
+    });
+  }
+  const resolved = revocations.flatMap(({ byValue, isLogin, ...revocation }): Revocation | [] => {
+    if (byValue === undefined) return revocation;
+    const known = names.get(revocation.name);
+    if (isLogin && known?.uses !== 1) return [];
+    return known === undefined ? { ...revocation, kind: "unnamed" } : { ...revocation, name: known.accessor };
+  });
+  return { ...rest, revocations: resolved, silences };
+}
+
+class Collector {
+  readonly #backupTime: string;
+  readonly #surelyLaterTime: string;
+  readonly #revocations = new Map<string, Revocation>();
+  readonly #writes = new Map<string, LostWrite>();
+  readonly #keyVersions = new Map<string, { readonly version: number; readonly time: string }>();
+  /** The writes whose responses have not been read, by request ID. */
+  readonly #unanswered = new Map<string, RequestRecord>();
+  /** The IDs of responses that were read before their requests, as in files that are given out of order. */
+  readonly #early = new Set<string>();
+  /** The accessors and lease IDs that were issued after the backup, and so need no revocation. */
+  readonly #later = new Set<unknown>();
+
+  constructor(backupTime: string) {
+    this.#backupTime = backupTime;
+    this.#surelyLaterTime = shifted(backupTime, OVERLAP_MS);
+  }
+
+  read(record: RequestRecord): void {
+    const id = record.request?.id ?? "";
+    if (record.type === "request") {
+      if (isWrite(record) && !this.#early.delete(id)) this.#unanswered.set(id, record);
+    } else if (record.type === "response") {
+      if (isWrite(record) && !this.#unanswered.delete(id)) this.#early.add(id);
+      this.#note(spentToken(record));
+      if (mayHaveTakenEffect(record)) this.#add(record);
+    }
+  }
+
+  finish(): Omit<History, "silences"> {
+    for (const record of this.#unanswered.values()) if (record.error === undefined) this.#add(record);
+    const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
+    return { revocations, writes: [...this.#writes.values()], keyVersions: this.#keyVersions };
+  }
+
+  #add(record: RequestRecord): void {
+    const { time, response } = record;
+    const revocation = revocationOf(record);
+    const isLost = time > this.#backupTime;
+    // A prefix that was revoked before the backup may have got new leases since.
+    if (isLost || (revocation?.kind !== "request" && revocation?.kind !== "batch")) this.#note(revocation);
+    if (time > this.#surelyLaterTime && !/renew|lookup/.test(record.request?.path ?? "")) {
+      for (const name of [response?.auth?.accessor, response?.wrap_info?.accessor, response?.secret?.lease_id])
+        this.#later.add(name);
+    }
+    this.#noteKeyVersion(record);
+    const write = isLost && revocation === undefined ? lostWriteOf(record) : undefined;
+    if (write !== undefined && time >= (this.#writes.get(write.path)?.time ?? "")) this.#writes.set(write.path, write);
+  }
+
+  #note(revocation: Revocation | undefined): void {
+    if (revocation === undefined) return;
+    const key = JSON.stringify([revocation.kind, revocation.place, revocation.name, revocation.isLogin]);
+    if (revocation.time < (this.#revocations.get(key)?.time ?? "~")) this.#revocations.set(key, revocation);
+  }
+
+  #noteKeyVersion(record: RequestRecord): void {
+    const { mount, type, inMount } = placeOf(record);
+    const name = type === "transit" ? KEY_PATH.exec(inMount)?.[1] : undefined;
+    if (name === undefined) return;
+    const data = record.response?.data ?? {};
+    const items = [data, data["batch_results"]].flat() as readonly (Readonly<Record<string, unknown>> | null)[];
+    const version = items.reduce(
+      (max, item) => Math.max(max, Number(item?.["key_version"] ?? item?.["latest_version"]) || 0),
+      0,
+    );
+    const path = `${mount}keys/${name}`;
+    if (version > (this.#keyVersions.get(path)?.version ?? 0))
+      this.#keyVersions.set(path, { version, time: record.time });
+  }
+}
+
+/** The revocation of a lease is committed before the other system is called, whose errors the response then has. */
+function mayHaveTakenEffect({ error, status = "", request }: RequestRecord): boolean {
+  if (error === undefined || UNCERTAIN.test(status)) return true;
+  return (
+    /^sys\/(?:leases\/)?revoke/.test(request?.path ?? "") &&
+    /revocation|revoke/.test(error) &&
+    !error.includes("permission denied")
+  );
+}
+
+/** The HMAC and the accessor of each credential in a record, and the number of uses of a new secret ID. */
+function credentialsIn({ auth, response = {} }: RequestRecord): readonly (readonly unknown[])[] {
+  const { data = {}, wrap_info: wrap } = response;
+  return [
+    [auth?.client_token, auth?.accessor],
+    [response.auth?.client_token, response.auth?.accessor],
+    [wrap?.token, wrap?.accessor],
+    [data["secret_id"], data["secret_id_accessor"], data["secret_id_num_uses"]],
+  ];
+}
+
+function shifted(time: string, ms: number): string {
+  return new Date(Date.parse(time) + ms).toISOString();
+}

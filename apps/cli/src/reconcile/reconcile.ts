@@ -1,0 +1,141 @@
+/** Reconciles a restored cluster with the audit records that were written after its backup (ADR 52). */
+import type { AuditHeads } from "@strongroom/audit";
+import { asError } from "@strongroom/runtime";
+import { Failures, inventoryOf, type PacedApi, put, Selection, UNAVAILABLE } from "@strongroom/transfer";
+import { LocalError } from "../errors.ts";
+import { type History, readHistory } from "./history.ts";
+import { type LostWrite, TASK_KINDS } from "./lost-writes.ts";
+import type { Task } from "./recorded-request.ts";
+import { HOLD, Repeater } from "./repeater.ts";
+import type { Revocation } from "./revocations.ts";
+
+/** The server keeps the first thousand that are not done. */
+const TASKS_SENT_MAX = 5000;
+
+export interface Reconciliation {
+  readonly backupTime: string;
+  readonly repeated: readonly Revocation[];
+  /** The PKI mounts whose CRLs got higher numbers. */
+  readonly advanced: readonly string[];
+  /** The most urgent first. */
+  readonly tasks: readonly Task[];
+  /** False if a revocation or a counter could not be brought back, or if records are known to be missing. */
+  readonly isComplete: boolean;
+}
+
+interface Run {
+  readonly api: PacedApi;
+  readonly isPlan: boolean;
+  readonly restoreTime: string;
+  readonly failures: Failures;
+}
+
+/** Throws `LocalError` if the cluster is not on hold or a file cannot be read, before anything is changed. */
+export async function reconcile(
+  api: PacedApi,
+  { files, isPlan }: { readonly files: readonly string[]; readonly isPlan: boolean },
+  progress: (label: string, total: number) => { add(count?: number): void; end(): void },
+): Promise<Reconciliation> {
+  const hold = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
+  if (hold["held"] !== true) throw new LocalError("This cluster is not on hold. Restore the backup with -hold.");
+  const [backupTime, restoreTime] = [isoOf(hold["snapshot_time"]), isoOf(hold["restore_time"])];
+  const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
+  const history = await readHistory(files, { backupTime, restoreTime, heads }).catch((cause: unknown) => {
+    throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
+  });
+  const run = { api, isPlan, restoreTime, failures: new Failures(undefined, UNAVAILABLE) };
+  const repeater = new Repeater(api, { isPlan });
+  const bar = progress("Repeating revocations", history.revocations.length);
+  await repeater.repeat(history.revocations, (count) => bar.add(count));
+  bar.end();
+  const keys = await skipKeyVersions(run, history);
+  const advanced = await advanceCrls(run);
+  const failed = [...run.failures.reasons].map(([path, reason]) => ({
+    kind: "revocation",
+    path,
+    time: backupTime,
+    remedy: `Reconcile again, because this has failed: ${reason}`,
+  }));
+  const silences = history.silences.map(({ source, time, message, isLoss }) => ({
+    kind: "no records",
+    path: source,
+    time,
+    remedy: `${message}. ${isLoss ? "Find them" : "If it served requests later, find those records"}, and reconcile again`,
+  }));
+  const rank = ({ kind }: Task): number => TASK_KINDS.indexOf(kind);
+  const tasks = [...repeater.tasks, ...failed, ...keys, ...silences, ...(await stillLost(run, history.writes))].sort(
+    (a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time),
+  );
+  const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
+  if (!isPlan) await put(api, `${HOLD}/tasks`, { tasks: tasks.slice(0, TASKS_SENT_MAX), unlisted });
+  const isComplete = repeater.tasks.length + failed.length === 0 && !history.silences.some(({ isLoss }) => isLoss);
+  return { backupTime, repeated: repeater.repeated, advanced, tasks, isComplete };
+}
+
+/** Gives each transit key a version above those that clients have seen, so that no number gets a second meaning. */
+async function skipKeyVersions(
+  { api, isPlan, restoreTime, failures }: Run,
+  { keyVersions }: History,
+): Promise<readonly Task[]> {
+  const tasks: Task[] = [];
+  for (const [path, { version, time }] of keyVersions) {
+    await failures.attempt(path, async () => {
+      const key = (await api.call({ method: "GET", path }, [404])).json?.data ?? {};
+      const latest = Number(key["latest_version"] ?? 0);
+      const reused = Object.entries(key["keys"] ?? {}).filter(
+        ([number, shown]) => Number(number) <= version && createdAt(shown) > restoreTime,
+      );
+      const wasSkipped = ((key["lost_versions"] ?? []) as readonly (readonly number[])[]).some(
+        ([, last]) => last === version,
+      );
+      if (latest >= version && reused.length === 0 && !wasSkipped) return;
+      const isFixed = key["imported_key"] === true && key["imported_key_allow_rotation"] !== true;
+      if (!isPlan && !isFixed)
+        await api.call({ method: "PUT", path: `${path}/skip`, body: JSON.stringify({ version }) }, [404]);
+      const remedy = isFixed
+        ? `Import its versions up to ${version} again, in their order`
+        : `The versions after the backup, up to ${version}, are lost: encrypt or sign their data again, or restore a backup of the key`;
+      const twice =
+        reused.length === 0
+          ? ""
+          : `. These numbers were given again since: ${reused.map(([number]) => number).join(", ")}`;
+      tasks.push({ kind: "key", path, time, remedy: remedy + twice });
+    });
+  }
+  return tasks;
+}
+
+/** Comes after the revocations, because verifiers replace their CRLs with these. Returns the mounts. */
+async function advanceCrls({ api, isPlan, failures }: Run): Promise<readonly string[]> {
+  const { items, unread } = await inventoryOf(api, new Selection(), () => false);
+  for (const [path, reason] of unread) failures.reasons.set(path, reason);
+  const mounts = [...items.values()]
+    .filter(({ body }) => body["type"] === "pki")
+    .map(({ namespace, name }) => `${namespace}${name}/`);
+  for (const mount of isPlan ? [] : mounts) await failures.attempt(mount, () => put(api, `${mount}crl/advance`, {}));
+  return mounts.filter((mount) => !failures.reasons.has(mount));
+}
+
+/** Leaves out the deletions of what does not exist here: it was created after the backup, or has been deleted again. */
+async function stillLost({ api }: Run, writes: readonly LostWrite[]): Promise<readonly Task[]> {
+  const tasks: Task[] = [];
+  for (const { isCheckable, ...task } of writes) {
+    const { status } = isCheckable ? await api.send({ method: "GET", path: task.path }) : { status: 200 };
+    const isAbsent = status === 404 || (status === 400 && /(?:^|\/)sys\/(?:auth|mounts)\//.test(task.path));
+    if (!isAbsent) tasks.push(task);
+  }
+  return tasks;
+}
+
+/** A version of a symmetric key is shown as its time in seconds. */
+function createdAt(shown: unknown): string {
+  return isoOf(
+    typeof shown === "object"
+      ? (shown as { readonly creation_time: string }).creation_time
+      : Number(shown) * 1000 + 999,
+  );
+}
+
+function isoOf(time: unknown): string {
+  return new Date(time as number | string).toISOString();
+}

@@ -1,0 +1,70 @@
+/** The members of an audit record that a reconciliation reads (docs/formats/audit.md). */
+type Data = Readonly<Record<string, unknown>>;
+
+interface RecordedAuth {
+  readonly client_token?: string;
+  readonly accessor?: string;
+  readonly display_name?: string;
+  readonly num_uses?: number;
+  readonly metadata?: Readonly<Record<string, string>>;
+}
+
+export interface RequestRecord {
+  readonly time: string;
+  readonly type: string;
+  readonly auth?: RecordedAuth;
+  readonly request?: {
+    readonly id?: string;
+    readonly operation?: string;
+    readonly path?: string;
+    readonly mount_point?: string;
+    readonly mount_type?: string;
+    readonly client_token?: string;
+    readonly namespace?: { readonly path?: string };
+    readonly data?: Data;
+  };
+  readonly response?: {
+    readonly auth?: RecordedAuth;
+    readonly data?: Data;
+    readonly secret?: { readonly lease_id?: string };
+    readonly wrap_info?: { readonly token?: string; readonly accessor?: string };
+  };
+  readonly error?: string;
+  /** Missing before release 0.4.0, like `ended`. */
+  readonly status?: string;
+  readonly ended?: { readonly kind: string; readonly name: string; readonly of?: string };
+}
+
+/** Where a request went. Namespaces and mounts end with a slash, and the root namespace is "". */
+export interface Place {
+  readonly namespace: string;
+  /** The path within the namespace. */
+  readonly path: string;
+  /** The mount with its namespace. */
+  readonly mount: string;
+  readonly type: string;
+  readonly inMount: string;
+}
+
+/** Something that an operator must still do. */
+export type Task = Readonly<Record<"kind" | "path" | "time" | "remedy", string>>;
+
+export function placeOf({ request = {} }: RequestRecord): Place {
+  const { path = "", mount_point: point = "", mount_type: type = "" } = request;
+  const namespace = request.namespace?.path ?? "";
+  return {
+    namespace,
+    path,
+    mount: namespace + point,
+    type: type.replace(/^ns_/, ""),
+    inMount: path.slice(point.length),
+  };
+}
+
+export function isWrite({ request }: RequestRecord): boolean {
+  return ["create", "update", "patch", "delete", "recover"].includes(request?.operation ?? "");
+}
+
+export function isHmac(text: string): boolean {
+  return text.startsWith("hmac-sha256:");
+}

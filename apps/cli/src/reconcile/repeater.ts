@@ -1,0 +1,151 @@
+/** Repeats revocations at the restored cluster, through its API. Each step can be repeated. */
+import { type Api, scan } from "@strongroom/client/commands";
+import { Failures, UNAVAILABLE } from "@strongroom/transfer";
+import { isHmac, type Task } from "./recorded-request.ts";
+import type { Revocation } from "./revocations.ts";
+
+type Data = Readonly<Record<string, unknown>>;
+
+export const HOLD = "sys/storage/raft/hold";
+const NAMES_AT_ONCE = 5000;
+const HASHES_AT_ONCE = 1000;
+
+export class Repeater {
+  /** The revocations that had been undone. A plan lists them without repeating them. */
+  readonly repeated: Revocation[] = [];
+  readonly tasks: Task[] = [];
+  readonly #api: Api;
+  readonly #isPlan: boolean;
+  /** The names in a folder by their HMACs, for each folder that was listed. */
+  readonly #names = new Map<string, ReadonlyMap<string, string>>();
+
+  constructor(api: Api, { isPlan }: { readonly isPlan: boolean }) {
+    this.#api = api;
+    this.#isPlan = isPlan;
+  }
+
+  /** Throws `RemoteError` if the server is unavailable. */
+  async repeat(revocations: readonly Revocation[], done: (count: number) => void): Promise<void> {
+    // A token whose children were to stay comes first, since one of its ancestors may have been revoked later.
+    for (const kind of ["parent_token", "token"]) {
+      for (const [place, all] of Map.groupBy(
+        revocations.filter((one) => one.kind === kind),
+        (one) => one.place,
+      )) {
+        for (let at = 0; at < all.length; at += NAMES_AT_ONCE)
+          await this.#tokens(all.slice(at, at + NAMES_AT_ONCE), place);
+        done(all.length);
+      }
+    }
+    for (const revocation of revocations.filter(({ kind }) => !kind.endsWith("token"))) {
+      const failures = new Failures(undefined, UNAVAILABLE);
+      if (await failures.attempt("request", () => this.#other(revocation))) this.repeated.push(revocation);
+      for (const reason of failures.reasons.values()) this.#fail(revocation, `It could not be repeated: ${reason}`);
+      done(1);
+    }
+  }
+
+  async #tokens(revocations: readonly Revocation[], within: string): Promise<void> {
+    const names = revocations.map(({ name }) => name);
+    const body = { names, within, keep_children: revocations[0]?.kind === "parent_token", plan: this.#isPlan };
+    const data = await this.#put(`${HOLD}/tokens`, body);
+    const [revoked, own] = ["revoked", "own"].map((list) => new Set(data[list] as readonly string[]));
+    for (const revocation of revocations) {
+      if (revoked?.has(revocation.name)) this.repeated.push(revocation);
+      if (own?.has(revocation.name))
+        this.#fail(revocation, "It would end this command's token: reconcile again with another one");
+    }
+  }
+
+  /** Returns false if there is nothing to revoke. */
+  async #other(revocation: Revocation): Promise<boolean> {
+    const { kind, place, name } = revocation;
+    if (kind === "certificate") return this.#certificate(revocation);
+    if (kind === "request") return this.#write(place + name, {});
+    if (kind === "secret_id") {
+      const accessor = await this.#inClear(name, `${place}/secret-id`);
+      const body = { secret_id_accessor: accessor };
+      const exists = accessor !== undefined && (await this.#exists(`${place}/secret-id-accessor/lookup`, body));
+      return exists && this.#write(`${place}/secret-id-accessor/destroy`, body);
+    }
+    if (kind === "lease") {
+      const body = { lease_id: await this.#inClear(name, `${place}sys/leases/lookup/`) };
+      const exists = body.lease_id !== undefined && (await this.#exists(`${place}sys/leases/lookup`, body));
+      // During the hold, the leader calls no other system.
+      return exists && this.#write(`${place}sys/leases/revoke`, { ...body, sync: false });
+    }
+    if (kind === "batch") {
+      const id = await this.#inClear(name, `${place}identity/entity/id`);
+      return id !== undefined && this.#write(`${place}auth/token/revoke-batch`, { entity_id: id });
+    }
+    this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");
+    return false;
+  }
+
+  async #certificate(revocation: Revocation): Promise<boolean> {
+    const { place: mount, name, issuer, time } = revocation;
+    const serial = await this.#inClear(name, `${mount}certs`);
+    const stored = serial === undefined ? undefined : await this.#read(`${mount}cert/${serial}`);
+    if (Number(stored?.["revocation_time"]) > 0) return false;
+    if (stored === undefined && serial !== undefined && (await this.#isListed(`${mount}certs/revoked`, serial)))
+      return false;
+    if (stored === undefined && issuer === undefined) {
+      this.#fail(revocation, "The certificate is not stored here: revoke it as a file");
+      return false;
+    }
+    // A mount or an issuer from after the backup has no CRL here.
+    if (stored === undefined && (await this.#read(`${mount}issuer/${issuer}`)) === undefined) return false;
+    const subject =
+      stored === undefined ? { serial_number: serial, issuer_ref: issuer } : { certificate: stored["certificate"] };
+    return this.#write(`${mount}certs/import`, { ...subject, revocation_time: time });
+  }
+
+  /** Finds the name that has an HMAC among those below a folder. */
+  async #inClear(name: string, folder: string): Promise<string | undefined> {
+    if (!isHmac(name)) return name;
+    if (!this.#names.has(folder)) {
+      const listed = ((await scan(this.#api, folder)).body.data?.["keys"] ?? []) as readonly string[];
+      // Clients write serial numbers in several ways.
+      const spellings = folder.endsWith("/certs")
+        ? listed.flatMap((one) => [one, one.replaceAll(":", "-"), one.toUpperCase()])
+        : listed;
+      const names = new Map<string, string>();
+      for (let at = 0; at < spellings.length; at += HASHES_AT_ONCE) {
+        const inputs = spellings.slice(at, at + HASHES_AT_ONCE);
+        const hashes = (await this.#put(`${HOLD}/hashes`, { inputs }))["hashes"] as readonly string[];
+        for (const [i, hash] of hashes.entries()) names.set(hash, inputs[i] ?? "");
+      }
+      this.#names.set(folder, names);
+    }
+    return this.#names.get(folder)?.get(name);
+  }
+
+  #fail({ path, time }: Revocation, remedy: string): void {
+    this.tasks.push({ kind: "revocation", path, time, remedy });
+  }
+
+  async #read(path: string): Promise<Data | undefined> {
+    const { status, json } = await this.#api.call({ method: "GET", path }, [400, 404]);
+    return status === 200 ? (json?.data ?? {}) : undefined;
+  }
+
+  /** Reads only the place in a sorted list at which `name` would be. */
+  async #isListed(path: string, name: string): Promise<boolean> {
+    const query = { after: name.slice(0, -1), limit: "16" };
+    const { json } = await this.#api.call({ method: "LIST", path, query }, [404]);
+    return [json?.data?.["keys"]].flat().includes(name);
+  }
+
+  async #exists(path: string, body: Data): Promise<boolean> {
+    return (await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) }, [400, 404])).status === 200;
+  }
+
+  async #write(path: string, body: Data): Promise<true> {
+    if (!this.#isPlan) await this.#put(path, body);
+    return true;
+  }
+
+  async #put(path: string, body: Data): Promise<Data> {
+    return (await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) })).json?.data ?? {};
+  }
+}

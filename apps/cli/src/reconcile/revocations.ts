@@ -1,0 +1,113 @@
+/** Recognizes the audit records of revocations. */
+import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
+
+export interface Revocation {
+  /** `request` is repeated as it was, without a body. `unnamed` is a revocation whose record does not show its subject. */
+  readonly kind: "token" | "parent_token" | "secret_id" | "lease" | "certificate" | "batch" | "request" | "unnamed";
+  /** The path of the role for a secret ID, the mount for a certificate, and otherwise the namespace. */
+  readonly place: string;
+  /** An accessor, a lease ID, a serial number or an entity ID, in clear or as an HMAC. The path for a `request`. */
+  readonly name: string;
+  /** `name` is the HMAC of the credential itself, and only the record of its creation or use has its accessor. */
+  readonly byValue?: true;
+  /** A login with the secret ID `name`, which ended it only if it had one use. */
+  readonly isLogin?: true;
+  /** The ID of a certificate's issuer. */
+  readonly issuer?: string | undefined;
+  readonly time: string;
+  /** The path of the request, with its namespace. */
+  readonly path: string;
+}
+
+type Found = Omit<Revocation, "time" | "path">;
+
+const KINDS = ["token", "parent_token", "secret_id", "lease", "certificate"] as const;
+
+/** Returns what a request has ended, or may have ended if its outcome is unknown. */
+export function revocationOf(record: RequestRecord): Revocation | undefined {
+  if (!isWrite(record)) return undefined;
+  const { namespace, path } = placeOf(record);
+  const found = byPath(record) ?? (record.status === "ok" ? byOutcome(record) : byBody(record));
+  return found?.name ? { ...found, time: record.time, path: namespace + path } : undefined;
+}
+
+/** The token whose last use the request was, whatever its outcome. */
+export function spentToken({ auth, time }: RequestRecord): Revocation | undefined {
+  const name = auth?.num_uses === 1 ? auth.accessor : undefined;
+  return name === undefined ? undefined : { kind: "token", place: "", name, time, path: "auth/token/" };
+}
+
+function byPath(record: RequestRecord): Found | undefined {
+  const { namespace, path, type, inMount } = placeOf(record);
+  const isRepeatable =
+    /^sys\/(?:leases\/)?revoke-(?:prefix|force)\/./.test(path) ||
+    (type === "pki" && /^issuer\/[^/]+\/revoke$/.test(inMount));
+  if (isRepeatable) return { kind: "request", place: namespace, name: path };
+  return path === "auth/token/revoke-batch"
+    ? { kind: "batch", place: namespace, name: given(record, "entity_id") }
+    : undefined;
+}
+
+function byOutcome(record: RequestRecord): Found | undefined {
+  const { namespace, mount, inMount } = placeOf(record);
+  const { name = "", of } = record.ended ?? {};
+  const kind = KINDS.find((each) => each === record.ended?.kind);
+  if (kind === "secret_id") return { kind, place: `${mount}role/${of ?? inMount.split("/")[1]}`, name };
+  if (kind === "certificate") return { kind, place: mount, name, issuer: of };
+  return kind && { kind, place: kind === "lease" ? namespace : "", name };
+}
+
+/** Reads a record of a release before 0.4.0, or one of a request without a clear outcome. */
+function byBody(record: RequestRecord): Found | undefined {
+  const { namespace: place, path, mount, type, inMount } = placeOf(record);
+  const isAnswered = record.type === "response" && record.error === undefined;
+  const [, inPath] = /^sys\/(?:leases\/)?revoke\/(.+)$/.exec(path) ?? [];
+  if (inPath !== undefined || /^sys\/(?:leases\/)?revoke$/.test(path)) {
+    return { kind: "lease", place, name: inPath ?? given(record, "lease_id") };
+  }
+  switch (path) {
+    case "auth/token/revoke-self":
+      return { kind: "token", place: "", name: record.auth?.accessor ?? "" };
+    case "auth/token/revoke-accessor":
+      return { kind: "token", place, name: given(record, "accessor") };
+    case "auth/token/revoke":
+    case "auth/token/revoke-orphan":
+      return {
+        kind: path.endsWith("orphan") ? "parent_token" : "token",
+        place,
+        name: given(record, "token"),
+        byValue: true,
+      };
+    case "sys/wrapping/unwrap":
+    case "sys/wrapping/rewrap":
+      return {
+        kind: "token",
+        place: "",
+        name: given(record, "token") || (record.request?.client_token ?? ""),
+        byValue: true,
+      };
+  }
+  if (type === "approle") return ofAppRole(record);
+  // Clients without the right to revoke can send the other requests, so only their success counts.
+  if (type !== "pki" || !(inMount === "revoke" || (isAnswered && /^revoke-with-key$|\/revoke-cert$/.test(inMount))))
+    return undefined;
+  const serial = given(record, "serial_number");
+  return serial === ""
+    ? { kind: "unnamed", place: mount, name: record.time }
+    : { kind: "certificate", place: mount, name: serial };
+}
+
+function ofAppRole(record: RequestRecord): Found | undefined {
+  const { mount, inMount } = placeOf(record);
+  const [, role, accessor] = /^role\/(.+)\/secret-id(-accessor)?\/destroy$/.exec(inMount) ?? [];
+  const loggedIn = inMount === "login" ? record.response?.auth?.metadata?.["role_name"] : undefined;
+  if (role === undefined && loggedIn === undefined) return undefined;
+  const found = { kind: "secret_id", place: `${mount}role/${role ?? loggedIn}` } as const;
+  if (accessor !== undefined) return { ...found, name: given(record, "secret_id_accessor") };
+  return { ...found, name: given(record, "secret_id"), byValue: true, ...(role === undefined && { isLogin: true }) };
+}
+
+function given({ request }: RequestRecord, field: string): string {
+  const value = request?.data?.[field];
+  return typeof value === "string" ? value : "";
+}

@@ -1,0 +1,143 @@
+/**
+ * `sys/storage/raft/hold/tokens` and `hashes`: find what audit records name by an HMAC. Both serve
+ * `operator raft hold reconcile`, and only during a hold.
+ */
+import { type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { requestCommands } from "@strongroom/core/pipeline";
+import { type Closing, liveTokens } from "@strongroom/core/token";
+import { invalid } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
+import { tokensNamed } from "../clients/find-token.ts";
+import { type Review, reviewOf, STEPS_OF_A_ROW } from "../policies/review.ts";
+import { requireHold } from "./hold-tasks.ts";
+
+type Services = Pick<
+  CoreServices,
+  | "budgets"
+  | "dependencies"
+  | "identities"
+  | "leases"
+  | "mounts"
+  | "namespaceKeys"
+  | "namespaces"
+  | "policies"
+  | "roles"
+  | "standing"
+  | "tokens"
+>;
+
+const MAX_INPUTS = 1000;
+const PER_COMMAND = 128;
+
+interface Found {
+  readonly name: string;
+  readonly hash: Uint8Array;
+  readonly namespace: Namespace;
+}
+
+export function holdNamePaths(services: Services): readonly SystemPath[] {
+  return [tokensPath(services), hashesPath(services)];
+}
+
+function tokensPath(services: Services): SystemPath {
+  const { store, revoker } = services.tokens;
+  return defineSystemPath({
+    pattern: "storage/raft/hold/tokens",
+    access: "sudo",
+    run: "effect",
+    reply: "envelope",
+    fields: {
+      names: { type: "string-slice", size: "body", description: "Accessors, or their HMACs." },
+      within: { type: "string", description: "Only tokens of this namespace, and of those below it.", default: "" },
+      keep_children: {
+        type: "bool",
+        description: "Make the children orphans, and do not revoke them.",
+        default: false,
+      },
+      plan: { type: "bool", description: "Only find the tokens.", default: false },
+    },
+    operations: {
+      update: {
+        summary: "Revoke the tokens that audit records name.",
+        async handler({ namespace, token, request, nowMs, bearer }, fields) {
+          const commands = requestCommands(services.dependencies.store, namespace, request);
+          const closing: Closing = fields.get("keep_children") ? "orphan" : "tree";
+          const { found, own } = await commands.read(async (transaction) => {
+            requireHold(transaction);
+            const review = reviewOf(services, { transaction, namespace, token, request, nowMs });
+            const all = await findTokens(review, new Set(fields.get("names")));
+            const ending = closing === "tree" ? withAncestors(review, bearer.hash) : new Set([toHex(bearer.hash)]);
+            const inside = all.filter((one) => one.namespace.path.startsWith(fields.get("within")));
+            const isOwn = ({ hash }: Found): boolean => ending.has(toHex(hash));
+            return { found: inside.filter((one) => !isOwn(one)), own: inside.filter(isOwn) };
+          });
+          for (let at = 0; at < found.length && !fields.get("plan"); at += PER_COMMAND) {
+            const hashes = found.slice(at, at + PER_COMMAND).map(({ hash }) => hash);
+            await commands.write((tx) => {
+              for (const hash of hashes) {
+                const entry = store.lookup(tx, hash, "write");
+                if (entry !== undefined && !entry.closing) revoker.mark(tx, hash, entry, closing);
+              }
+            });
+            if (closing === "tree") await revoker.markDescendants(commands, hashes);
+            else for (const hash of hashes) await revoker.orphanChildren(commands, hash);
+          }
+          return { kind: "data", data: { own: own.map(({ name }) => name), revoked: found.map(({ name }) => name) } };
+        },
+      },
+    },
+    synopsis: "Revoke the tokens that audit records name.",
+    description: 'A token whose revocation would end that of this request stays valid, and is listed in "own".',
+  });
+}
+
+function hashesPath({ dependencies }: Services): SystemPath {
+  return defineSystemPath({
+    pattern: "storage/raft/hold/hashes",
+    access: "sudo",
+    run: "transaction",
+    reply: "envelope",
+    fields: { inputs: { type: "string-slice", size: "body", description: `At most ${MAX_INPUTS} values.` } },
+    operations: {
+      update: {
+        summary: "Compute the HMACs of several values.",
+        handler({ transaction }, fields) {
+          requireHold(transaction);
+          const inputs = fields.get("inputs") ?? [];
+          if (inputs.length > MAX_INPUTS) throw invalid(`inputs has at most ${MAX_INPUTS} values`);
+          return { kind: "data", data: { hashes: inputs.map((input) => dependencies.audit.hash(input)) } };
+        },
+      },
+    },
+    synopsis: "The HMACs of several values, as audit records have them.",
+    description: "It works like sys/audit-hash, also in a cluster without an audit device.",
+  });
+}
+
+/** An HMAC cannot be reversed, so this computes that of each valid token's accessor, once for all names. */
+async function findTokens(review: Review, names: ReadonlySet<string>): Promise<readonly Found[]> {
+  const { services, tx, nowMs, pacer } = review;
+  const found: Found[] = [];
+  for await (const { accessor } of liveTokens(services.tokens.store, tx, nowMs)) {
+    await pacer.step(STEPS_OF_A_ROW);
+    const name = [accessor, services.dependencies.audit.hash(accessor)].find((each) => names.has(each));
+    if (name === undefined) continue;
+    for (const { hash, namespace } of await tokensNamed(review, ROOT_NAMESPACE, accessor))
+      found.push({ name, hash, namespace });
+  }
+  return found;
+}
+
+/** The hashes of a token and of its ancestors, in hexadecimal. */
+function withAncestors({ services, tx }: Review, first: Uint8Array): ReadonlySet<string> {
+  const hashes = new Set<string>();
+  for (
+    let hash: Uint8Array | undefined = first;
+    hash !== undefined;
+    hash = services.tokens.store.lookup(tx, hash, "read")?.parentHash
+  ) {
+    hashes.add(toHex(hash));
+  }
+  return hashes;
+}
