@@ -104,6 +104,9 @@ describe("a secret ID", () => {
   it("has as many uses at both servers together as it had at one", async () => {
     await world.here("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
     await world.there("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
+    await oldId("once", { num_uses: 1 });
+    expect(await world.app("once")).toBe("ok");
+    expect(await wireCode(world.there("auth/approle/login", { role_id: "app", secret_id: "once" }))).toBe(UNKNOWN);
     let count = 0;
     const property = fc.asyncProperty(
       fc.integer({ min: 1, max: 3 }),
