@@ -1,15 +1,12 @@
 /** Reports and their listing, on one node with virtual time. */
 import { approleFactory } from "@strongroom/auth";
-import { shortHash } from "@strongroom/logical";
 import { valueDigest } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
-import { readSnapshot } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "../testing/test-node.ts";
-import { reportStateOf } from "./reports.ts";
 
 interface Listing {
   readonly consumers: Record<"path" | "host" | "identity" | "state" | "version" | "current_version", string>[];
@@ -191,22 +188,12 @@ describe("sys/consumer-reports", () => {
   });
 
   it("lets a report expire after half an hour", async () => {
-    const { time, node, report, app } = await world();
-    const asked = {
-      path: DB,
-      identity: shortHash(["policies", "root", "app"]),
-      consumer: { host: "a", instance: "1" },
-    };
-    const state = () =>
-      readSnapshot(node.store.localSnapshot(), (tx) =>
-        reportStateOf(node.services, tx, { ...asked, nowMs: time.wallMs() }),
-      );
-    expect(await state()).toBeUndefined();
+    const { time, report, list, app } = await world();
     await report(app, "a", 1);
     time.advance(29 * MINUTE_MS);
-    expect(await state()).toBe("live");
+    expect((await list()).consumers).toMatchObject([{ expired: false }]);
     time.advance(2 * MINUTE_MS);
-    expect(await state()).toBe("silent");
+    expect((await list()).consumers).toMatchObject([{ expired: true }]);
   });
 
   it("tells a token with limited uses not to report again", async () => {

@@ -3,7 +3,6 @@ import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { findMount, type Mount, resolveBelow } from "@strongroom/core/mounts";
 import {
-  type ConsumerName,
   type ConsumerReport,
   checkPath,
   LogicalError,
@@ -101,19 +100,6 @@ export async function visitReports(
     after = page.at(-1)?.storageKey;
     await pacer.step(STEPS_OF_A_ROW * page.length);
   }
-}
-
-/** Returns the state of one consumer's report. `path` reads the secret, and `identity` is the key of an identity. */
-export function reportStateOf(
-  services: Services,
-  tx: Transaction,
-  asked: { readonly path: string; readonly identity: string; readonly consumer: ConsumerName; readonly nowMs: number },
-): ReportState | undefined {
-  const secret = secretReadAt(services, tx, asked.path);
-  if (secret === undefined) return undefined;
-  const place = ReportPlace.of(secret.name, asked.identity, asked.consumer);
-  const report = inNamespace(tx, secret.namespace, () => place.read(services.mounts.storage(tx, secret.mount)));
-  return report && stateOfReport(report, asked.nowMs);
 }
 
 export function isOpen(namespace: Namespace): boolean {
