@@ -41,7 +41,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     [
       "revoked-certificate-kept",
       "a revoked certificate stays in its file",
-      'Number(stored["revocation_time"]) > 0',
+      'Number(stored?.["revocation_time"]) > 0',
       "false",
     ],
   ]),

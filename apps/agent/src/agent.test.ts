@@ -194,6 +194,20 @@ describe("a certificate", () => {
     },
   );
 
+  it.each([{}, { no_store: true }])("is replaced once its issuer is revoked, with the role %j", async (role) => {
+    await host.mountCa("pki", role);
+    await run(both());
+    await host.ask("pki/issuer/default/revoke", {});
+    await host.pass(61);
+    expect(host.states).toEqual({ cert: "failing" });
+    await host.ask("pki/root/rotate/internal", { common_name: "next", issuer_name: "second", key_type: "ec" });
+    await host.ask("pki/config/issuers", { default: "second" });
+    await host.pass(11);
+    const { issuer, serialNumber } = certificate();
+    await host.pass(61);
+    expect([issuer, certificate().serialNumber, host.states]).toEqual(["CN=next", serialNumber, { cert: "current" }]);
+  });
+
   it("is replaced on request, also if the cluster returns only later", async () => {
     await host.mountCa("pki");
     await run(both());
@@ -249,7 +263,56 @@ describe("a credential without a lease", () => {
   });
 });
 
+describe("a secret ID", () => {
+  const ROLE = "auth/approle/role/r";
+  const file = (call = 'secret-id" "'): string =>
+    host.template("id", `{{ (secret "${ROLE}/${call}").Data.secret_id }}`);
+  const destroy = (): Promise<unknown> => host.ask(`${ROLE}/secret-id/destroy`, { secret_id: host.read("id") });
+  beforeEach(() => host.ask(ROLE, { secret_id_ttl: "1h" }));
+
+  it("is replaced once it is destroyed, also while no agent ran", async () => {
+    await run(persist() + file(), 70);
+    const ids = new Set([host.read("id")]);
+    for (const step of [() => host.pass(61), () => run(persist() + file())]) {
+      await destroy();
+      await step();
+      ids.add(host.read("id"));
+    }
+    const issues = host.requests.filter((path) => path.endsWith("/secret-id")).length;
+    expect([ids.size, issues, host.states]).toEqual([3, 3, { id: "current" }]);
+  });
+
+  it.each([
+    ["without the right to look it up", 'secret-id" "', 1, `${ROLE}/secret-id-accessor/lookup`],
+    ["if its uses are limited", 'secret-id" "num_uses=1', 0, "uses"],
+    ["if it is custom", 'custom-secret-id" "secret_id=chosen', 0, "chosen"],
+  ])("is unverified and stays, %s", async (_name, call, lookups, reason) => {
+    await host.ask("sys/policies/acl/app", { policy: `path "${ROLE}/+" { capabilities = ["update"] }` });
+    await run(file(call));
+    const first = host.read("id");
+    await destroy();
+    await host.pass(130);
+    expect([host.read("id"), host.states, host.health.healthy]).toEqual([first, { id: "unverified" }, true]);
+    expect(count("accessor/lookup")).toBe(lookups);
+    expect(host.health.templates[0]?.error).toContain(reason);
+  });
+});
+
 describe("a KV secret", () => {
+  it("is not current while it waits for the health check of the value before it", async () => {
+    await run(`rollout { group = "g", min_healthy_time = "20s" }\n${host.template("a", value("a"))}`);
+    const states = [];
+    for (const next of ["second", "third"]) {
+      await host.put("a", next);
+      await host.pass(2);
+      states.push([host.read("a"), host.states["a"]]);
+    }
+    expect(states).toEqual([
+      ["second", "current"],
+      ["second", "waiting"],
+    ]);
+  });
+
   it("shows in health while it is refused, and is current again once the right is back", async () => {
     await run(host.template("a", value("a")) + host.template("b", value("b")));
     await host.allow(["a"]);

@@ -3,19 +3,20 @@
 /**
  * - `pending`: not yet written.
  * - `current`: it has the newest value or a valid credential, and its command has run.
- * - `waiting`: a new value awaits `wait`, another template, or its turn.
+ * - `unverified`: the same, but the agent cannot learn whether the credential has ended early.
+ * - `waiting`: a new value awaits `wait`, another template, its turn, or a restart that is left to the operator.
  * - `updating`: it has the new value, and its command is running.
  * - `stale`: its credential has ended, or the cluster cannot confirm its value.
  * - `failing`: it cannot be rendered or written, or its command fails.
  */
-type OutputState = "pending" | "current" | "waiting" | "updating" | "stale" | "failing";
+type OutputState = "pending" | "current" | "unverified" | "waiting" | "updating" | "stale" | "failing";
 
 export interface OutputStatus {
   readonly name: string;
   /** True once an application can start with it. */
   readonly written: boolean;
   readonly state: OutputState;
-  /** The reason for `stale` and `failing`. */
+  /** The reason for `unverified`, `stale` and `failing`. */
   readonly error: Error | undefined;
 }
 
@@ -26,7 +27,7 @@ interface OutputHealth {
 }
 
 export interface Health {
-  /** True if the agent has a token, and every sink and template is current, waiting or updating. */
+  /** True if the agent has a token, and every sink and template is current, unverified, waiting or updating. */
   readonly healthy: boolean;
   /** True once every sink and template has been written. It stays true during an outage. */
   readonly ready: boolean;
@@ -44,7 +45,7 @@ export interface LoginStatus {
   readonly sinks: readonly OutputStatus[];
 }
 
-const HEALTHY: readonly OutputState[] = ["current", "waiting", "updating"];
+const HEALTHY: readonly OutputState[] = ["current", "unverified", "waiting", "updating"];
 
 /** With `hasResumed`, the outputs of an earlier run make the agent ready without a login. */
 export function healthOf(login: LoginStatus, templates: readonly OutputStatus[], hasResumed: boolean): Health {

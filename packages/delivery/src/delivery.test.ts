@@ -349,6 +349,19 @@ describe("a secret whose change the watch of an older cluster has skipped", () =
 });
 
 describe("a delivery that is put off", () => {
+  it("keeps the credential of a target that does not take the next, and says when it has ended", async () => {
+    const cluster = Object.assign(new ModelCluster(), { leaseLimits: [60, 60] });
+    const { follow } = start({ overlapMs: 1000 }, cluster);
+    const { values, subscription } = follow(user, { isInEffect: (): boolean => values.length === 1 });
+    await cluster.pass(55);
+    expect(cluster.live("db")).toContain(values[0]);
+    expect(subscription.status).toMatchObject({ isOutdated: true, doubt: undefined });
+    await cluster.pass(200);
+    expect(subscription.status.doubt?.message).toContain("expired");
+    expect(cluster.live("db")).toContain(values.at(-1));
+    expect(cluster.live("db").length).toBeLessThanOrEqual(2);
+  });
+
   it("keeps the old credential until its token ends, and is no failure when a newer value arrives", async () => {
     const cluster = Object.assign(new ModelCluster(), { tokenLimits: [60, 60] });
     const { follow } = start({}, cluster);

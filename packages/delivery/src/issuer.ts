@@ -10,7 +10,7 @@ import { type Response, secretOf } from "./responses.ts";
 import type { SavedState } from "./saved-state.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { Certificate, Secret } from "./types.ts";
-import { isWithdrawn } from "./withdrawal.ts";
+import { canBeWithdrawn, standingOf } from "./withdrawal.ts";
 
 /** One value of a source. */
 export interface Version {
@@ -50,9 +50,11 @@ interface IssuerEvents {
   readonly onFailure: (error: Error) => void;
 }
 
-/** No stream reports a revoked certificate, so its mount is asked at least this often. */
+/** The mount of a certificate or a secret ID is asked about it at least this often. */
 const CHECK_MS_MAX = 60_000;
 const CHECK_AGAIN_MS = 10_000;
+/** Each refusal is an audit record, so a refused check is rarely repeated. */
+const CHECK_REFUSED_MS = 3_600_000;
 
 /** Undefined if the response is a plain secret. */
 export function issuedIn({ around, wanted }: IssuerParts, response: Response): Issued | undefined {
@@ -81,16 +83,17 @@ export async function restore(parts: IssuerParts, existing: Certificate | undefi
     json === undefined
       ? undefined
       : issuedIn(parts, { secret: secretOf(json, wanted), token: session.token, issuedMs });
-  // In an outage the certificate stays, and the issuer asks again.
-  const isKept = async (certificate: Certificate | undefined): Promise<boolean> =>
-    certificate === undefined || !(await isWithdrawn(around, wanted.request.path, certificate).catch(() => false));
+  // In an outage the credential stays, and the issuer asks again.
+  const isKept = async (checked: Parameters<typeof standingOf>[2]): Promise<boolean> =>
+    (await standingOf(around, wanted.request.path, checked).catch(asError)) !== "withdrawn";
   if (issued?.lease !== undefined) {
     const left = await issued.lease.lookUp();
-    if (!left || !(await isKept(issued.certificate))) return undefined;
+    if (!left || !(await isKept(issued))) return undefined;
     const ttlSeconds = Math.max(left, Number.isFinite(issued.ttlSeconds) ? issued.ttlSeconds : 0);
     return { ...issued, ttlSeconds, ageSeconds: ttlSeconds - left };
   }
   if (issued !== undefined && issued.certificate === undefined) {
+    if (!(await isKept(issued))) return undefined;
     if (issued.ttlSeconds === Number.POSITIVE_INFINITY) return issued;
     if (typeof issuedMs !== "number") return undefined;
     const validity = validityLeft(
@@ -101,7 +104,7 @@ export async function restore(parts: IssuerParts, existing: Certificate | undefi
   }
   for (const certificate of [issued?.certificate, existing]) {
     if (certificate === undefined || remainingValidity(certificate, context.clock.wallMs()) === undefined) continue;
-    const validity = (await isKept(certificate)) && remainingValidity(certificate, context.clock.wallMs());
+    const validity = (await isKept({ certificate })) && remainingValidity(certificate, context.clock.wallMs());
     if (validity) return { secret: certificate.secret, token: undefined, lease: undefined, certificate, ...validity };
   }
   return undefined;
@@ -115,6 +118,7 @@ export class Issuer {
   #current: Held | undefined;
   #cancelCheck: Cancel | undefined;
   #checkError: Error | undefined;
+  #unverified: string | undefined;
   #closed = false;
 
   /** `replace` delivers `first`. */
@@ -125,9 +129,14 @@ export class Issuer {
     this.#keeper = new Keeper(parts.around.context, (signal) => this.#acquire(signal));
   }
 
-  /** The failure of the last attempt to learn whether the certificate is revoked. */
+  /** The failure of the last attempt to learn whether the credential has ended early. */
   get checkError(): Error | undefined {
     return this.#checkError;
+  }
+
+  /** The reason why an early end of the credential would go unnoticed. */
+  get unverified(): string | undefined {
+    return this.#unverified;
   }
 
   replace(): Promise<void> {
@@ -143,19 +152,21 @@ export class Issuer {
     });
   }
 
-  /** Has the certificate replaced if it is revoked, or its mount no longer has its issuer. */
-  async checkCertificate(): Promise<void> {
+  /** Has a certificate or a secret ID replaced if it has ended early. */
+  async check(): Promise<void> {
     const { around, wanted } = this.#parts;
     const held = this.#current;
-    if (held?.certificate === undefined) return;
-    const outcome = await isWithdrawn(around, wanted.request.path, held.certificate).catch(asError);
-    if (outcome === true) {
+    if (held === undefined) return;
+    const outcome = await standingOf(around, wanted.request.path, held).catch(asError);
+    if (outcome === "withdrawn") {
       held.limitMs = Number.NEGATIVE_INFINITY;
       held.due.abort();
     }
     if (held !== this.#current) return;
     this.#checkError = outcome instanceof Error ? outcome : undefined;
-    if (outcome !== true) this.#scheduleCheck(outcome === false ? CHECK_MS_MAX : CHECK_AGAIN_MS);
+    if (outcome instanceof Error) return this.#scheduleCheck(CHECK_AGAIN_MS);
+    this.#unverified = typeof outcome === "string" ? undefined : outcome.unverified;
+    if (outcome !== "withdrawn") this.#scheduleCheck(CHECK_MS_MAX);
   }
 
   /** Stops renewing, and releases the credential unless the whole delivery closes. */
@@ -238,6 +249,7 @@ export class Issuer {
     if (!this.#closed) {
       this.#current = held;
       this.#checkError = undefined;
+      this.#unverified = undefined;
       this.#scheduleCheck(CHECK_MS_MAX);
       this.#events.onVersion({ secret, certificate, credential, endMs: () => endOf(held) });
     }
@@ -247,8 +259,10 @@ export class Issuer {
   #scheduleCheck(delayMs: number): void {
     const { context, follows, pollMs } = this.#parts.around;
     this.#cancelCheck?.();
-    if (this.#closed || !follows || this.#current?.certificate === undefined) return;
-    this.#cancelCheck = context.timers.after(Math.min(pollMs, delayMs), () => void this.checkCertificate());
+    if (this.#closed || !follows || !canBeWithdrawn(this.#current ?? {})) return;
+    const isRefused = this.#unverified !== undefined && this.#checkError === undefined;
+    const pauseMs = isRefused ? CHECK_REFUSED_MS : Math.min(pollMs, delayMs);
+    this.#cancelCheck = context.timers.after(pauseMs, () => void this.check());
   }
 }
 

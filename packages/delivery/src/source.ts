@@ -80,6 +80,10 @@ export class Source {
     return this.#readError ?? this.#issuer?.checkError;
   }
 
+  get unverified(): string | undefined {
+    return this.#issuer?.unverified;
+  }
+
   /** Resolves when `version` is defined. Throws the failure of the request. */
   async load(): Promise<void> {
     await this.#awaited;
@@ -89,14 +93,14 @@ export class Source {
     present(this.#version, "a load ends with a version or an error");
   }
 
-  /** Reads a plain secret again, or checks a certificate. With `reissue`, also replaces a credential. */
+  /** Reads a plain secret again, or checks a certificate or a secret ID. With `reissue`, also replaces a credential. */
   refresh(reissue: boolean): void {
     if (this.#issuer === undefined) {
       this.#isFresh = false;
       this.#awaited = this.#load();
     } else if (reissue) {
       this.#awaited = this.#issuer.reissue();
-    } else void this.#issuer.checkCertificate();
+    } else void this.#issuer.check();
   }
 
   /** Replaces a certificate that came from a target and not from a response, since parts of it may be missing. */

@@ -43,9 +43,14 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   get status(): SubscriptionStatus {
-    return this.#closing === undefined
-      ? { ...this.#status, doubt: this.#doubt() }
-      : { ...this.#status, state: "closed" };
+    if (this.#closing !== undefined) return { ...this.#status, state: "closed" };
+    const delivered = [...this.#delivered];
+    return {
+      ...this.#status,
+      doubt: this.#doubt(),
+      isOutdated: delivered.some(([source, version]) => source.version !== version),
+      unverified: delivered.map(([source]) => source.unverified).find(Boolean),
+    };
   }
 
   get origins(): ReadonlySet<Origin> {
@@ -161,6 +166,10 @@ export class Subscriber<Value> implements Subscription, Dependent {
       if (this.#closing !== undefined) return undefined;
       isDelivering = true;
       await this.#consumer.deliver(value, { superseded: superseded.signal, versions: reading.seen });
+      if (this.#consumer.isInEffect?.() === false) {
+        for (const credential of unsent) this.#release(credential);
+        return undefined;
+      }
       this.#delivered = reading.seen;
       this.#keepOnly(reading.seen, this.#around.overlapMs);
       return undefined;

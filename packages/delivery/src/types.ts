@@ -59,6 +59,8 @@ export interface Consumer<Value> {
   render(reader: Reader): Promise<Value> | Value;
   /** Writes the value to its target. The value may equal the previous one. Replaced credentials end after this. */
   deliver(value: Value, handover: Handover): Promise<void> | void;
+  /** Asked after each `deliver`. With false the target goes on with its earlier value, whose credentials and reports stay. */
+  isInEffect?(): boolean;
   /** Receives each failure of `render` or `deliver`. Both are tried again after a growing pause. */
   failed?(error: Error): void;
   /** Shortens the delivery's `pollMs` for the secrets of this consumer. */
@@ -148,7 +150,7 @@ export interface Subscription {
   readonly validForMs: number;
   /** Resolves when the running or due delivery has succeeded, or at once if there is none. Rejects if it fails. */
   settled(): Promise<void>;
-  /** Renders and delivers again. `reread` reads plain secrets again and checks certificates; `reissue` replaces all credentials. */
+  /** Renders and delivers again. `reread` reads plain secrets again and checks certificates and secret IDs; `reissue` replaces all credentials. */
   refresh(options?: { readonly reread?: boolean; readonly reissue?: boolean }): void;
   /**
    * Ends the subscription. Credentials that no other consumer uses are revoked after the overlap. Its reports are
@@ -163,6 +165,10 @@ export interface SubscriptionStatus {
   readonly error: Error | undefined;
   /** The reason why the last delivery may not be current: a credential has ended, or the cluster cannot confirm a value. */
   readonly doubt?: Error | undefined;
+  /** True if something that the last delivery has read has changed since. */
+  readonly isOutdated?: boolean;
+  /** The reason why the early end of a delivered certificate or secret ID would go unnoticed. */
+  readonly unverified?: string | undefined;
   /** The number of failures since the last delivery. */
   readonly failures: number;
   /** The time of the last delivery in milliseconds since 1970. */

@@ -224,6 +224,25 @@ describe("exec", OPTIONS, () => {
     await fetch(`${url}/end`).catch(() => {});
     expect(await agent.exited).toBe(7);
   });
+
+  it("is not called current while it must not be restarted for a new value", async (context) => {
+    const scene = await world.scene(context);
+    const variable = `env_template "VALUE" { contents = ${JSON.stringify(scene.value)} }\n`;
+    const exec = 'exec { command = ["sleep", "600"], restart_on_secret_changes = "never" }';
+    const agent = await scene.start(scene.login() + LISTENER + variable + exec).ready();
+    const isReported = async (version: string): Promise<boolean> =>
+      JSON.stringify(await world.server.ask("GET", `sys/consumers/secret/${scene.name}`)).includes(
+        `"version":"${version}"`,
+      );
+    const state = async (): Promise<string | undefined> => (await health(agent)).templates[0]?.state;
+    await agent.until(() => isReported("1"));
+    await scene.put("second");
+    await agent.until(async () => (await state()) === "waiting");
+    expect([await isReported("1"), (await health(agent)).status]).toEqual([true, 200]);
+    await scene.put("first");
+    await agent.until(() => isReported("3"));
+    expect(await state()).toBe("current");
+  });
 });
 
 describe("auto_auth", OPTIONS, () => {

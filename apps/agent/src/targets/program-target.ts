@@ -30,6 +30,8 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   readonly #parts: ProgramParts;
   #running: { readonly program: Program; readonly variables: Variables; isStopping: boolean } | undefined;
   #savedText: string | undefined;
+  /** True while the program runs with old variables, because it must not be restarted. */
+  #isBehind = false;
   #closed = false;
 
   constructor(config: ExecConfig, sources: readonly TemplateSource[], parts: ProgramParts) {
@@ -68,6 +70,10 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     await this.#stop();
   }
 
+  protected override get isInEffect(): boolean {
+    return !this.#isBehind;
+  }
+
   protected override async render(reader: Reader): Promise<ReadonlyMap<string, Rendered>> {
     await this.#parts.filesWritten;
     const rendered = new Map<string, Rendered>();
@@ -80,7 +86,8 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     this.inputs.follow(new Map([...rendered.values()].flatMap(({ inputs }) => [...inputs])));
     const files = [...rendered.values()].flatMap(({ files }) => files);
     const running = this.#running;
-    const starts = running === undefined || (this.#config.restarts && !isDeepStrictEqual(variables, running.variables));
+    const differs = !isDeepStrictEqual(variables, running?.variables);
+    const starts = running === undefined || (this.#config.restarts && differs);
     return {
       files: files.map((file) => ({ ...file, createsDirectories: true })),
       isOwed: () => starts,
@@ -88,6 +95,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
       isLast: true,
       react: async () => {
         this.#save(variables);
+        this.#isBehind = differs && !starts;
         if (!starts) return;
         if (running !== undefined) this.#parts.logger.info("the secrets have changed: restarting the program");
         await this.#stop();

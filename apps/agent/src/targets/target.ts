@@ -84,10 +84,17 @@ export abstract class Target<Value> implements Member {
       (phase === "updating" ? undefined : kept.damageOf(this.key));
     if (error !== undefined) return { name, written, state: "failing", error };
     if (!written) return { name, written, state: "pending", error };
-    const doubt = phase === undefined || phase === "waiting" ? this.#subscription?.status.doubt : undefined;
+    // During a change, the subscription still describes the value before it.
+    if (phase === "updating" || phase === "current") {
+      return { name, written, state: phase === "current" && units.isSuperseded(this) ? "waiting" : phase, error };
+    }
+    const { doubt, isOutdated, unverified } = this.#subscription?.status ?? {};
     if (doubt !== undefined) return { name, written, state: "stale", error: doubt };
-    const resting = this.isOwed ? "updating" : "current";
-    return { name, written, state: phase ?? (delivered ? resting : "pending"), error };
+    if (phase !== undefined || !delivered) return { name, written, state: phase ?? "pending", error };
+    if (this.isOwed) return { name, written, state: "updating", error };
+    if (isOutdated || !this.isInEffect) return { name, written, state: "waiting", error };
+    if (unverified === undefined) return { name, written, state: "current", error };
+    return { name, written, state: "unverified", error: new AgentError(unverified) };
   }
 
   /** A template that has never been rendered to its end may not have reached the secrets that it names. */
@@ -108,6 +115,7 @@ export abstract class Target<Value> implements Member {
         await units.deliver(this, this.plan(value), handover);
         this.#subscription?.settled().then(onChange, () => {});
       },
+      isInEffect: () => this.isInEffect,
       failed: (error) => {
         metrics.failures.add();
         logger.error("the template failed", { template: this.name, attempt: this.progress.failures, error });
@@ -140,6 +148,11 @@ export abstract class Target<Value> implements Member {
   /** True if the files have changed, and the reaction has not yet succeeded. */
   protected get isOwed(): boolean {
     return false;
+  }
+
+  /** False while the application goes on with an earlier value than the last one that was delivered. */
+  protected get isInEffect(): boolean {
+    return true;
   }
 
   protected markWritten(): void {

@@ -121,6 +121,11 @@ export class Units {
     return this.#staged.get(member)?.phase;
   }
 
+  /** True if another rendering will follow the member's running change. */
+  isSuperseded(member: Member): boolean {
+    return this.#staged.get(member)?.superseded.aborted === true;
+  }
+
   /** The members without whose new rendering this one cannot be written. */
   awaitedBy(member: Member): readonly Member[] {
     const staged = this.#staged.get(member);

@@ -17,11 +17,14 @@ const pathIssuers = definePath({
       handler({ storage }, _request, fields) {
         const { defaultId } = ISSUERS.read(storage);
         const info = ISSUERS.page(storage, pageOf(fields)).map(({ id, name }) => {
-          const { keyId, serial } = readIssuer(storage, id);
-          return [
-            id,
-            { issuer_name: name, is_default: id === defaultId, key_id: keyId, serial_number: withColons(serial) },
-          ] as const;
+          const { keyId, serial, revokedMs } = readIssuer(storage, id);
+          const item = {
+            issuer_name: name,
+            is_default: id === defaultId,
+            key_id: keyId,
+            serial_number: withColons(serial),
+          };
+          return [id, { ...item, ...(revokedMs !== undefined && { revoked: true }) }] as const;
         });
         return detailedList(new Map(info));
       },
