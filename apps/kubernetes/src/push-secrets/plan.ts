@@ -88,7 +88,12 @@ export function placeOf(source: Source, item: PushItem, namespace: string): Plac
 export function overlaps(a: Omit<Place, "store" | "item">, b: Omit<Place, "store" | "item">): boolean {
   const [one, other] = [a.source.provider, b.source.provider];
   const isSameSecret = a.path === b.path && one.server === other.server && one.namespace === other.namespace;
-  return isSameSecret && (a.property === b.property || a.property === "" || b.property === "");
+  return isSameSecret && sharesProperty(a, b);
+}
+
+/** True if two places would have a value in common if they were in the same secret. */
+export function sharesProperty(a: Pick<Place, "property">, b: Pick<Place, "property">): boolean {
+  return a.property === b.property || a.property === "" || b.property === "";
 }
 
 /** Lists the stores that a PushSecret names or selects, even if it is invalid. */

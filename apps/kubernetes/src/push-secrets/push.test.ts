@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { Source } from "../external-secrets/catalog.ts";
 import { objectOf } from "../testing/memory-api.ts";
-import { placeOf } from "./plan.ts";
-import { push, withdraw } from "./push.ts";
+import { type Place, placeOf } from "./plan.ts";
+import { isInUse, push, withdraw } from "./push.ts";
+import { recordPatch } from "./record.ts";
 import { RemoteSecret } from "./remote-secret.ts";
 
 function placeAt(remoteKey: string, paths?: string) {
@@ -67,5 +68,37 @@ describe("a secret in Strongroom", () => {
     const { remote, place, writes } = await remoteWith(managed);
     expect(await push(remote, place, { ...given, wasPushed: true })).toBe("written");
     expect(writes).toEqual(["POST /v1/secret/metadata/db", "POST /v1/secret/data/db"]);
+  });
+});
+
+describe("a value whose entry has moved to another store", () => {
+  const old = placeAt("db", "/");
+  const through = (server: string, path = old.path): Place => ({
+    ...old,
+    path,
+    store: "SecretStore/next",
+    source: { ...old.source, provider: { ...old.source.provider, server } },
+  });
+  const read = (place: Place) => {
+    const uuid = place.source.provider.server.includes("strongroom") ? "ours" : "theirs";
+    const data = { type: "kv", options: { version: "2" }, uuid, path: place.path.split("data/")[0] };
+    const send = async () => ({ status: 200, headers: {}, body: Buffer.from(JSON.stringify({ data })) });
+    return RemoteSecret.read({ send, token: "t" }, place);
+  };
+
+  it.each([
+    ["the same address", through("https://strongroom.test"), true],
+    ["another address of the server", through("https://strongroom.secrets.test"), true],
+    ["the namespace in its path", through("https://strongroom.test", "team/secret/data/db"), true],
+    ["another folder", through("https://strongroom.secrets.test", "secret/data/new/db"), false],
+    ["another server", through("https://other.test"), false],
+  ])("with %s is deleted only if it is another secret", async (_, next, stays) => {
+    expect(await isInUse(old, [next], read)).toBe(stays);
+  });
+
+  it("leaves no trace of the old store in the status", () => {
+    const status = { syncedPushSecrets: { [old.store]: { "db/a": old.item } } };
+    const patch = recordPatch({ ...old.source.object, status }, [through("https://other.test")]);
+    expect(patch).toEqual({ [old.store]: null, "SecretStore/next": { "db/a": old.item } });
   });
 });

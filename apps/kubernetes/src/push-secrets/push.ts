@@ -2,7 +2,7 @@
 import { parseJson, type Value } from "@strongroom/template";
 import { SetupError } from "../cluster/errors.ts";
 import type { Values } from "../external-secrets/values.ts";
-import type { Place } from "./plan.ts";
+import { overlaps, type Place, sharesProperty } from "./plan.ts";
 import { isSame, type Members, type RemoteSecret } from "./remote-secret.ts";
 
 export interface Pusher {
@@ -40,6 +40,26 @@ export async function push(
   const { customMetadata = {}, mergePolicy } = item.metadata?.spec ?? {};
   const tags = new Map([...(mergePolicy === "Replace" ? [] : remote.tags), ...Object.entries(customMetadata)]);
   return (await remote.write(data, { tags, namespace })) ? "written" : "current";
+}
+
+/**
+ * True if one of `used` has a value of `place`. A server has many addresses, so a secret of the same name is read to
+ * see whether it is the same one.
+ */
+export async function isInUse(
+  place: Place,
+  used: readonly Place[],
+  read: (place: Place) => Promise<RemoteSecret>,
+): Promise<boolean> {
+  if (used.some((other) => overlaps(place, other))) return true;
+  const nameOf = ({ path }: Place): string | undefined => path.split("/").at(-1);
+  const namesakes = used.filter(
+    (other) => other.store !== place.store && nameOf(other) === nameOf(place) && sharesProperty(place, other),
+  );
+  if (namesakes.length === 0) return false;
+  const remote = await read(place);
+  for (const other of namesakes) if (remote.isSameSecretAs(await read(other))) return true;
+  return false;
 }
 
 /** Removes the place's property, and the secret with its last one. Returns false if nothing of ours is there. */

@@ -22,7 +22,7 @@ import { piecesOf, Renderer } from "../external-secrets/template.ts";
 import type { Values } from "../external-secrets/values.ts";
 import { PUSH_SECRETS, type PushSpec } from "./definition.ts";
 import { overlaps, type Place, type PushPlan, placeOf, pushPlanOf, storesOf, whyPushIsLeft } from "./plan.ts";
-import { push, withdraw } from "./push.ts";
+import { isInUse, push, withdraw } from "./push.ts";
 import { pushesCounter, pushSecretsGauge } from "./push-secrets-metrics.ts";
 import { idOf, type Pushed, RECORD_FIELD, recordOf, recordPatch } from "./record.ts";
 import { RemoteSecret } from "./remote-secret.ts";
@@ -240,7 +240,7 @@ export class PushSecrets implements Job {
         term.events.record(object, { type: "Warning", reason: "NotDeleted", message });
         continue;
       }
-      if (used.some((other) => overlaps(place, other))) continue;
+      if (await isInUse(place, used, (one) => this.#read(run, one))) continue;
       const remote = await this.#read(run, place);
       if (await withdraw(remote, place, { namespace, wasPushed: true })) pushesCounter(term.metrics).add();
     }

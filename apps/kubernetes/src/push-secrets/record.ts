@@ -33,7 +33,9 @@ export function recordPatch(object: Custom, next: Iterable<Pushed>): object {
   };
   for (const old of recordOf(object).values()) set(old, null);
   for (const pushed of next) set(pushed, { match: pushed.item.match });
-  return Object.fromEntries([...stores].map(([store, items]) => [store, Object.fromEntries(items)]));
+  return Object.fromEntries(
+    [...stores].map(([store, items]) => [store, [...items.values()].some(Boolean) ? Object.fromEntries(items) : null]),
+  );
 }
 
 function isItem(item: unknown): item is PushItem {

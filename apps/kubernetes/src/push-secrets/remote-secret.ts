@@ -24,6 +24,8 @@ export class RemoteSecret {
   /** Undefined in KV version 1. */
   readonly #metadataPath: string | undefined;
   #version: Value = 0n;
+  /** The mount's UUID and the path below it, which are the same at every address of the server. */
+  #identity = "";
 
   private constructor(delivery: Pick<Delivery, "send" | "token">, { source: { provider }, item, path }: Place) {
     this.#delivery = delivery;
@@ -44,6 +46,11 @@ export class RemoteSecret {
     const namespace = this.tags.get(NAMESPACE_TAG);
     if (this.tags.get(MANAGED[0]) === MANAGED[1]) return namespace === undefined ? "external-secrets" : { namespace };
     return this.data === undefined && Number(this.#version) === 0 && this.tags.size === 0 ? "new" : "foreign";
+  }
+
+  /** True if both are one secret, even if their stores spell the server or the namespace differently. */
+  isSameSecretAs(other: RemoteSecret): boolean {
+    return this.#identity === other.#identity;
   }
 
   /** Writes what differs, with the marks of `namespace`. Returns true if the data has changed. */
@@ -87,6 +94,7 @@ export class RemoteSecret {
     if (actual !== (this.#metadataPath === undefined ? 1 : 2)) {
       throw new SetupError(`the mount of ${this.#path} has KV version ${actual}: correct the store's version`);
     }
+    this.#identity = JSON.stringify([mount?.get("uuid"), this.#path.slice(String(mount?.get("path")).length)]);
     if (this.#metadataPath === undefined) {
       const all = memberAt(await this.#send("GET", this.#path), "data");
       this.tags = memberAt(all, TAGS_MEMBER) ?? new Map();
