@@ -67,7 +67,7 @@ export async function check(
       .map(({ metadata: { namespace = "", name }, type = "Opaque" }) => ({ namespace, name, type }))
       .sort(byPlace);
     const stopping = objects.filter((finding) => stops(finding, options)).length;
-    return { objects, unmanaged, gaps: inventory.gaps, stopping };
+    return { objects, unmanaged, gaps: rehearsal.gaps, stopping };
   } finally {
     rehearsal.end();
     await upstream.close();

@@ -9,7 +9,7 @@ import { failureAt } from "../external-secrets/limits.ts";
 import { type Entry, type Plan, planOf, referencesOf } from "../external-secrets/plan.ts";
 import { Target } from "../external-secrets/target.ts";
 import { Renderer } from "../external-secrets/template.ts";
-import { NotSeenError, notSeenIn, refused, type SecretEffect, type Verdict } from "./finding.ts";
+import { NotSeenError, notSeenIn, refused, type SecretEffect, UnreadError, type Verdict } from "./finding.ts";
 import { type Item, memberAt } from "./inventory.ts";
 import { compared, notCompared, type Rehearsal } from "./rehearsal.ts";
 import { checkSource } from "./stores.ts";
@@ -42,7 +42,7 @@ export async function checkExternalSecret(item: Item, rehearsal: Rehearsal): Pro
     const effect = await effectOf({ item, plan, place, sources, rehearsal }).catch((error: unknown) => {
       const notSeen = notSeenIn(error);
       if (notSeen === undefined) throw error;
-      return notCompared(place, notSeen.message);
+      return rehearsal.notSeen(place, notSeen);
     });
     return { verdict: "served", secrets: [effect] };
   } catch (error) {
@@ -104,7 +104,7 @@ async function fetchStored({ sources, rehearsal: { upstream } }: Work): Promise<
       fetched.set(entry.field, await upstream.of(source.provider).read((reader) => fetchEntry(reader, entry, source)));
     } catch (error) {
       if (notSeenIn(error) === undefined) throw failureAt(entry.field, error);
-      notSeen = notSeenIn(error);
+      if (!(notSeen instanceof UnreadError)) notSeen = notSeenIn(error);
     }
   }
   if (notSeen !== undefined) throw notSeen;

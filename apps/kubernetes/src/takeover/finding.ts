@@ -32,6 +32,9 @@ export class NotSeenError extends StrongroomError {
   readonly code = "not_seen";
 }
 
+/** The check could have looked with another token or address, or while Strongroom answers. */
+export class UnreadError extends NotSeenError {}
+
 export function findingOf({ kind, metadata: { namespace, name }, source }: Item, verdict: Verdict): Finding {
   return { kind, namespace, name, source, ...verdict };
 }

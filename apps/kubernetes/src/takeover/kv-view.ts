@@ -6,16 +6,16 @@ import { isRecord } from "@strongroom/cloud/kubernetes";
 import { CallError, type Delivery, type Reader, replyOf } from "@strongroom/delivery";
 import { asError } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
-import { NotSeenError } from "./finding.ts";
+import { NotSeenError, UnreadError } from "./finding.ts";
 
-/** The methods throw `NotSeenError` if the token may not look or the server is away. */
+/** The methods throw `UnreadError` if the token may not look or the server is away. */
 export class KvView {
   readonly #delivery: Delivery;
   /** The types of the engines, by their mounts. */
   readonly #engines = new Map<string, string>();
   readonly #answers = new Map<string, Promise<Readonly<Record<string, unknown>> | undefined>>();
   /** A failure that all further requests would have too, so that thousands of them need not wait for it. */
-  #outage: NotSeenError | undefined;
+  #outage: UnreadError | undefined;
 
   /** The delivery must not follow its secrets. */
   constructor(delivery: Delivery) {
@@ -52,20 +52,20 @@ export class KvView {
     return this.#delivery.close();
   }
 
-  /** Makes a request, and turns the failures that say nothing about the object into `NotSeenError`. */
+  /** Makes a request, and turns the failures that say nothing about the object into `UnreadError`. */
   async looking<Result>(path: string, request: () => Promise<Result>): Promise<Result> {
     if (this.#outage !== undefined) throw this.#outage;
     try {
       return await request();
     } catch (error) {
       if (error instanceof CallError && error.subcode === "invalid_token") {
-        this.#outage = new NotSeenError("Strongroom does not accept your token");
+        this.#outage = new UnreadError("Strongroom does not accept your token");
         throw this.#outage;
       }
-      if (replyOf(error)?.status === 403) throw new NotSeenError(`your token may not use ${path}`);
+      if (replyOf(error)?.status === 403) throw new UnreadError(`your token may not use ${path}`);
       const status = replyOf(error)?.status ?? 500;
       if (!(error instanceof CallError) || (status < 500 && status !== 429)) throw error;
-      const failure = new NotSeenError(`Strongroom does not answer: ${asError(error).message}`);
+      const failure = new UnreadError(`Strongroom does not answer: ${asError(error).message}`);
       if (replyOf(error) === undefined || status === 503) this.#outage = failure;
       throw failure;
     }
@@ -100,7 +100,7 @@ export class KvView {
     const mounts = await this.describe("sys/mounts").catch(() => undefined);
     const isMissing = mounts !== undefined && !Object.keys(mounts).some((mount) => `${path}/`.startsWith(mount));
     if (isMissing) throw new SetupError(`no secrets engine is mounted at ${path}`);
-    throw this.#outage ?? new NotSeenError(`your token sees no secrets engine at ${path}`, { cause: error });
+    throw this.#outage ?? new UnreadError(`your token sees no secrets engine at ${path}`, { cause: error });
   }
 
   async #get(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {

@@ -11,7 +11,7 @@ import { Catalog } from "../external-secrets/catalog.ts";
 import { originsOf } from "../external-secrets/connections.ts";
 import type { SyncOptions } from "../external-secrets/options.ts";
 import { SavedState, STATE_LABEL } from "../external-secrets/saved-state.ts";
-import type { SecretEffect } from "./finding.ts";
+import { type NotSeenError, type SecretEffect, UnreadError } from "./finding.ts";
 import type { Inventory } from "./inventory.ts";
 import { RehearsalApi } from "./rehearsal-api.ts";
 import type { Upstream } from "./upstream.ts";
@@ -46,6 +46,8 @@ export class Rehearsal {
   readonly #ending = new AbortController();
   /** The writers of one Secret take turns. The controller would retry their conflicts, and a check does not. */
   readonly #writers = new Slots(1);
+  /** The reasons why the sources of Secrets could not be read, by the Secrets' keys. */
+  readonly #unread = new Map<string, string>();
 
   /** Throws `SetupError` for an invalid scope. */
   constructor({ inventory, scope, upstream, cluster }: Inputs) {
@@ -80,6 +82,21 @@ export class Rehearsal {
 
   end(): void {
     this.#ending.abort();
+  }
+
+  /** Lists what could not be read, in the cluster or in Strongroom. */
+  get gaps(): readonly string[] {
+    const [first, ...more] = [...this.#unread.keys()].sort();
+    if (first === undefined) return this.inventory.gaps;
+    const others = more.length > 0 ? ` and of ${more.length} more` : "";
+    return [...this.inventory.gaps, `the source of the Secret ${first}${others}: ${this.#unread.get(first)}`];
+  }
+
+  /** Manifests without the Secret have nothing to compare, so they can be checked without a Strongroom. */
+  notSeen(place: ObjectName, error: NotSeenError): SecretEffect {
+    const isExpected = this.inventory.isCluster || this.inventory.get("Secret", place) !== undefined;
+    if (error instanceof UnreadError && isExpected) this.#unread.set(keyOf(place), error.message);
+    return notCompared(place, error.message);
   }
 
   /** Runs `write`, and compares the data of a Secret before and after it. */

@@ -9,7 +9,7 @@ import { wantedSecret } from "../sealed-secrets/wanted-secret.ts";
 import { parseKeyName } from "../upstream/transit-key.ts";
 import { notSeenIn, refused, type Verdict } from "./finding.ts";
 import type { Item } from "./inventory.ts";
-import { notCompared, type Rehearsal } from "./rehearsal.ts";
+import type { Rehearsal } from "./rehearsal.ts";
 
 /** Returns the check for the controller with this `-sealing-key`. Throws `SetupError` if that is no key's name. */
 export function sealedSecretCheck(rehearsal: Rehearsal, key: string | undefined): (item: Item) => Promise<Verdict> {
@@ -33,7 +33,7 @@ export function sealedSecretCheck(rehearsal: Rehearsal, key: string | undefined)
     } catch (error) {
       const notSeen = notSeenIn(error);
       if (notSeen !== undefined) {
-        return { verdict: "served", reason: "it was not decrypted", secrets: [notCompared(metadata, notSeen.message)] };
+        return { verdict: "served", reason: "it was not decrypted", secrets: [rehearsal.notSeen(metadata, notSeen)] };
       }
       const advice =
         error instanceof UnsealError

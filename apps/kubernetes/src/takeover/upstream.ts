@@ -2,7 +2,7 @@
 import type { Delivery } from "@strongroom/delivery";
 import { parseHttpUrl } from "@strongroom/network/http";
 import { SetupError } from "../cluster/errors.ts";
-import { NotSeenError } from "./finding.ts";
+import { UnreadError } from "./finding.ts";
 import { KvView } from "./kv-view.ts";
 
 export interface UpstreamOptions {
@@ -12,7 +12,7 @@ export interface UpstreamOptions {
   readonly addresses: readonly string[];
 }
 
-/** The methods throw `NotSeenError` if there is no token. */
+/** The methods throw `UnreadError` if there is no token. */
 export class Upstream {
   readonly #connect: UpstreamOptions["connect"];
   readonly #origins: readonly string[];
@@ -28,15 +28,15 @@ export class Upstream {
     });
   }
 
-  /** Returns the view of a store's namespace. Throws `NotSeenError` if the store names another server. */
+  /** Returns the view of a store's namespace. Throws `UnreadError` if the store names another server. */
   of({ server, namespace }: { readonly server: string; readonly namespace?: string | undefined }): KvView {
     const origin = parseHttpUrl(server)?.origin ?? "";
     if (this.#connect === undefined || this.#origins.includes(origin)) return this.view(namespace ?? "");
-    throw new NotSeenError(`the store names ${origin}: if that is this Strongroom, add -store-address=${origin}`);
+    throw new UnreadError(`the store names ${origin}: if that is this Strongroom, add -store-address=${origin}`);
   }
 
   view(namespace?: string): KvView {
-    if (this.#connect === undefined) throw new NotSeenError("there is no token for Strongroom");
+    if (this.#connect === undefined) throw new UnreadError("there is no token for Strongroom");
     const view = this.#views.get(namespace) ?? new KvView(this.#connect(namespace));
     this.#views.set(namespace, view);
     return view;

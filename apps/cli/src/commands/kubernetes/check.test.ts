@@ -165,6 +165,23 @@ describe("kubernetes check", () => {
     );
   });
 
+  it("fails if it could not read the source of a Secret, so that no script goes on with the move", async () => {
+    const sealed = await startHarness({ "GET /v1/auth/kubernetes/role/web": [503, { errors: ["Vault is sealed"] }] });
+    onTestFinished(() => sealed.close());
+    const objects = (key = "db", more = {}) => [store(more), externalSecret("web", key), secret("web", { a: "b" })];
+    const away = [`-address=${sealed.address}`, `-store-address=${harness.address}`];
+    for (const { code, report } of [
+      await check(objects(), [], { VAULT_TOKEN: "" }),
+      await check(objects("closed")),
+      await check(objects("db", { server: "https://vault.test" })),
+      await check(objects(), away, { VAULT_CLIENT_TIMEOUT: "1" }),
+    ]) {
+      expect([code, ...report.gaps]).toEqual([1, expect.stringContaining("the source of the Secret default/web: ")]);
+    }
+    expect((await check([store(), externalSecret("web")], [], { VAULT_TOKEN: "" })).code).toBe(0);
+    expect((await check(objects("database/creds/web", { path: undefined, version: "v1" }))).code).toBe(0);
+  });
+
   it("compares a store of another server only when told to, and never calls that server", async () => {
     const other = await startHarness(ROUTES);
     onTestFinished(() => other.close());
