@@ -179,11 +179,11 @@ groups:
         annotations:
           summary: "{{ $value }} items of the kind {{ $labels.kind }} need attention: strongroom expiring -within=0s"
       - alert: StrongroomRotationWaits
-        expr: max by (job) (strongroom_expiring{kind="waiting_rotation",within="0h"}) > 0
+        expr: max by (job, role, detail) (strongroom_rotation_waiting) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} rotations wait for consumers that still use the old password: strongroom expiring -within=0s names them"
+          summary: "{{ $labels.role }} {{ $labels.detail }}"
       - alert: StrongroomLinkFailing
         expr: max by (job) (strongroom_expiring{kind="failed_link",within="0h"}) > 0
         for: 10m

@@ -56,7 +56,7 @@ export interface MetricsSnapshot {
   }[];
 }
 
-/** Keeps all metrics of one thread in memory. Names and label values come from the code, never from a request. */
+/** Keeps all metrics of one thread in memory. The owner of a metric bounds the number of its label values. */
 export class MetricsRegistry implements Metrics {
   readonly #families = new Map<string, Family>();
 

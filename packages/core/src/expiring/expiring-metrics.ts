@@ -9,6 +9,8 @@ const HOUR_MS = 3_600_000;
 const WINDOWS_H = [0, 168, 720];
 /** A source rests for a multiple of the time that its search took, so a large cluster counts less often. */
 const REST_FACTOR = 200;
+/** These labels come from clients, so their number is bounded. */
+const NAMED_WAITS_MAX = 20;
 const OPERATOR: Viewer = { may: () => true, reaches: () => true };
 
 interface Counted {
@@ -21,8 +23,11 @@ export class ExpiringCounter implements BackgroundTask {
   readonly name = "expiring-counter";
   readonly everyMs = 10_000;
   readonly #counted: readonly Counted[];
+  readonly #metrics: Metrics;
+  #waits: readonly Gauge[] = [];
 
   constructor(sources: readonly Source[], metrics: Metrics) {
+    this.#metrics = metrics;
     const gaugeOf = (kind: EntryKind, hours: number): Gauge =>
       metrics.gauge(
         "strongroom_expiring",
@@ -42,7 +47,8 @@ export class ExpiringCounter implements BackgroundTask {
       if (startMs < counted.countAtMs) continue;
       // A search that throws holds up no other source in the next pass.
       counted.countAtMs = startMs + counted.source.countEveryMs;
-      await count(store, counted);
+      const waits = await count(store, counted);
+      if (counted.source.kinds.includes("waiting_rotation")) this.#nameWaits(waits);
       counted.countAtMs += Math.min(HOUR_MS, REST_FACTOR * (store.monotonicMs() - startMs));
     }
   }
@@ -52,18 +58,34 @@ export class ExpiringCounter implements BackgroundTask {
       counted.countAtMs = Number.NEGATIVE_INFINITY;
       for (const { gauge } of counted.gauges) gauge.set(0);
     }
+    this.#nameWaits([]);
+  }
+
+  #nameWaits(entries: readonly Entry[]): void {
+    for (const gauge of this.#waits) gauge.remove();
+    const help = "1 for a rotation that waits for the consumers in the label detail; reported by the leader.";
+    this.#waits = entries.map(({ name: role, detail }) =>
+      this.#metrics.gauge("strongroom_rotation_waiting", help, { role, detail }),
+    );
+    for (const gauge of this.#waits) gauge.set(1);
   }
 }
 
-async function count(store: LeaderStore, { source, gauges }: Counted): Promise<void> {
+/** Returns the first rotations that wait for their consumers. */
+async function count(store: LeaderStore, { source, gauges }: Counted): Promise<readonly Entry[]> {
   const nowMs = store.nowMs();
   const untilMs = nowMs + Math.max(...WINDOWS_H) * HOUR_MS;
   const totals = gauges.map((each) => ({ ...each, total: 0 }));
-  const add = ({ kind, timeMs = nowMs }: Entry): void => {
+  const waits: Entry[] = [];
+  const add = (entry: Entry): void => {
+    const { kind, timeMs = nowMs } = entry;
+    if (kind === "waiting_rotation" && waits.length < NAMED_WAITS_MAX) waits.push(entry);
     for (const each of totals) if (each.kind === kind && timeMs <= nowMs + each.hours * HOUR_MS) each.total++;
   };
   await store.readLocally((tx) =>
     source.search({ tx, namespace: ROOT_NAMESPACE, nowMs, untilMs, viewer: OPERATOR, add, warn: () => undefined }),
   );
-  if (store.isCurrent()) for (const { gauge, total } of totals) gauge.set(total);
+  if (!store.isCurrent()) return [];
+  for (const { gauge, total } of totals) gauge.set(total);
+  return waits;
 }

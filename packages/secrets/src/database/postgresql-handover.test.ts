@@ -1,5 +1,6 @@
 /** What precedes the rotation of two users: the wait for consumers, and the test of the login. It needs a whole core. */
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
+import { metricsText } from "@strongroom/runtime";
 import { valueDigest } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
@@ -46,16 +47,16 @@ async function world(clusterVersion = 9) {
     role: (fields: object) => write("db/static-roles/app", { db_name: "main", username: blue, ...fields }),
     rotate: () => write("db/rotate-role/app"),
     user: async () => (await read()).username,
-    async report(host: string) {
+    report: async (host: string) => {
       const { username, password } = await read();
       const secrets = [{ path: CREDS, username, digest: valueDigest(password) }];
       await node.call("update", "sys/consumer-reports", { token, body: { host, instance: "1", secrets } });
     },
-    async pass(minutes: number) {
+    pass: async (minutes: number) => {
       time.advance(minutes * 60_000);
       await node.core.background.run("scheduler");
     },
-    async listed(as?: string) {
+    listed: async (as?: string) => {
       const { items } = bodyOf(await node.call("read", "sys/expiring", as ? { token: as } : {})) as {
         items: Record<string, string>[];
       };
@@ -76,8 +77,13 @@ describe("a rotation that waits for its consumers", () => {
   }
 
   it("names the consumer to operators only, and goes on when that has the current user", async () => {
-    const { pass, listed, read, held, report, user, green, token } = await waiting();
+    const { node, pass, listed, read, held, report, user, green, token } = await waiting();
+    const alerted = async () => {
+      await node.core.background.run("expiring-counter");
+      return metricsText(await node.dependencies.allMetrics()).match(/^strongroom_rotation_waiting.*/gm);
+    };
     await pass(61);
+    expect(await alerted()).toEqual([expect.stringMatching(/slow\/1 .* 1$/)]);
     expect(await listed()).toEqual([
       expect.stringMatching(/^waiting_rotation: .* of green\d+: slow\/1 \(token\(app,default\)\)$/),
     ]);
@@ -86,6 +92,7 @@ describe("a rotation that waits for its consumers", () => {
     await report("slow");
     await pass(1);
     expect([await user(), await listed()]).toEqual([green, []]);
+    expect(await alerted()).toBeNull();
   });
 
   it("waits for a silent consumer until the deadline, and no longer", async () => {
