@@ -115,13 +115,6 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
       ].map(({ name, medianMs, idleReads, residentMib }) => [name, medianMs, idleReads, residentMib]),
     );
   },
-  takeover() {
-    const run = result<Figures<"objects" | "clusterSeconds" | "folderSeconds">>("kubernetes-check");
-    return table(
-      ["ExternalSecrets", "check of a cluster", "check of a folder"],
-      [[run.objects, seconds(1000 * run.clusterSeconds), seconds(1000 * run.folderSeconds)]],
-    );
-  },
   leaks() {
     type Scan = Figures<"medianMs" | "unplanted"> & Readonly<Record<"name" | "cluster" | "forms" | "decoys", string>>;
     return table(

@@ -172,7 +172,7 @@ describe("a certificate", () => {
     "is replaced once it is revoked, with the role %j",
     async (role) => {
       await host.mountCa("pki", role);
-      const steps = [() => host.pass(61), () => run(persist() + both()), () => host.agent.reload()];
+      const steps = [() => host.pass(61), () => run(persist() + both()), async () => host.agent.reload()];
       await run(persist() + both(), 70);
       for (const [done, step] of steps.entries()) {
         expect(count("pki/issue/")).toBe(done + 1);

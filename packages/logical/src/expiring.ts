@@ -36,5 +36,5 @@ export interface AgeSurvey {
   };
   readonly nowMs: number;
   readonly untilMs: number;
-  add(secret: Reported & { readonly dueMs: number; readonly detail: string }): void;
+  readonly add: (secret: Reported & { readonly dueMs: number; readonly detail: string }) => void;
 }

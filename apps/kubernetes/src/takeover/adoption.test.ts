@@ -29,9 +29,9 @@ function delivered(data: TextMap): TextMap {
 
 describe("adoptionOf", () => {
   it("gives the same bytes under the same keys", () => {
-    const name = fc.string({ unit: fc.constantFrom(..."aZ0._-"), minLength: 1, maxLength: 6 });
+    const name = fc.string({ unit: fc.constantFrom(...Array.from("aZ0._-")), minLength: 1, maxLength: 6 });
     const key = fc.oneof(name, fc.constantFrom("__proto__", "constructor", "data"));
-    const text = fc.string({ unit: fc.constantFrom(...'a="\\{}1 \0\r\né\ufeff\ufffd😀') });
+    const text = fc.string({ unit: fc.constantFrom(...Array.from('a="\\{}1 \0\r\né\ufeff\ufffd😀')) });
     const value = fc.oneof(fc.uint8Array(), text).map((bytes) => Buffer.from(bytes).toString("base64"));
     const entries = fc.uniqueArray(fc.tuple(key, value), { minLength: 1, selector: ([first]) => first });
     fc.assert(

@@ -23,14 +23,18 @@ export class KvView {
   }
 
   /** Runs `work` once, with a reader that reaches only KV. */
-  read<Result>(work: (reader: Reader) => Promise<Result>): Promise<Result> {
+  async read<Result>(work: (reader: Reader) => Promise<Result>): Promise<Result> {
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
     const subscription = this.#delivery.subscribe({
       render: (reader) => work(this.#guarded(reader)),
       deliver: resolve,
       failed: reject,
     });
-    return promise.finally(() => subscription.close());
+    try {
+      return await promise;
+    } finally {
+      await subscription.close();
+    }
   }
 
   /** Returns the data at a path that describes the server, such as a role, or undefined if nothing is there. */

@@ -21,7 +21,7 @@ const BY_MARK: Readonly<Record<string, string>> = {
 };
 
 /** Returns the name of the Secret that an ExternalSecret or SealedSecret writes, even if the object is invalid. */
-export function targetOf({ kind, metadata, spec }: Item): string | undefined {
+function targetOf({ kind, metadata, spec }: Item): string | undefined {
   if (kind === "SealedSecret") return metadata.name;
   const name = memberAt(spec, "target", "name");
   if (memberAt(spec, "target", "creationPolicy") === "None") return undefined;

@@ -41,10 +41,10 @@ export async function checkSource(source: Source, { allowedOrigins, upstream }: 
 
 /** No controller serves a provider whose name is one of ours with a slip of the hand. */
 function misspelt({ spec }: Item): Verdict | undefined {
-  const letters = (name: string): string => [...name.toLowerCase()].sort().join("");
+  const letters = (name: string): string => Array.from(name.toLowerCase()).sort().join("");
   const names = Object.keys(memberAt(spec, "provider") ?? {});
   const isNear = (name: string, ours: string): boolean =>
-    letters(name) === letters(ours) || [...ours].some((_, i) => name === ours.slice(0, i) + ours.slice(i + 1));
+    letters(name) === letters(ours) || Array.from(ours).some((_, i) => name === ours.slice(0, i) + ours.slice(i + 1));
   const meant = OUR_PROVIDERS.find((ours) => !names.includes(ours) && names.some((name) => isNear(name, ours)));
   return (
     (meant && refused(new SetupError(`no controller knows the provider ${names.join(", ")}`), `Write ${meant}.`)) ||

@@ -48,11 +48,12 @@ async function expectWhole(store: BucketStore): Promise<void> {
 
 /** Sends the response's first megabyte, and closes the connection. */
 function cutShort(response: ServerResponse): (answer: IncomingMessage) => void {
-  return async (answer) => {
+  const send = async (answer: IncomingMessage): Promise<void> => {
     const body = Buffer.concat(await answer.toArray());
     response.writeHead(answer.statusCode ?? 500, answer.headers);
     response.write(body.subarray(0, 1_000_000), () => (body.length > 1_000_000 ? response.destroy() : response.end()));
   };
+  return (answer) => void send(answer);
 }
 
 describe("a store that hesitates", { timeout: 60_000 }, () => {
@@ -107,7 +108,7 @@ describe("a store that hesitates", { timeout: 60_000 }, () => {
     const store = await behind(
       ({ request, response, refuse }) => {
         response.setHeader("x-amz-bucket-region", "eu-north-1");
-        refuse(301, "PermanentRedirect", `Use another\nendpoint, ${request.headers["x-amz-security-token"]}`);
+        refuse(301, "PermanentRedirect", `Use another\nendpoint, ${String(request.headers["x-amz-security-token"])}`);
       },
       { sessionToken: "of-a-session" },
     );

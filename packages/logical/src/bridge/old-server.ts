@@ -124,7 +124,8 @@ function replyOf({ status, body }: HttpResponse): OldServerReply {
     throw new OldServerError(`it answered with status ${status}, and not as Vault does: check the address`);
   }
   // Some endpoints of `sys/` have no envelope.
-  return { status, data: objectOf(data) ?? envelope, auth: objectOf(auth), error: [errors ?? []].flat().join(" ") };
+  const texts = [errors].flat().filter((error) => typeof error === "string");
+  return { status, data: objectOf(data) ?? envelope, auth: objectOf(auth), error: texts.join(" ") };
 }
 
 function objectOf(value: unknown): Readonly<Record<string, unknown>> | undefined {

@@ -128,8 +128,8 @@ async function copyEntries(
   found: Item | undefined,
   serials: ReadonlySet<unknown>,
 ): Promise<void> {
-  const pem = String((await get(source, `${issuer.mount}issuer/${issuer.name}/crl`))?.["crl"] ?? "");
-  if (found === undefined || pem === "") return;
+  const pem = (await get(source, `${issuer.mount}issuer/${issuer.name}/crl`))?.["crl"];
+  if (found === undefined || typeof pem !== "string" || pem === "") return;
   for (const { serial, revokedMs } of entriesOf(pem).filter((entry) => serials.has(entry.serial))) {
     const body = { serial_number: serial, issuer_ref: found.id, revocation_time: new Date(revokedMs).toISOString() };
     await put(target, `${issuer.mount}certs/import`, body);

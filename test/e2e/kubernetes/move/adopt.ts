@@ -32,7 +32,12 @@ export function adoptTests(worldOf: () => World): void {
     Promise.all(
       Object.keys(LOOSE).map(async (name) => {
         const { type, immutable, data, metadata } = (await worldOf().taken(name)) ?? {};
-        return JSON.stringify([type, immutable, Object.entries(data ?? {}).sort(), metadata?.labels?.["team"]]);
+        return JSON.stringify([
+          type,
+          immutable,
+          Object.entries(data ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)),
+          metadata?.labels?.["team"],
+        ]);
       }),
     );
 
@@ -62,7 +67,7 @@ export function adoptTests(worldOf: () => World): void {
       expect(first.out + first.err).not.toMatch(new RegExp(`${HIDDEN}|${encoded(HIDDEN)}`));
       await world.plane.kubectl(["apply", "-f", "-"], first.out);
       const expected = Object.values(LOOSE).map(({ type = "Opaque", immutable, data }) =>
-        JSON.stringify([type, immutable, Object.entries(data).sort(), "a"]),
+        JSON.stringify([type, immutable, Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1)), "a"]),
       );
       expect(await contents()).toEqual(expected);
       await world.plane.kubectl(["delete", "secrets", "-n", "shop", ...Object.keys(LOOSE)]);

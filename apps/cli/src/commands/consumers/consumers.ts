@@ -44,7 +44,7 @@ Exit codes with -wait: 0 once all reporting consumers have the current version, 
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional: [given = ""] }) {
     const format = formatFrom(context, flags.format);
-    const { timeout = "10m", since = "24h", all = false } = flags;
+    const { timeout = "10m", since = "24h", all } = flags;
     const timeoutSeconds = parseDuration(timeout);
     if (timeoutSeconds === undefined || timeoutSeconds < 0)
       throw new LocalError("-timeout must be a duration, such as 10m.");

@@ -41,7 +41,11 @@ export class MysqlDatabase implements Database {
 
   async logIn(login: Login, wait: Wait): Promise<void> {
     const other = new MysqlDatabase(this.#settings, this.#sessions.as(login));
-    await other.verify(wait).finally(() => other.close());
+    try {
+      await other.verify(wait);
+    } finally {
+      await other.close();
+    }
   }
 
   privilegesOf(user: Omit<Login, "password">, wait: Wait): Promise<readonly string[]> {
