@@ -20,6 +20,7 @@ import { kubernetesCheckBench } from "./kubernetes-check.ts";
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
+import { maskBench } from "./mask.ts";
 import { memoryBench } from "./memory.ts";
 import { namespacesBench } from "./namespaces.ts";
 import { oneCoreBench } from "./one-core.ts";
@@ -54,6 +55,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   leaks: leaksBench,
   leases: leasesBench,
   "login-timing": loginTimingBench,
+  mask: maskBench,
   memory: memoryBench,
   namespaces: namespacesBench,
   "one-core": oneCoreBench,

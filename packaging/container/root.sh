@@ -23,7 +23,7 @@ cp /etc/os-release "$root/etc/os-release"
 
 # The command starts without a shell or env.
 command=$root/opt/strongroom/lib/bin/strongroom.js
-sed -i '1s|.*|#!/usr/local/bin/node|' "$command"
+sed -i '1s|.*|#!/usr/local/bin/node --|' "$command"
 chmod 755 "$command"
 ln -s /opt/strongroom/lib/bin/strongroom.js "$root/usr/local/bin/strongroom"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --conditions=source
+#!/usr/bin/env -S node --conditions=source --
 /**
  * Finds a Node that can run Strongroom, and replaces this process with it. The file is plain JavaScript for any version of
  * Node, because the machine's Node may be old; npm installs another one with Strongroom (see `optionalDependencies`).
@@ -60,7 +60,8 @@ if (node === undefined) {
   mindBrokenPipes([process.stdout, process.stderr], flags !== BASE_FLAGS, (code) => process.exit(code));
   process.exitCode = await main(commandArguments);
 } else {
-  become(node, [...flags, script, ...commandArguments]);
+  // Without "--", Node would take an argument --env-file for its own.
+  become(node, [...flags, "--", script, ...commandArguments]);
 }
 
 /**

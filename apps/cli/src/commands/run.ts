@@ -7,12 +7,14 @@ import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
 import { followChanges } from "../run/follow-changes.ts";
+import type { MaskedOutput } from "../run/masked-output.ts";
+import { readProjectFiles } from "../run/project-files.ts";
 import { cacheFrom, RUN_FLAGS, reactionFrom, rolloutFrom, stopTimeoutFrom } from "../run/run-flags.ts";
 import { loginFrom } from "../run/run-login.ts";
 import { endAs } from "../run/run-program.ts";
 import { SecretFeed } from "../run/secret-feed.ts";
 import { SecretFiles } from "../run/secret-files.ts";
-import { refuseCode } from "../run/sources.ts";
+import { refuseCode, sourceOf } from "../run/sources.ts";
 import { Supervisor } from "../run/supervisor.ts";
 
 /** The default timeout with -cache or -on-change: a server that hangs must not delay the start or the end for long. */
@@ -21,8 +23,12 @@ const SHORT_TIMEOUT_MS = 5000;
 const OVERLAP_MS = 30_000;
 
 export const run: Command = defineCommand({
-  usage: "[options] PATH… -- COMMAND [ARGUMENT…]",
+  usage: "[options] [PATH…] -- COMMAND [ARGUMENT…]",
   description: `Runs a command with secrets in its environment. Each key of the secrets becomes a variable; characters that a name cannot contain become "_". If several secrets have the same key, the last one applies. NAME=PATH#KEY passes a single key under another name. Only in this way can a secret set variables such as PATH or LD_PRELOAD, which make programs run other code.
+
+With -env-file the variables come from a .env file that can be committed. A value strongroom://PATH#KEY refers to a key of a secret, and strongroom://PATH?version=N#KEY to one version of it. Other values are passed as they are.
+
+With -mask, secrets that the command prints are replaced with ***, also in common encodings. The command then writes to a pipe instead of the terminal.
 
 With -files the values are in files instead, and the variable NAME_FILE contains the path of each. The files are in memory if the system allows it, readable only by this user, and removed when the command ends.
 
@@ -33,6 +39,7 @@ A leased secret, such as a database user, is requested once, renewed while the c
 With -on-change the command is restarted or signalled when a value changes. Instances with the same -group and identity do so in turn, and stop if one is not healthy afterwards. With -cache it also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
+  strongroom run -env-file=.env -mask -- npm test
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -on-change=restart -group=web \\
     -health-url=http://127.0.0.1:8080/health secret/app -- ./server
@@ -50,20 +57,26 @@ With -on-change the command is restarted or signalled when a value changes. Inst
     if (program === undefined) {
       throw new LocalError("There is no command to run. Give it after --, as in: strongroom run secret/app -- env");
     }
-    const sources = positional.slice(0, positional.length - args.length - 1);
-    if (sources.length === 0) throw new LocalError("Give the path of at least one secret before --.");
+    const paths = positional.slice(0, positional.length - args.length - 1);
+    const envFiles = flags["env-file"];
+    if (paths.length + envFiles.length === 0) {
+      throw new LocalError("Give the path of at least one secret before --, or -env-file=FILE.");
+    }
+    const warn = (text: string): void => context.terminal.error(`strongroom: ${text}\n`);
+    const { settings, references } = readProjectFiles(envFiles, warn);
+    const sources = [...references, ...paths.map(sourceOf)];
     const reaction = reactionFrom(flags);
     const stopTimeoutMs = stopTimeoutFrom(flags);
     const rollout = rolloutFrom(flags);
     const given = connectionFrom(context, flags);
     const cache = cacheFrom(flags, given, sources);
     const defaults = cache === undefined && reaction === undefined ? {} : { timeoutMs: SHORT_TIMEOUT_MS };
-    const warn = (text: string): void => context.terminal.error(`strongroom: ${text}\n`);
     // The token is read again when it ends, because a new login may have replaced the stored one.
     const stored = auth.token(() => connectionFrom(context, flags).token ?? "");
     const feed = new SecretFeed({
       connection: { ...defaults, ...given },
-      consumer: reaction && (await claimConsumerName(basename(program), positional, context.environment)),
+      consumer:
+        reaction && (await claimConsumerName(basename(program), [...envFiles, ...positional], context.environment)),
       login: loginFrom(context, flags) ?? (given.token === undefined ? undefined : stored),
       follows: reaction !== undefined,
       overlapMs: stopTimeoutMs + OVERLAP_MS,
@@ -73,16 +86,19 @@ With -on-change the command is restarted or signalled when a value changes. Inst
       cache,
       warn,
     });
-    const environment = (): NodeJS.ProcessEnv => ({
-      ...inherited(context),
-      ...(flags["keep-token"] && { VAULT_TOKEN: feed.token }),
-    });
+    let output: MaskedOutput | undefined;
+    const environment = (): NodeJS.ProcessEnv => {
+      const token = flags["keep-token"] ? feed.token : undefined;
+      if (token !== undefined) output?.hide(new Map([["VAULT_TOKEN", token]]));
+      return { ...inherited(context), ...settings, ...(token !== undefined && { VAULT_TOKEN: token }) };
+    };
     const supervise = async (): Promise<number | NodeJS.Signals> => {
       const variables = await feed.start();
       // The cache may have been saved with other options, or by an earlier release.
       if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
+      if (flags.mask) output = new (await import("../run/masked-output.ts")).MaskedOutput(context.environment, warn);
       const files = flags.files ? new SecretFiles(context.environment) : undefined;
-      const options = { program, args, environment, files, stopTimeoutMs, warn };
+      const options = { program, args, environment, files, output, stopTimeoutMs, warn };
       const supervisor = new Supervisor(options, variables);
       const following = { rollout, stopTimeoutMs, environment: inherited(context), warn };
       const turns = reaction && followChanges(feed, supervisor, { ...following, reaction });
@@ -100,8 +116,9 @@ With -on-change the command is restarted or signalled when a value changes. Inst
     try {
       ended = await supervise();
     } finally {
-      await feed.close();
+      await Promise.all([output?.close(), feed.close()]);
     }
+    if (output?.failure !== undefined) throw output.failure;
     return endAs(ended);
   },
 });

@@ -7,6 +7,8 @@ import { LocalError } from "../errors.ts";
 
 export interface EnvFile {
   readonly members: ReadonlyMap<string, string>;
+  /** The line at which each member begins. */
+  readonly lines: ReadonlyMap<string, number>;
   /** What other readers of the file may see differently. */
   readonly warnings: readonly string[];
 }
@@ -44,10 +46,14 @@ export function looksLikeEnvFile(text: string): boolean {
   return !/^(?:$|[{["]|(?:-?\d[\d.eE+-]*|true|false|null)$)/.test(text.trim());
 }
 
-/** `source` names the file in errors, which never contain values. Throws `LocalError`. */
-export function parseEnvFile(given: string, source: string): EnvFile {
+/**
+ * `source` names the file in errors, which never contain values. A value that matches `ours` is meant for no other reader,
+ * so its spelling causes no warning. Throws `LocalError`.
+ */
+export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvFile {
   const text = given.replace(/\r\n?/g, "\n");
   const members = new Map<string, string>();
+  const lines = new Map<string, number>();
   const warnings: string[] = [];
   let [at, line] = [0, 1];
   const take = (pattern: RegExp): RegExpExecArray | null => {
@@ -67,17 +73,18 @@ export function parseEnvFile(given: string, source: string): EnvFile {
         `${place}: expected NAME=value or a comment. A name in a .env file begins with a letter or _, and has letters, digits, _, . and -. For other names, use a JSON object.`,
       );
     }
+    lines.set(name, line);
     const space = take(SPACE)?.[0] ?? "";
     const first = text[at] ?? "";
     const found = QUOTES.has(first) ? quotedValue(take, first as Quote) : plainValue(space + (take(PLAIN)?.[0] ?? ""));
     if ("problem" in found) throw new LocalError(`${place}: the value of ${name} ${found.problem}.`);
     if (members.has(name)) warnings.push(`${place}: ${name} was given before; this line applies.`);
-    if (found.doubt !== undefined) {
+    if (found.doubt !== undefined && ours?.test(found.value) !== true) {
       warnings.push(`${place}: the value of ${name} ${found.doubt}. Text in single quotes is stored as it is.`);
     }
     members.set(name, found.value);
   }
-  return { members, warnings };
+  return { members, lines, warnings };
 }
 
 /** `doubt` and `problem` complete "the value of NAME". */

@@ -9,9 +9,16 @@ import { durationFlagMs } from "../input/duration-flag.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { CacheFile } from "./cache-file.ts";
 import { RUN_LOGIN_METHODS } from "./run-login.ts";
+import type { Source } from "./sources.ts";
 import type { Reaction } from "./supervisor.ts";
 
 export const RUN_FLAGS = {
+  "env-file": {
+    kind: "list",
+    value: "FILE",
+    help: "File of variables, whose values can be references such as strongroom://PATH#KEY. Can be repeated.",
+  },
+  mask: { kind: "switch", help: "Replace the secrets in the command's output with ***." },
   prefix: { kind: "string", value: "TEXT", help: "Text before the names of variables." },
   upper: { kind: "switch", help: "Convert the names of variables to upper case." },
   files: { kind: "switch", help: "Pass the values in files." },
@@ -124,7 +131,7 @@ export function rolloutFrom(flags: RunFlags): RolloutSettings | undefined {
   return settings;
 }
 
-export function cacheFrom(flags: RunFlags, connection: Connection, sources: readonly string[]): CacheFile | undefined {
+export function cacheFrom(flags: RunFlags, connection: Connection, sources: readonly Source[]): CacheFile | undefined {
   const { cache: path, "cache-key-file": keyFile, "cache-max-age": maxAge, prefix = "", upper } = flags;
   if (path === undefined) {
     if ((keyFile ?? maxAge) !== undefined) throw new LocalError("-cache-key-file and -cache-max-age need -cache=FILE.");
@@ -136,7 +143,7 @@ export function cacheFrom(flags: RunFlags, connection: Connection, sources: read
   const key = keyFile === undefined ? connection.token : readKey(keyFile);
   if (key === undefined) throw new LocalError("-cache needs a token or -cache-key-file.");
   const scopes = addressesOf(connection).map(({ origin }) =>
-    JSON.stringify([origin, connection.namespace ?? "", prefix, upper, sources]),
+    JSON.stringify([origin, connection.namespace ?? "", prefix, upper, sources.map(({ text }) => text)]),
   );
   const maxAgeMs = maxAge === undefined ? Number.POSITIVE_INFINITY : durationMs("cache-max-age", maxAge);
   return new CacheFile({ path, key, scopes, maxAgeMs }, { clock: nodeClock, entropy: nodeEntropy });

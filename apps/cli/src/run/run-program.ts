@@ -1,4 +1,5 @@
 /** Runs a program in place of this one: with its streams, its signals and its exit code. */
+import type { StdioOptions } from "node:child_process";
 import { exitCodeOf, ownsTerminal, Program } from "@strongroom/delivery/host";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
@@ -17,6 +18,12 @@ const SIGNAL_MS = 1000;
 
 export const TOO_LONG = "The secrets are too long for the environment. Pass them in files with -files.";
 
+interface RunOptions {
+  readonly onStart?: (program: Program) => void;
+  /** Default: the streams of this process. */
+  readonly stdio?: StdioOptions | undefined;
+}
+
 /**
  * Resolves with the program's exit code, or the signal that ended it. This process stays: replacing it would leave the
  * program with SIGPIPE ignored and with non-blocking pipes. Throws `LocalError` if the system cannot start it.
@@ -26,9 +33,9 @@ export async function runProgram(
   name: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  onStart?: (program: Program) => void,
+  { onStart, stdio = "inherit" }: RunOptions = {},
 ): Promise<number | NodeJS.Signals> {
-  const program = new Program([name, ...args], { env, stdio: "inherit", keepsTerminal: true }, nodeTimers);
+  const program = new Program([name, ...args], { env, stdio, keepsTerminal: true }, nodeTimers);
   onStart?.(program);
   const inForeground = ownsTerminal();
   const forward = (signal: NodeJS.Signals): void => {

@@ -10,12 +10,12 @@ import { isTemporary } from "../http/live-stream.ts";
 import { pause } from "../wait.ts";
 import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";
-import { type SecretValues, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
+import { type SecretValues, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
 
 interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "overlapMs"> {
   readonly connection: Connection;
   readonly login: LoginMethod | undefined;
-  readonly sources: readonly string[];
+  readonly sources: readonly Source[];
   readonly names: SourceOptions;
   readonly cache: CacheFile | undefined;
   /** The program receives the token. */
@@ -102,21 +102,28 @@ export class SecretFeed {
         throw error instanceof RemoteError ? new RemoteError(`Cannot log in: ${error.message}`, error.status) : error;
       });
     }
-    return variablesFrom((path) => this.#read(reader, path), sources, names);
+    return variablesFrom((source) => this.#read(reader, source), sources, names);
   }
 
-  async #read(reader: Reader, path: string): Promise<SecretValues> {
+  async #read(reader: Reader, { path, version }: Source): Promise<SecretValues> {
     const { connection, cache } = this.#options;
-    const secret = await reader.secret(path, undefined, { isName: true }).catch(async (error: unknown) => {
+    const query = version === undefined ? undefined : { version };
+    const secret = await reader.secret(path, query, { isName: true, method: "GET" }).catch(async (error: unknown) => {
       throw await commandError(asError(error), connection, path);
     });
+    // Other engines ignore the version, and return their current value.
+    if (version !== undefined && secret !== undefined && secret.kvVersion !== 2) {
+      throw new LocalError(`${path} has no versions. Only KV version 2 keeps them.`);
+    }
     if (secret?.leaseId && cache !== undefined) {
       throw new LocalError(`${path} has a lease, which ends with the command, so -cache cannot keep it.`);
     }
     const { data } = (secret === undefined ? {} : parseExactly(secret.json)) as { data?: SecretValues["data"] | null };
     const values = (secret?.kvVersion === 2 ? data?.["data"] : data) as SecretValues["data"] | null | undefined;
     const read = await this.delivery.resolve(path, { isName: true });
-    if (values == null) throw new RemoteError(`No data found at ${read}`, 404);
+    if (values == null) {
+      throw new RemoteError(`No data found at ${read}${version === undefined ? "" : ` in version ${version}`}`, 404);
+    }
     // The time until a static role rotates differs at each read, which must not restart the program.
     const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
     return { path: read, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };

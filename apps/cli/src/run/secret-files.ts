@@ -1,5 +1,5 @@
 /** Files for one program that are removed with it, in memory where the system has a file system for that. */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -56,6 +56,14 @@ export class SecretFiles {
       if (!paths.has(name)) rmSync(join(this.#directory, name), { recursive: true, force: true });
     }
     return paths;
+  }
+
+  /** Creates a named pipe and returns its path. Node has no function for that. Throws `LocalError`. */
+  makePipe(name: string): string {
+    const path = join(this.#directory, name);
+    const { status, error, stderr } = spawnSync("mkfifo", [path], { encoding: "utf8" });
+    if (status === 0) return path;
+    throw new LocalError(`Cannot create a pipe with mkfifo: ${error?.message ?? stderr.trim()}`, { cause: error });
   }
 
   remove(): void {

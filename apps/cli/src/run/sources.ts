@@ -1,12 +1,26 @@
-/** Turns the arguments PATH and NAME=PATH#KEY of `run` into variables. */
-import { LocalError } from "../errors.ts";
+/** Turns the arguments PATH and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
+import { asError } from "@strongroom/runtime";
+import { LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
+import { isTemporary } from "../http/live-stream.ts";
 import { loadsCode } from "../output/code-variables.ts";
 import { checkVariableName, type VariableNames, variablesOf, variableText } from "../output/variables.ts";
 
 export type Variables = ReadonlyMap<string, string>;
 
 const SINGLE_KEY = /^([^/=#]+)=(.+)#([^#]+)$/s;
+
+export interface Source {
+  /** The source as it was written. A cache is bound to these texts. */
+  readonly text: string;
+  readonly path: string;
+  /** Set if one key is passed under a name of its own. */
+  readonly single: { readonly name: string; readonly key: string } | undefined;
+  /** Default: the current version. */
+  readonly version?: number | undefined;
+  /** The file and line of a reference. */
+  readonly place?: string;
+}
 
 export interface SourceOptions extends VariableNames {
   /** The program gets NAME_FILE instead of NAME. */
@@ -19,30 +33,33 @@ export interface SecretValues {
   readonly data: Readonly<Record<string, unknown>>;
 }
 
+type Read = (source: Source) => Promise<SecretValues>;
+
+/** Parses an argument PATH or NAME=PATH#KEY. Throws `LocalError`. */
+export function sourceOf(text: string): Source {
+  const [, name, path = text, key = ""] = SINGLE_KEY.exec(text) ?? [];
+  const single = name === undefined ? undefined : { name: checkVariableName(name), key };
+  return { text, path: fullPath(path, undefined), single };
+}
+
 /**
  * Reads the secrets that `sources` name as variables. Throws `RemoteError` if a read fails, and `LocalError` for an
  * unusable source or key.
  */
 export async function variablesFrom(
-  read: (path: string) => Promise<SecretValues>,
-  sources: readonly string[],
+  read: Read,
+  sources: readonly Source[],
   options: SourceOptions,
 ): Promise<Variables> {
-  const found = await Promise.all(
-    sources.map(async (source) => {
-      const [, name, path = "", key = ""] = SINGLE_KEY.exec(source) ?? [];
-      if (name === undefined) return [...variablesOf((await read(fullPath(source, undefined))).data, options)];
-      checkVariableName(name);
-      const { data, path: origin } = await read(fullPath(path, undefined));
-      if (!Object.hasOwn(data, key)) throw new LocalError(`${origin} has no key ${JSON.stringify(key)}.`);
-      return [[name, variableText(name, data[key])] as const];
-    }),
-  );
+  const reads = sources.map((source) => variablesIn(read, source, options));
+  const found = await Promise.all(reads).catch(async (first: unknown) => {
+    throw (await unresolved(sources, reads)) ?? first;
+  });
   const named = namedIn(sources);
   const vetted = sources.flatMap((source, i) => {
-    const variables = found[i] ?? [];
-    if (SINGLE_KEY.test(source)) return variables;
-    refuseCode(new Map(variables), source, sources, options);
+    const variables = [...(found[i] ?? [])];
+    if (source.single !== undefined) return variables;
+    refuseCode(new Map(variables), source.text, sources, options);
     // Only the key that was named may set such a variable, whatever the order of the sources.
     return variables.filter(([name, value]) => !(named.has(name) && isCode(name, value, options)));
   });
@@ -56,20 +73,50 @@ export async function variablesFrom(
 export function refuseCode(
   variables: Variables,
   origin: string,
-  sources: readonly string[],
+  sources: readonly Source[],
   options: SourceOptions,
 ): void {
   const named = namedIn(sources);
   for (const [name, value] of variables) {
     if (named.has(name) || !isCode(name, value, options)) continue;
+    const path = sources.some(({ text }) => text === origin) ? origin : "PATH";
     throw new LocalError(
-      `${origin} has a key for ${name}, which can change the program that runs. Use -prefix, or accept it by adding ${name}=${sources.includes(origin) ? origin : "PATH"}#KEY.`,
+      `${origin} has a key for ${name}, which can change the program that runs. Use -prefix, or accept it by adding ${name}=${path}#KEY.`,
     );
   }
 }
 
-function namedIn(sources: readonly string[]): ReadonlySet<string> {
-  return new Set(sources.flatMap((source) => SINGLE_KEY.exec(source)?.[1] ?? []));
+async function variablesIn(read: Read, source: Source, options: SourceOptions): Promise<Variables> {
+  const { data, path } = await read(source);
+  if (source.single === undefined) return variablesOf(data, options);
+  const { name, key } = source.single;
+  if (!Object.hasOwn(data, key)) throw new LocalError(`${path} has no key ${JSON.stringify(key)}.`);
+  return new Map([[name, variableText(name, data[key])]]);
+}
+
+/** Returns an error that names each failed reference with its line. An outage is not the fault of a line. */
+async function unresolved(
+  sources: readonly Source[],
+  reads: readonly Promise<Variables>[],
+): Promise<Error | undefined> {
+  if (sources.every(({ place }) => place === undefined)) return undefined;
+  const failures = (await Promise.allSettled(reads)).flatMap((result, i) => {
+    if (result.status === "fulfilled" || isTemporary(result.reason)) return [];
+    const { place, single } = sources[i] as Source;
+    const error = asError(result.reason);
+    return {
+      error,
+      text: `${place === undefined ? "" : `${place}: cannot resolve ${single?.name}: `}${error.message}`,
+    };
+  });
+  if (failures.length === 0) return undefined;
+  const message = failures.map(({ text }) => text).join("\n");
+  const refusal = failures.map(({ error }) => error).find((error) => error instanceof RemoteError);
+  return refusal === undefined ? new LocalError(message) : new RemoteError(message, refusal.status, { cause: refusal });
+}
+
+function namedIn(sources: readonly Source[]): ReadonlySet<string> {
+  return new Set(sources.flatMap(({ single }) => single?.name ?? []));
 }
 
 function isCode(name: string, value: string, { files }: SourceOptions): boolean {

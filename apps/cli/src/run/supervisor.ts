@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { fitsVariable, type Program } from "@strongroom/delivery/host";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
+import type { MaskedOutput } from "./masked-output.ts";
 import { runProgram, TOO_LONG } from "./run-program.ts";
 import type { SecretFiles } from "./secret-files.ts";
 import type { Variables } from "./sources.ts";
@@ -17,6 +18,8 @@ interface SupervisorOptions {
   readonly environment: () => NodeJS.ProcessEnv;
   /** If set, the secrets are passed in files. */
   readonly files: SecretFiles | undefined;
+  /** If set, the program writes to it. */
+  readonly output: MaskedOutput | undefined;
   /** The time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
   readonly warn: (text: string) => void;
@@ -42,7 +45,7 @@ export class Supervisor {
 
   /** Resolves with the exit code or signal once the program ends for any reason but a restart. */
   async run(context: Context): Promise<number | NodeJS.Signals> {
-    const { program, args, environment, stopTimeoutMs } = this.#options;
+    const { program, args, environment, output, stopTimeoutMs } = this.#options;
     const end = (signal: NodeJS.Signals): void => {
       this.#ending = signal;
     };
@@ -50,9 +53,12 @@ export class Supervisor {
     try {
       for (;;) {
         const env = { ...environment(), ...this.#pass(this.#variables) };
-        const ended = await runProgram(context, program, args, env, (started) => {
-          this.#running = started;
-          this.#restarted.resolve();
+        const ended = await runProgram(context, program, args, env, {
+          stdio: output?.stdio,
+          onStart: (started) => {
+            this.#running = started;
+            this.#restarted.resolve();
+          },
         });
         const restarts = this.#stopped !== undefined;
         // A wrapper script that ends at SIGTERM would leave its server running.
@@ -98,6 +104,7 @@ export class Supervisor {
   /** Writes the files, if any, and returns the variables for the program. */
   #pass(variables: Variables): Record<string, string> {
     this.#check(variables);
+    this.#options.output?.hide(variables);
     const paths = this.#options.files?.replaceAll(variables);
     if (paths !== undefined) return Object.fromEntries([...paths].map(([name, path]) => [`${name}_FILE`, path]));
     return Object.fromEntries(variables);

@@ -1,0 +1,111 @@
+import { createHash } from "node:crypto";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { MaskedValues } from "./masked-values.ts";
+import { Masker } from "./masker.ts";
+
+function valuesOf(...texts: readonly string[]): MaskedValues {
+  const values = new MaskedValues();
+  values.add(new Map(texts.map((text, i) => [`V${i}`, text])));
+  return values;
+}
+
+/** `cuts` are the lengths of the first chunks. */
+function masked(values: MaskedValues, input: string | Buffer, cuts: readonly number[] = []): Buffer {
+  const masker = new Masker(values);
+  const bytes = Buffer.from(input);
+  let at = 0;
+  const chunks = [...cuts, bytes.length].map((length) => {
+    at += length;
+    return masker.push(bytes.subarray(at - length, at));
+  });
+  return Buffer.concat([...chunks, masker.end()]);
+}
+
+const noise = (seed: number, bytes: number): string =>
+  createHash("shake256", { outputLength: bytes }).update(String(seed)).digest("base64url");
+const base64 = (text: string): string => Buffer.from(text).toString("base64");
+const cutsUpTo = (max: number) => fc.array(fc.nat(max), { maxLength: 60, size: "max" });
+const RUNS = { seed: 1, numRuns: 150 };
+
+describe("Masker", () => {
+  it("masks exactly the bytes of values that overlap and contain each other, wherever the chunks end", () => {
+    const word = (minLength: number, maxLength: number) =>
+      fc.string({ unit: fc.constantFrom("a", "b"), minLength, maxLength, size: "max" });
+    const secrets = fc.array(word(4, 10), { minLength: 1, maxLength: 4 });
+    const property = fc.property(secrets, word(0, 100), cutsUpTo(6), (texts, input, cuts) => {
+      const isSecret = (at: number): boolean =>
+        texts.some((text) => input.slice(Math.max(0, at - text.length + 1), at + text.length).includes(text));
+      const expected = input
+        .replace(/./g, (letter, at: number) => (isSecret(at) ? "*" : letter))
+        .replace(/\*+/g, "***");
+      expect(masked(valuesOf(...texts), input, cuts).toString()).toBe(expected);
+    });
+    fc.assert(property, { ...RUNS, numRuns: 400 });
+  });
+
+  it("masks a value in each encoding, wherever the chunks end", () => {
+    const encoders: ((text: string) => string)[] = [
+      (text) => text,
+      (text) => JSON.stringify(text).slice(1, -1),
+      encodeURIComponent,
+      base64,
+      (text) => base64(`${text}\n`).replace(/.{76}(?=.)/g, "$&\n"),
+      (text) => Buffer.from(text).toString("hex"),
+      (text) => text.replaceAll("'", "'\\''"),
+      (text) => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;"),
+    ];
+    const inner = fc.string({ unit: fc.constantFrom(..."aZ09 \n\"'\\/&<%+ä€".split("")), maxLength: 200, size: "max" });
+    const property = fc.property(inner, cutsUpTo(40), (middle, cuts) => {
+      const secret = `s3${middle}cr`;
+      const input = encoders.map((encode) => `[${encode(secret)}]`).join("");
+      expect(masked(valuesOf(secret), input, cuts).toString()).toBe("[***]".repeat(encoders.length));
+    });
+    fc.assert(property, { ...RUNS, numRuns: 60 });
+  });
+
+  it.each(["a:", "ab:", "abc:"])("masks a value inside base64 after %j, but for the characters at its ends", (user) => {
+    const secret = noise(1, 30);
+    expect(masked(valuesOf(secret), base64(user + secret)).toString()).toMatch(/^\w{3,6}\*\*\*[\w=]{0,3}$/);
+  });
+
+  it("masks each line of a value, the password of a URL and the texts in JSON", () => {
+    const values = valuesOf(
+      "first line\nsecond line\n",
+      "db://app:p%40ss-w0rd@host/x",
+      '{"id":7,"key":"inner-secret"}',
+    );
+    const input = "10:00 first line\r\n10:01 second line\r\np@ss-w0rd p%40ss-w0rd inner-secret 7";
+    expect(masked(values, input).toString()).toBe("10:00 ***\r\n10:01 ***\r\n*** *** *** 7");
+  });
+
+  it("passes other bytes unchanged, and values that are too short", () => {
+    const values = valuesOf(noise(1, 20), "", "1", "eu", " on ");
+    const property = fc.property(fc.uint8Array({ maxLength: 300, size: "max" }), cutsUpTo(20), (bytes, cuts) => {
+      const input = Buffer.concat([bytes, Buffer.from(`1 eu ${noise(1, 20).slice(0, 9)}`)]);
+      expect(masked(values, input, cuts).equals(input)).toBe(true);
+    });
+    fc.assert(property, RUNS);
+  });
+
+  it("passes a prompt at once, or at a pause if its end may begin a value", () => {
+    const masker = new Masker(valuesOf("yesterday-42"));
+    const push = (text: string): string => masker.push(Buffer.from(text)).toString();
+    expect(push("Password: ")).toBe("Password: ");
+    expect([push("Type yes"), masker.release().toString()]).toEqual(["Type ", "yes"]);
+    expect([push("terd"), masker.release().toString(), push("ay-42")]).toEqual(["", "", "***"]);
+  });
+
+  it("shows at most three bytes of a value that is written with a pause after each byte", () => {
+    const secret = noise(2, 300);
+    const masker = new Masker(valuesOf(secret));
+    const output = secret.split("").flatMap((letter) => [masker.push(Buffer.from(letter)), masker.release()]);
+    expect(Buffer.concat([...output, masker.end()]).toString()).toBe(`${secret.slice(0, 3)}***`);
+  });
+
+  it("keeps masking the first value of a name and its latest hundred", () => {
+    const values = new MaskedValues();
+    for (let version = 0; version < 102; version++) values.add(new Map([["A", `value-${version}.`]]));
+    expect(masked(values, "value-0. value-1. value-2. value-101.").toString()).toBe("*** value-1. *** ***");
+  });
+});
