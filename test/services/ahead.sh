@@ -7,4 +7,4 @@ set -- . 0
 forge kube-apiserver kubernetes-server
 forge mysqld mysql-server
 forge weed seaweedfs
-for script in etcdctl grpcurl helm kubectl opentofu kubeseal zlint; do "$services/$script.sh"; done
+for script in etcdctl grpcurl helm kubectl opentofu kubeseal sops zlint; do "$services/$script.sh"; done
