@@ -14,7 +14,7 @@ export interface LevelCheckOptions {
   /** Also confirms the bytes of each row that is found, for a reader that has no key to authenticate them with. */
   readonly checksValues?: boolean;
   /** Called with each error that reports damage, before it is thrown. */
-  readonly onDamage?: (error: TableReadError) => void;
+  readonly onDamage?: ((error: TableReadError) => void) | undefined;
 }
 
 /** A check counts for this long, which bounds the cost of rows that every request reads. */

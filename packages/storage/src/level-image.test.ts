@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, open as openFile, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ByteWriter, utf8 } from "@strongroom/runtime";
@@ -115,6 +115,28 @@ describe("an image of a LevelDB table", () => {
     await table.flush();
     for (const name of await readdir(directory)) if (name.endsWith(".ldb")) await rm(join(directory, name));
     await expect(table.image()).rejects.toThrow(TableReadError);
+    await table.close();
+  });
+
+  it("reports a wrong checksum to the owner of the table, as a read of the table does", async () => {
+    const directory = newDirectory();
+    const written = await filled(directory, 64, 1024);
+    await written.flush();
+    await written.close();
+    const reported: string[] = [];
+    const table = await LevelTable.open(directory, { onDamage: ({ message }) => reported.push(message) });
+    const name = (await readdir(directory)).find((each) => each.endsWith(".ldb")) ?? "";
+    await using file = await openFile(join(directory, name), "r+");
+    await file.write("damage", 32 * 1024);
+    const image = await table.image("latest");
+    const rows = image.iterator(EVERYTHING);
+    const readAll = async (): Promise<void> => {
+      while ((await rows.next(64)).length > 0);
+    };
+    await expect(readAll()).rejects.toThrow(TableReadError);
+    expect(reported).toEqual([expect.stringContaining(`${name} has a wrong checksum`)]);
+    await rows.close();
+    await image.close();
     await table.close();
   });
 

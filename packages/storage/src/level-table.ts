@@ -87,6 +87,7 @@ export class LevelTable implements Table {
   readonly #directory: string;
   readonly #database: Database;
   readonly #check: LevelCheck;
+  readonly #onDamage: LevelCheckOptions["onDamage"];
   readonly #compactions: CompactionWatch | undefined;
   #waiting: Waiting[] = [];
   #writing = false;
@@ -100,6 +101,7 @@ export class LevelTable implements Table {
   private constructor(directory: string, database: Database, options: LevelTableOptions) {
     const { onCompactedDamage } = options;
     this.#check = new LevelCheck(directory, options, nodeClock);
+    this.#onDamage = options.onDamage;
     this.#compactions = onCompactedDamage && new CompactionWatch(directory, onCompactedDamage, nodeTimers);
     this.#compactions?.start();
     this.#directory = directory;
@@ -161,9 +163,10 @@ export class LevelTable implements Table {
     return this.#retireLog().then(() => this.#image(`${IMAGE}-${++latestImages}`));
   }
 
+  /** An image has the files of the table, so its damage is the table's. */
   #image(name: string): Promise<TableImage> {
     return LevelImage.make(this.#directory, join(this.#directory, name), (directory) =>
-      LevelTable.open(directory, { discardLog: true, createIfMissing: false }),
+      LevelTable.open(directory, { discardLog: true, createIfMissing: false, onDamage: this.#onDamage }),
     );
   }
 
