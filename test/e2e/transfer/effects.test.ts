@@ -274,11 +274,16 @@ describe("the entities of a source", () => {
       entity_id,
       200,
     ]);
+    const later = await there("ids/identity/entity", { name: "later" });
+    await imported("-only=ids");
+    expect((await ours.ask("GET", "ids/identity/entity/name/later"))["id"]).toBe(later["id"]);
     expect(await imported("-only=ids -keep-ids")).toMatchObject({ code: 0, different: [] });
   });
 
   it.each(["-keep-ids", "-yes"])("take over those that a trial has made here (%s)", async (flag) => {
     const name = `trial${flag}`;
+    // The record has -keep-ids from earlier imports.
+    await ours.ask("DELETE", "sys/import-record");
     await team(name);
     await imported(`-only=${name} ${flag}`);
     await here(`${name}/auth/people/users/ada`, { password: PASSWORD });

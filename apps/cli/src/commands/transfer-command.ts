@@ -85,7 +85,7 @@ ${REMOTE}
 
   strongroom import -plan https://old-vault:8200
   strongroom import -keep-ids https://old-vault:8200
-  strongroom import -keep-ids -replace -delete https://old-vault:8200`,
+  strongroom import -replace -delete https://old-vault:8200`,
   export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. To continue after an interruption, repeat the command.
 
 Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for fails or differs; -only asks for less.
@@ -105,7 +105,10 @@ const IMPORT_FLAGS = {
     help: "Like -replace, and also delete the copies of what the source has deleted. Lists them first, and asks at a terminal.",
   },
   yes: { kind: "switch", help: "Do not ask before -delete." },
-  "keep-ids": { kind: "switch", help: "Give new entities and groups the IDs that they have at the source." },
+  "keep-ids": {
+    kind: "switch",
+    help: "Give new entities and groups the IDs that they have at the source. Later imports from it do so too.",
+  },
 } as const;
 
 export function transferCommand(kind: Kind): Command {

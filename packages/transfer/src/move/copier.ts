@@ -36,7 +36,7 @@ export interface Ends {
   readonly to: Inventory;
   readonly record: ImportRecord;
   readonly replace: boolean;
-  /** New entities and groups get the IDs that they have at the source. */
+  /** This run was asked to keep IDs, so an earlier copy with another ID counts as different. */
   readonly keepIds: boolean;
   /** The ID of the source's cluster. */
   readonly clusterId: string;
@@ -271,7 +271,7 @@ export class Copier {
     if (found !== undefined && kind === ENTITY_ALIASES)
       await this.#loginEntities.adopt(target, found, body["canonical_id"]);
     if (kind.write !== undefined) id = await kind.write({ source, target, item, body, found });
-    else if (found === undefined && kind.withId !== undefined && this.#ends.keepIds) {
+    else if (found === undefined && kind.withId !== undefined && record.keepsIds) {
       id = item.id;
       await put(target, item.mount + kind.withId.path, { id, ...pick(body, kind.withId.fields) });
       await put(target, item.path, body);

@@ -70,6 +70,7 @@ export async function planMove({ deletes, ...options }: MoveOptions, selection: 
   }
   const record = new ImportRecord(target, name);
   await record.read();
+  if (options.keepIds) record.keepIds();
   const ends = { ...options, from, to, record, clusterId: name.slice(0, name.indexOf(" ")) };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));

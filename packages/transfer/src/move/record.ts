@@ -7,6 +7,8 @@ import type { PacedApi } from "../paced-api.ts";
 import { put, strings } from "./kind.ts";
 
 const RECORD = "sys/import-record";
+/** The name of an entry that stands for no object. */
+const KEEPS_IDS = "?keep-ids";
 
 export interface Imported {
   /** The digest of the object at the destination, when it last equalled what the import wanted. */
@@ -52,6 +54,16 @@ export class ImportRecord {
         this.#shards.set(part.slice(this.#prefix.length), new Map(Object.entries(rows)));
       }
     });
+  }
+
+  /** New entities and groups get the IDs that they have at the source. */
+  get keepsIds(): boolean {
+    return this.get(KEEPS_IDS) !== undefined;
+  }
+
+  /** Holds for later imports too, because an entity that has arrived with another ID cannot get its own back. */
+  keepIds(): void {
+    this.set(KEEPS_IDS, { digest: "" });
   }
 
   digest(path: string, content: unknown): string {
