@@ -20,8 +20,15 @@ export interface LostWrite extends Task {
 }
 
 /** Requests with the method of a write that change nothing, or nothing that outlasts a login. */
-const HARMLESS_OF_SYSTEM =
-  /^sys\/(?:tools|wrapping|capabilities|audit-hash|audit-search|batch-read|leases\/(?:lookup|renew|revoke|tidy)|renew|revoke|policies\/(?:explain|diff|validate|who-can)|mfa\/validate|seal$|unseal|step-down|loggers|events|storage\/raft\/(?:hold|snapshot-load))|^identity\/(?:lookup|oidc\/introspect)|^auth\/token\/(?:lookup|renew|revoke|tidy)|^cubbyhole\//;
+const HARMLESS_OF_SYSTEM: readonly RegExp[] = [
+  /^sys\/(?:tools|wrapping|capabilities|audit-hash|audit-search|batch-read|decode-token|import-record$|mfa\/validate)/,
+  /^sys\/(?:leases\/(?:lookup|renew|revoke|tidy)|renew|revoke|policies\/(?:explain|diff|validate|who-can))/,
+  /^sys\/(?:seal$|unseal|step-down|loggers|config\/reload|plugins\/reload|bridge\/(?:policy|sync))/,
+  /^sys\/(?:events|websocket-ticket|consumer-reports|rollouts\/(?:join|take|finish))/,
+  /^sys\/storage\/raft\/(?:hold|(?:snapshot-auto\/)?snapshot-load)/,
+  /^identity\/(?:lookup|oidc\/introspect|oidc\/provider\/[^/]+\/(?:authorize|token|userinfo)$)/,
+  /^auth\/token\/(?:lookup|renew|revoke|tidy)|^cubbyhole\//,
+];
 const HARMLESS: Readonly<Record<string, RegExp>> = {
   transit: /^(?:encrypt|decrypt|rewrap|sign|verify|hmac|datakey|random|hash)(?:\/|$)/,
   pki: /^(?:ocsp|revoke)|(?:^|\/)acme\//,
@@ -40,7 +47,9 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   const { namespace, path, type, inMount } = place;
   const isLeased = record.response?.secret?.lease_id !== undefined && type !== "kv";
   const isHarmless =
-    HARMLESS_OF_SYSTEM.test(path) || HARMLESS[type]?.test(inMount) || (path.startsWith("auth/") && LOGIN.test(inMount));
+    HARMLESS_OF_SYSTEM.some((each) => each.test(path)) ||
+    HARMLESS[type]?.test(inMount) ||
+    (path.startsWith("auth/") && LOGIN.test(inMount));
   if (isHarmless || !(isLeased || isWrite(record))) return undefined;
   const deletes = record.request?.operation === "delete";
   const [kind, remedy] = isLeased
@@ -62,6 +71,8 @@ function judged({ path, type, inMount }: Place, deletes: boolean): readonly [kin
   if (path.startsWith("sys/offboard/"))
     return ["withdrawn", "The client has its access back: run strongroom offboard again"];
   if (path.startsWith("sys/namespaces/api-lock/lock")) return ["withdrawn", "The namespace was locked: lock it again"];
+  if (path === "sys/bridge/close")
+    return ["withdrawn", "The old server decides on logins again: close the bridge again"];
   if (CREATES_CREDENTIAL.test(path) && type !== "kv")
     return ["write", "Its credentials are unknown here: issue new ones"];
   if (ACCESS.test(path)) {
