@@ -92,7 +92,9 @@ describe("a rotation that waits for its consumers", () => {
     await report("slow");
     await pass(1);
     expect([await user(), await listed()]).toEqual([green, []]);
-    expect(await alerted()).toBeNull();
+    // The clock has jumped during a count, so the next one is an hour away.
+    await pass(59.5);
+    await expect.poll(alerted).toBeNull();
   });
 
   it("waits for a silent consumer until the deadline, and no longer", async () => {
