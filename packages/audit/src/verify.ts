@@ -6,7 +6,7 @@
  */
 import { lineHash, NO_RECORD, type ParsedLink, parseLink } from "./stream/chain.ts";
 import { addPiece, remember, type StreamPiece } from "./stream-pieces.ts";
-import { auditFilesOf, type LineReader, parseRecord, readLines } from "./verify-files.ts";
+import { auditFilesOf, type LineReader, parseRecord, readLines, readLinesOrGzip } from "./verify-files.ts";
 import type { AuditProblem, VerifyOptions, VerifyReport } from "./verify-report.ts";
 import { SignedCheck, type Statement } from "./verify-signed.ts";
 
@@ -25,6 +25,16 @@ export function verifyAudit(paths: readonly string[], options: VerifyOptions = {
   const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
   for (const file of new Set(paths.flatMap(auditFilesOf))) {
     readLines(file, verifier);
+    verifier.endFile();
+  }
+  return verifier.report();
+}
+
+/** Works like `verifyAudit`, and also reads the files that log rotation has compressed with gzip. */
+export async function verifyAuditFiles(paths: readonly string[], options: VerifyOptions = {}): Promise<VerifyReport> {
+  const verifier = new Verifier(options.heads && new SignedCheck(options.heads, options));
+  for (const file of new Set(paths.flatMap(auditFilesOf))) {
+    await readLinesOrGzip(file, verifier);
     verifier.endFile();
   }
   return verifier.report();

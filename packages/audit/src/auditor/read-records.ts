@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseLink } from "../stream/chain.ts";
 import { segmentsOf } from "../stream/names.ts";
-import { auditFilesOf, MAX_LINE_BYTES, parseRecord } from "../verify-files.ts";
+import { auditFilesOf, MAX_LINE_BYTES, parseRecord, refuseCompressed } from "../verify-files.ts";
 
 /** The most used members of a record. docs/formats/audit.md defines all. */
 export interface AuditRecord {
@@ -82,6 +82,7 @@ async function openFiles(path: string, files: Map<bigint, OpenFile>): Promise<re
     for (const name of auditFilesOf(path)) {
       let status = await stat(name, { bigint: true });
       if (!files.has(status.ino)) {
+        refuseCompressed(name);
         const handle = await open(name, "r");
         status = await handle.stat({ bigint: true });
         if (files.has(status.ino)) await handle.close();

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { asError, StrongroomError } from "@strongroom/runtime";
+import { OTHER_COMPRESSION } from "../verify-files.ts";
 import { Collector, RECORD_START } from "./collector.ts";
 import { Coverage } from "./coverage.ts";
 import type { SearchPage, SearchQuery } from "./types.ts";
@@ -19,7 +20,6 @@ const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
 const GZIP_START = "\u001f\u008b";
 /** Log rotation can compress with these too. Such a file must not be passed over as if it held no records. */
-const OTHER_COMPRESSION = /\.(?:bz2|xz|zst|lz4|zip)$/;
 
 /** `paths` are files, plain or gzipped, and directories of them, in any order. Throws `AuditFileError` and Node's errors. */
 export async function searchFiles(paths: readonly string[], query: SearchQuery): Promise<SearchPage> {

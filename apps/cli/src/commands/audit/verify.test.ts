@@ -55,12 +55,20 @@ describe("audit verify", () => {
     expect(out).toContain(`${newest}:1: missing: records 2 to 2 are missing`);
   });
 
-  it("refuses a compressed file and says how to decompress it", async () => {
-    const path = join(directory, "audit.log.3.gz");
-    writeFileSync(path, gzipSync(lines.join("\n")));
-    const { code, err } = await run(["audit", "verify", path]);
-    rmSync(path);
-    expect([code, err]).toEqual([1, expect.stringContaining("is compressed: decompress it first")]);
+  it("reads the gzip files of a rotation, and tells a damaged file from a changed record", async () => {
+    const logs = mkdtempSync(join(directory, "logs-"));
+    const [rotated, older] = [join(logs, "audit.log.2.gz"), `${lines.slice(0, 2).join("\n")}\n`];
+    writeFileSync(join(logs, "audit.log"), `${lines.slice(2).join("\n")}\n`);
+    writeFileSync(join(logs, "server.log.2.gz"), gzipSync("not a record\n"));
+    const verified = (content: Buffer) => {
+      writeFileSync(rotated, content);
+      return run(["audit", "verify", logs]);
+    };
+    expect(await verified(gzipSync(older))).toMatchObject({ code: 0, out: expect.stringContaining("4 records, no") });
+    expect((await verified(gzipSync(older.replaceAll("10.0.0.7", "10.0.0.8")))).out).toContain("broken");
+    expect((await verified(gzipSync(older).subarray(0, -9))).err).toContain(`${rotated} cannot be decompressed`);
+    writeFileSync(join(logs, "audit.log.3.xz"), "");
+    expect((await run(["audit", "verify", join(logs, "audit.log.3.xz")])).err).toContain("decompress it first");
   });
 
   it("exits 1 for unreadable files and files without records", async () => {

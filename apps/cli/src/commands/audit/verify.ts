@@ -5,7 +5,7 @@ import {
   parseHeads,
   type VerifyOptions,
   type VerifyReport,
-  verifyAudit,
+  verifyAuditFiles,
 } from "@strongroom/audit/auditor";
 import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
@@ -21,7 +21,7 @@ export const auditVerify: Command = defineCommand({
 
 With -online or -heads it also checks the signatures and the heads that the cluster keeps. This finds a recomputed chain, a cut tail, an older copy of a file and a missing stream, and shows how many records are unsigned.
 
-Files are checked together and may be in any order, so give a device's rotated files with the current one. A directory can be one that contains such files, or the "audit" directory of a node's data.
+Files are checked together and may be in any order, so give a device's rotated files with the current one, also those that gzip has compressed. A directory can be one that contains such files, or the "audit" directory of a node's data.
 
 The last line of a file that a server is writing to can look incomplete: check again.
 
@@ -53,7 +53,7 @@ Exit codes: 0 if no problem was found, 1 if there are problems, which are printe
     }
     // The heads come first, so that the files are at least as new.
     const heads = online ? await fetchHeads(connectionFrom(context, flags)) : headsIn(file);
-    const report = verified(positional, { heads, nodes, device, partial });
+    const report = await verified(positional, { heads, nodes, device, partial });
     const body = { ...(positional.length === 1 && { path: positional[0] }), paths: positional, ...report };
     const printed = await print(context, format, { body, fields: body, table: () => text(positional, report) });
     return printed === EXIT.ok && report.problemCount > 0 ? EXIT.local : printed;
@@ -68,10 +68,10 @@ function headsIn(file: string | undefined): AuditHeads | undefined {
   }
 }
 
-function verified(paths: readonly string[], options: VerifyOptions): VerifyReport {
+async function verified(paths: readonly string[], options: VerifyOptions): Promise<VerifyReport> {
   let report: VerifyReport;
   try {
-    report = verifyAudit(paths, options);
+    report = await verifyAuditFiles(paths, options);
   } catch (error) {
     if (error instanceof RangeError) throw new LocalError(`Cannot verify: ${error.message}.`, { cause: error });
     throw new LocalError(`Cannot read the audit records: ${asError(error).message}`, { cause: error });
