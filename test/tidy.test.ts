@@ -106,7 +106,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "offline",
   ],
   "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "commands", "session", "services"],
-  "packages/leaks": ["errors.ts", "finding.ts", "search", "sources", "reports", "mask"],
+  "packages/leaks": ["errors.ts", "finding.ts", "text", "forms", "search", "sources", "reports", "mask"],
   "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [
     "common",

@@ -1,10 +1,11 @@
 /** `npm run bench -- leaks`: `leaks scan -history` beside gitleaks and Betterleaks, on one history with planted secrets. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { homedir, tmpdir } from "node:os";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
 import { inParallel } from "./in-parallel.ts";
+import { findPeer, peerFindings } from "./leak-peers.ts";
 import { plantHistory, randomText } from "./leaks-history.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
@@ -12,10 +13,6 @@ import { benchOptions } from "./options.ts";
 
 const ROOT = resolve(import.meta.dirname, "../..");
 const FEW = 10;
-const PEERS = {
-  gitleaks: "github.com/zricethezav/gitleaks/v8@v8.30.1",
-  betterleaks: "github.com/betterleaks/betterleaks@v1.10.1",
-};
 
 export async function leaksBench(args: readonly string[]): Promise<void> {
   const { repository, secrets, rounds, json, ...options } = benchOptions(args, {
@@ -111,19 +108,7 @@ function ownScan(cluster: LocalCluster, history: string, flags: readonly string[
   };
 }
 
-/** The peers run with their defaults, in which no secret is validated online. Go builds each once into the user's cache. */
-function peerScan(name: keyof typeof PEERS, history: string): () => readonly string[] {
-  const bin = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "strongroom-bench", "bin");
-  if (!existsSync(join(bin, name))) {
-    execFileSync("go", ["install", PEERS[name]], {
-      env: { ...process.env, GOBIN: bin, CGO_ENABLED: "0" },
-      stdio: "inherit",
-    });
-  }
-  const report = join(history, "..", `${name}.json`);
-  return () => {
-    const args = ["git", "--no-banner", "--exit-code=0", "--report-format=json", `--report-path=${report}`, history];
-    execFileSync(join(bin, name), args, { stdio: "pipe" });
-    return (JSON.parse(readFileSync(report, "utf8")) as readonly { File: string }[]).map((finding) => finding.File);
-  };
+function peerScan(name: "gitleaks" | "betterleaks", history: string): () => readonly string[] {
+  const program = findPeer(name);
+  return () => peerFindings(program, { mode: "git", folder: history, report: join(history, "..", `${name}.json`) });
 }

@@ -16,7 +16,11 @@ import { fleetBench } from "./fleet.ts";
 import { identityBench } from "./identity.ts";
 import { importBench } from "./import.ts";
 import { kubernetesBench } from "./kubernetes.ts";
+
 import { kubernetesCheckBench } from "./kubernetes-check.ts";
+
+import { leakFormsBench } from "./leak-forms.ts";
+
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
@@ -52,6 +56,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   import: importBench,
   kubernetes: kubernetesBench,
   "kubernetes-check": kubernetesCheckBench,
+  "leak-forms": leakFormsBench,
   leaks: leaksBench,
   leases: leasesBench,
   "login-timing": loginTimingBench,

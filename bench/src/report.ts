@@ -115,20 +115,6 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
       ].map(({ name, medianMs, idleReads, residentMib }) => [name, medianMs, idleReads, residentMib]),
     );
   },
-  leaks() {
-    type Scan = Figures<"medianMs" | "unplanted"> & Readonly<Record<"name" | "cluster" | "forms" | "decoys", string>>;
-    return table(
-      ["scanner", "median", "cluster's values", "known forms", "false: decoys", "false: other files"],
-      result<{ figures: readonly Scan[] }>("leaks").figures.map((each) => [
-        each.name,
-        seconds(each.medianMs),
-        each.cluster,
-        each.forms,
-        each.decoys,
-        each.unplanted,
-      ]),
-    );
-  },
 };
 
 writeFileSync(

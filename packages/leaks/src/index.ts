@@ -11,6 +11,6 @@ export { sarifOf } from "./reports/sarif.ts";
 export { StoredValues } from "./search/stored-values.ts";
 export { scanPath } from "./sources/folders.ts";
 export { Repository } from "./sources/git.ts";
-export { listHistory, scanHistory } from "./sources/history.ts";
+export { type HistoryOptions, listHistory, scanHistory } from "./sources/history.ts";
 export { Scan } from "./sources/scan.ts";
 export { scanStaged } from "./sources/staged.ts";

@@ -23,7 +23,7 @@ export interface ClusterValues {
   readonly denied: readonly string[];
 }
 
-/** Throws `RemoteError`, also if a path has no secret that the token may read: a scan for nothing would be clean. */
+/** Throws `RemoteError`, also if a path has no value to match that the token may read: a scan for nothing would be clean. */
 export async function clusterValues(
   connection: Connection,
   paths: readonly string[],
@@ -38,7 +38,7 @@ export async function clusterValues(
   const collector = new Collector(new SecretReader(api));
   for (const path of paths) {
     const root = await kvPath(api, path, undefined);
-    const before = collector.secrets;
+    const [before, valuesBefore] = [collector.secrets, collector.values.added];
     const folder = root.name === "" || root.name.endsWith("/") ? root.name : `${root.name}/`;
     // The path may also be that of one secret, which needs no right to list.
     if (folder !== root.name) await collector.add([root]);
@@ -57,7 +57,10 @@ export async function clusterValues(
       }
     };
     await Promise.all(Array.from({ length: BATCHES_AT_ONCE }, work)).finally(() => bar.end());
-    if (collector.secrets > before) continue;
+    if (collector.values.added > valuesBefore) continue;
+    if (collector.secrets > before) {
+      throw new RemoteError(`There is no value to match at ${path}: all are deleted, short, common or public.`, 404);
+    }
     const hint = root.versioned && root.name.startsWith("data/") ? " Give the path as for kv get, without data/." : "";
     throw new RemoteError(`There is no secret at ${path} that this token may list and read.${hint}`, 404);
   }

@@ -34,6 +34,7 @@ export function summaryLine(scan: Scan, findings: readonly Finding[]): string {
   const errors = scan.omissions.filter(({ isError }) => isError).length;
   const notes = [
     [scan.findings.length - findings.length, "accepted by the baseline"],
+    [scan.excluded, "excluded"],
     [scan.omissions.length - errors, "skipped"],
     [errors, "not read: the scan is incomplete"],
   ].flatMap(([count, what]) => (count === 0 ? [] : [`; ${count} ${what}`]));

@@ -93,7 +93,9 @@ class Committed {
     const object = `${commit}:${portable}`;
     const key = `${checkout}\0${object}`;
     if (!this.#known.has(key)) {
-      const [found] = await valuesIn(this.#scan, new Repository(checkout), [object]).catch(() => []);
+      const [found] = await valuesIn(this.#scan, new Repository(checkout), [{ object, path: portable }]).catch(
+        () => [],
+      );
       this.#known.set(key, found);
     }
     return this.#known.get(key);

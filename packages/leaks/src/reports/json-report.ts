@@ -9,6 +9,7 @@ export function reportOf(scan: Scan, findings: readonly Finding[]): Readonly<Rec
     findings: findings.map(({ rule, file, line, commit, secret }) => ({ rule, file, line, commit, secret })),
     accepted: scan.findings.length - findings.length,
     scanned: scan.scanned,
+    excluded: scan.excluded,
     skipped: omissions(false),
     errors: omissions(true),
   };

@@ -9,5 +9,10 @@ export interface Hit {
   readonly offset: number;
   /** Tells hits apart, and must not leave the scan. */
   readonly value: string;
-  readonly secrets?: readonly StoredSecret[];
+  /** The `rank` of its form. */
+  readonly rank?: number | undefined;
+  /** The stored secrets that have this value. */
+  readonly secrets?: readonly StoredSecret[] | undefined;
+  /** The stored secrets whose values contain this one. */
+  readonly partOf?: readonly StoredSecret[] | undefined;
 }

@@ -5,6 +5,8 @@
 
 /** Needles are told apart by this many characters before they are compared whole. */
 const HEAD_MAX = 96;
+/** This many needles with one hash are compared one by one, which is faster than cutting out their heads. */
+const FEW = 16;
 const SPREAD = 0x9e3779b1;
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) => {
   const mixed = Math.imul(byte + 1, 0x85ebca6b);
@@ -24,6 +26,7 @@ export class NeedleIndex<T> {
   readonly #filter: Int32Array;
   /** The lengths of the heads that begin with a hash. Many needles may begin alike, but they have few lengths. */
   readonly #lengths = new Map<number, number[]>();
+  readonly #byHash = new Map<number, Needle<T>[]>();
   readonly #byHead = new Map<string, Needle<T>[]>();
 
   /** Each needle has at least `window` characters, of which each is one byte. */
@@ -45,9 +48,12 @@ export class NeedleIndex<T> {
   /** Calls `found` for each occurrence of a needle. */
   search(text: string, found: (label: T, offset: number, length: number) => void): void {
     const [shift, filterShift, filter] = [this.#shift, this.#filterShift, this.#filter];
+    // A loop over bytes is faster than one over strings, which have many representations.
+    const bytes = Buffer.from(text, "latin1");
+    const { length } = bytes;
     let hash = 0;
-    for (let i = 0; i < text.length; i++) {
-      hash = (hash << shift) ^ (GEAR[text.charCodeAt(i) & 0xff] as number);
+    for (let i = 0; i < length; i++) {
+      hash = (hash << shift) ^ (GEAR[bytes[i] as number] as number);
       const spread = Math.imul(hash, SPREAD);
       const word = filter[spread >>> filterShift] as number;
       // A shift takes its count modulo 32, so each of the two bits is chosen by five bits of `spread`.
@@ -61,7 +67,13 @@ export class NeedleIndex<T> {
     hash: number,
     found: (label: T, offset: number, length: number) => void,
   ): void {
-    if (offset < 0) return;
+    const alike = this.#byHash.get(hash);
+    if (offset < 0 || alike === undefined) return;
+    if (alike.length <= FEW) {
+      for (const needle of alike)
+        if (text.startsWith(needle.text, offset)) found(needle.label, offset, needle.text.length);
+      return;
+    }
     for (const length of this.#lengths.get(hash) ?? []) {
       if (offset + length > text.length) continue;
       for (const needle of this.#byHead.get(text.slice(offset, offset + length)) ?? []) {
@@ -73,6 +85,9 @@ export class NeedleIndex<T> {
   #add(needle: Needle<T>): void {
     let hash = 0;
     for (let i = 0; i < this.#window; i++) hash = (hash << this.#shift) ^ (GEAR[needle.text.charCodeAt(i)] as number);
+    const alike = this.#byHash.get(hash);
+    if (alike === undefined) this.#byHash.set(hash, [needle]);
+    else alike.push(needle);
     const head = needle.text.slice(0, HEAD_MAX);
     const lengths = this.#lengths.get(hash);
     if (lengths === undefined) this.#lengths.set(hash, [head.length]);

@@ -1,18 +1,43 @@
 /** Searches one text for known forms and stored values, also behind escapes and encodings. */
+import { constants, gunzipSync } from "node:zlib";
 import { present } from "@strongroom/runtime";
-import { decodedPieces, type Piece } from "./decoded-views.ts";
+import type { Form } from "../forms/form.ts";
+import { KEY_FORMS } from "../forms/key-forms.ts";
+import { KUBERNETES_SECRET } from "../forms/kubernetes-secret.ts";
+import { LABELLED_FORMS, ruleOfFile } from "../forms/labelled-forms.ts";
+import { libraryForms } from "../forms/library-forms.ts";
+import { LOGIN_FORMS } from "../forms/login-forms.ts";
+import { OWN_FORMS } from "../forms/own-forms.ts";
+import { VENDOR_FORMS } from "../forms/vendor-forms.ts";
+import { decodedPieces, type Gunzip, type Piece } from "../text/decoded-views.ts";
 import { type Hit, STORED_RULE } from "./hit.ts";
-import { libraryForms } from "./library-forms.ts";
 import { NeedleIndex } from "./needle-index.ts";
-import { type Form, OWN_FORMS } from "./own-forms.ts";
+import { withoutRepeats } from "./repeats.ts";
 import type { StoredValues } from "./stored-values.ts";
 
 /** The number of encodings around a value, such as JSON in base64 in JSON. */
 const DEPTH_MAX = 3;
+/** The gzip data in the base64 of one text may expand to this size in all. */
+const INFLATED_MIB_MAX = 32;
+
+/** The file that a text is from. */
+export interface Origin {
+  readonly name: string;
+  /** Called if a part of the text is not searched. */
+  readonly onUnread: (reason: string) => void;
+}
 
 export class Searcher {
   readonly #values: StoredValues | undefined;
-  readonly #forms: readonly Form[] = [...OWN_FORMS, ...libraryForms()];
+  readonly #forms: readonly Form[] = [
+    ...LABELLED_FORMS,
+    KUBERNETES_SECRET,
+    ...VENDOR_FORMS,
+    ...LOGIN_FORMS,
+    ...KEY_FORMS,
+    ...OWN_FORMS,
+    ...libraryForms(),
+  ];
   readonly #keywords = new NeedleIndex(
     this.#forms.flatMap((label) => label.keywords.map((text) => ({ text, label }))),
     3,
@@ -23,42 +48,70 @@ export class Searcher {
   }
 
   /** Returns the hits in the order of the text, in which each character is one byte. */
-  find(text: string, depth = 0): readonly Hit[] {
-    const plain = [...this.#byForm(text), ...(this.#values?.find(text) ?? [])];
-    const pieces = depth < DEPTH_MAX ? decodedPieces(text) : [];
-    const decoded = pieces.length === 0 ? [] : this.#inPieces(pieces, plain, depth);
-    return [...plain, ...decoded].sort(byOffset);
+  find(text: string, origin?: Origin): readonly Hit[] {
+    const hits = this.#find(text, 0, boundedGunzip(origin));
+    if (hits.length > 0) return withoutRepeats(text, hits);
+    const rule = origin && ruleOfFile(origin.name, text);
+    return rule === undefined ? hits : [{ rule, offset: 0, value: text.trim() }];
   }
 
-  #byForm(text: string): readonly Hit[] {
-    const wanted = new Set<Form>();
-    this.#keywords.search(text, (form) => void wanted.add(form));
-    // Two forms of one rule may match at the same place.
+  #find(text: string, depth: number, gunzip: Gunzip): readonly Hit[] {
+    const plain = [...this.#byForm(text, depth), ...(this.#values?.find(text) ?? [])];
+    const pieces = depth < DEPTH_MAX ? decodedPieces(text, gunzip) : [];
+    const decoded = pieces.length === 0 ? [] : this.#find(pieces.map((each) => each.text).join(""), depth + 1, gunzip);
+    return [...plain, ...revealed(decoded, pieces, plain)].sort(byOffset);
+  }
+
+  #byForm(text: string, depth: number): readonly Hit[] {
+    const offsets = new Map<Form, number[]>();
+    this.#keywords.search(text, (form, offset) => {
+      if (offsets.get(form)?.push(offset) === undefined) offsets.set(form, [offset]);
+    });
+    // Two forms of one rule may match at the same place, and then the later one counts.
     const hits = new Map<string, Hit>();
-    for (const form of this.#forms.filter((each) => wanted.has(each))) {
-      for (const [offset, value] of form.find(text))
-        hits.set(`${form.rule} ${offset}`, { rule: form.rule, offset, value });
+    for (const form of this.#forms) {
+      const at = form.keywords.length === 0 ? [] : offsets.get(form);
+      if (at === undefined || (form.isNeverDecoded && depth > 0)) continue;
+      for (const [offset, value, rule = form.rule] of form.find(text, at))
+        hits.set(`${rule} ${offset}`, { rule, offset, value, rank: form.rank });
     }
     return [...hits.values()];
   }
+}
 
-  /** Returns the hits that only decoding reveals, with their offsets in the original. */
-  #inPieces(pieces: readonly Piece[], plain: readonly Hit[], depth: number): readonly Hit[] {
-    const hits = this.find(pieces.map(({ text }) => text).join(""), depth + 1);
-    if (hits.length === 0) return hits;
-    const known = Map.groupBy(plain.toSorted(byOffset), kindOf);
-    const added: Hit[] = [];
-    let index = -1;
-    let [pieceStart, pieceEnd] = [0, 0];
-    for (const hit of hits) {
-      while (hit.offset >= pieceEnd)
-        [pieceStart, pieceEnd] = [pieceEnd, pieceEnd + (pieces[++index]?.text.length ?? 1)];
-      const { offset, start, end } = present(pieces[index], "a hit lies in a piece");
-      if (hasBetween(known.get(kindOf(hit)) ?? [], start, end)) continue;
-      added.push({ ...hit, offset: Math.min(end, offset + hit.offset - pieceStart) });
+function boundedGunzip(origin: Origin | undefined): Gunzip {
+  let left = INFLATED_MIB_MAX * 2 ** 20;
+  return (bytes) => {
+    try {
+      // The end of the data may lie in the next chunk.
+      const content = gunzipSync(bytes, { maxOutputLength: Math.max(1, left), finishFlush: constants.Z_SYNC_FLUSH });
+      left -= content.length;
+      return content;
+    } catch (error) {
+      // Any other error means that the text only begins like gzip.
+      if (error instanceof RangeError && left >= 0) {
+        origin?.onUnread(`its base64 has gzip data of more than ${INFLATED_MIB_MAX} MiB`);
+        left = -1;
+      }
+      return Buffer.alloc(0);
     }
-    return added;
+  };
+}
+
+/** Returns those `hits` in the pieces that only decoding reveals, with their offsets in the original. */
+function revealed(hits: readonly Hit[], pieces: readonly Piece[], plain: readonly Hit[]): readonly Hit[] {
+  if (hits.length === 0) return hits;
+  const known = Map.groupBy(plain.toSorted(byOffset), kindOf);
+  const added: Hit[] = [];
+  let index = -1;
+  let [pieceStart, pieceEnd] = [0, 0];
+  for (const hit of hits) {
+    while (hit.offset >= pieceEnd) [pieceStart, pieceEnd] = [pieceEnd, pieceEnd + (pieces[++index]?.text.length ?? 1)];
+    const { offset, start, end, isCompressed } = present(pieces[index], "a hit lies in a piece");
+    if (hasBetween(known.get(kindOf(hit)) ?? [], start, end)) continue;
+    added.push({ ...hit, offset: isCompressed ? offset : Math.min(end, offset + hit.offset - pieceStart) });
   }
+  return added;
 }
 
 function byOffset(a: Hit, b: Hit): number {

@@ -1,29 +1,42 @@
-/** The values of a cluster's secrets, and the search for them in their raw form and inside base64. */
+/** The values of a cluster's secrets, and the search for them and their secret parts in many spellings. */
 import type { StoredSecret } from "../finding.ts";
-import { isCommon, VALUE_BYTES_MIN } from "./common-values.ts";
+import { isCommon, VALUE_BYTES_MIN } from "../text/common-values.ts";
 import { type Hit, STORED_RULE } from "./hit.ts";
 import { NeedleIndex } from "./needle-index.ts";
+import { base64Needles, jsonForms, spellingsOf } from "./spellings.ts";
+import { isPem, partsOf } from "./value-parts.ts";
 
-/** Longer values are searched by a part, so that they fit into the overlap of two chunks in any encoding. */
-const PART_BYTES_MAX = 2048;
+/** Longer values are searched by their middle, so that they fit into the overlap of two chunks in any encoding. */
+const SEARCHED_BYTES_MAX = 2048;
 const LINE_BYTES_MIN = 40;
+/** Keys of elliptic curves have no more lines. */
+const SHORT_KEY_LINES_MAX = 5;
+const SHORT_KEY_REACH_BYTES = 2048;
 
 interface Spelling {
   readonly value: string;
   /** For a needle in base64: the bytes that it encodes, and the characters of its group of four that precede it. */
   readonly encoded?: { readonly bytes: string; readonly lead: number };
+  /** A text that must precede the needle. */
+  readonly after?: string | undefined;
 }
 
+/** The places of each text, by path and key. */
+type Places = Map<string, Map<string, StoredSecret>>;
+
 export class StoredValues {
-  /** The places of each value, by path and key. */
-  readonly #places = new Map<string, Map<string, StoredSecret>>();
+  readonly #wholes: Places = new Map();
+  readonly #parts: Places = new Map();
+  readonly #values = new Set<string>();
   #index: NeedleIndex<Spelling> | undefined;
+  /** The number of values that are searched, including repeated ones. */
+  added = 0;
   /** The number of values that are too short or too common to be searched. */
   ignored = 0;
 
   /** The number of different values that are searched. */
   get size(): number {
-    return this.#places.size;
+    return this.#values.size;
   }
 
   /** Adds the values of one version of a secret. `data` is parsed JSON, in which exact numbers are raw JSON. */
@@ -39,30 +52,45 @@ export class StoredValues {
 
   find(text: string): Hit[] {
     const hits: Hit[] = [];
-    if (this.#places.size === 0) return hits;
-    this.#index ??= new NeedleIndex([...this.#places.keys()].flatMap(needlesOf), VALUE_BYTES_MIN);
-    this.#index.search(text, ({ value, encoded }, offset, length) => {
+    if (this.size === 0) return hits;
+    this.#index ??= new NeedleIndex(
+      [...new Set([...this.#wholes.keys(), ...this.#parts.keys()])].flatMap(needlesOf),
+      VALUE_BYTES_MIN,
+    );
+    this.#index.search(text, ({ value, encoded, after }, offset, length) => {
       // The characters at both ends also encode neighbouring bytes, so only decoding tells similar values apart.
       const around =
         encoded && Buffer.from(text.slice(Math.max(0, offset - encoded.lead), offset + length + 1), "base64");
       if (encoded && !around?.includes(encoded.bytes, 0, "latin1")) return;
-      hits.push({ rule: STORED_RULE, offset, value, secrets: [...(this.#places.get(value)?.values() ?? [])] });
+      if (after !== undefined && !text.slice(Math.max(0, offset - SHORT_KEY_REACH_BYTES), offset).includes(after))
+        return;
+      const [secrets, partOf] = [this.#wholes, this.#parts].map((places) => [...(places.get(value)?.values() ?? [])]);
+      hits.push({ rule: STORED_RULE, offset, value, secrets, partOf });
     });
     return hits;
   }
 
   #addValue(secret: StoredSecret, value: string): void {
-    if (isCommon(secret.key, value)) {
+    const isSearched = !isPem(value) && !isCommon(secret.key, value);
+    const parts = partsOf(secret.key, value);
+    if (!isSearched && parts.length === 0) {
       this.ignored++;
       return;
     }
-    const places = this.#places.get(value) ?? new Map<string, StoredSecret>();
-    const id = `${secret.path}\0${secret.key}`;
-    const { version, current } = places.get(id) ?? secret;
-    places.set(id, { ...secret, version: Math.min(version, secret.version), current: current || secret.current });
-    this.#places.set(value, places);
+    this.added++;
+    this.#values.add(value);
+    if (isSearched) addPlace(this.#wholes, value, secret);
+    for (const part of parts) addPlace(this.#parts, part, secret);
     this.#index = undefined;
   }
+}
+
+function addPlace(all: Places, text: string, secret: StoredSecret): void {
+  const places = all.get(text) ?? new Map<string, StoredSecret>();
+  const id = `${secret.path}\0${secret.key}`;
+  const { version, current } = places.get(id) ?? secret;
+  places.set(id, { ...secret, version: Math.min(version, secret.version), current: current || secret.current });
+  all.set(text, places);
 }
 
 function textOf(data: unknown): string | undefined {
@@ -73,44 +101,21 @@ function textOf(data: unknown): string | undefined {
 }
 
 function needlesOf(value: string): { readonly text: string; readonly label: Spelling }[] {
-  const part = partOf(value);
-  // A form in a URL has a plus for each space. Its other escapes are decoded in the text.
-  const raw = new Set([part, part.replaceAll(" ", "+")]);
-  const encoded = new Set([part, ...jsonForms(part)]);
+  // A key is searched by one of its lines, since files indent it or end its lines differently.
+  const lines = (isPem(value) ? value.split("\n") : [])
+    .map((line) => line.trim())
+    .filter((line) => line.length >= LINE_BYTES_MIN && !line.startsWith("-----"));
+  const whole = lines.at(-1) ?? value;
+  const start = Math.max(0, (whole.length - SEARCHED_BYTES_MAX) >> 1);
+  const searched = whole.slice(start, start + SEARCHED_BYTES_MAX);
+  // The last line of a short key is its public half, which its certificate has too.
+  const after = lines.length > 1 && lines.length <= SHORT_KEY_LINES_MAX ? lines[0] : undefined;
   return [
-    ...[...raw].map((text) => ({ text, label: { value } })),
-    ...[...encoded].flatMap((bytes) => [0, 1, 2].flatMap((shift) => base64Needles(value, bytes, shift))),
+    ...spellingsOf(searched)
+      .filter((text) => text.length >= VALUE_BYTES_MIN)
+      .map((text) => ({ text, label: { value, after: text === searched ? after : undefined } })),
+    ...[...new Set([searched, ...jsonForms(searched)])].flatMap((bytes) =>
+      base64Needles(bytes).map(({ text, lead }) => ({ text, label: { value, encoded: { bytes, lead } } })),
+    ),
   ];
-}
-
-/** A key or certificate is searched by one of its lines, since files indent it or end its lines differently. */
-function partOf(value: string): string {
-  const body = value.startsWith("-----BEGIN ") ? (value.split("-----END ")[0] ?? "") : "";
-  const line = body.split(/\r?\n/).findLast((each) => each.length >= LINE_BYTES_MIN && !each.startsWith("-----"));
-  const whole = line ?? value;
-  const start = Math.max(0, (whole.length - PART_BYTES_MAX) >> 1);
-  return whole.slice(start, start + PART_BYTES_MAX);
-}
-
-/** The ways in which JavaScript, Go, Python and PHP write the bytes in a JSON string. */
-function jsonForms(bytes: string): readonly string[] {
-  if (/^[\w .:+=-]*$/.test(bytes)) return [];
-  const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  const plain = JSON.stringify(Buffer.from(bytes, "latin1").toString()).slice(1, -1);
-  const ascii = plain.replace(/[\u0080-\uffff]/g, escaped);
-  return [plain, plain.replace(/[<>&]/g, escaped), ascii, ascii.replaceAll("/", "\\/")].map((form) =>
-    Buffer.from(form).toString("latin1"),
-  );
-}
-
-/** Returns the characters that depend only on `bytes` if `shift` other bytes precede them, in both alphabets. */
-function base64Needles(
-  value: string,
-  bytes: string,
-  shift: number,
-): { readonly text: string; readonly label: Spelling }[] {
-  const lead = Math.ceil((shift * 8) / 6);
-  const text = btoa("\0".repeat(shift) + bytes).slice(lead, Math.floor(((shift + bytes.length) * 8) / 6));
-  const label = { value, encoded: { bytes, lead } };
-  return [...new Set([text, text.replaceAll("+", "-").replaceAll("/", "_")])].map((each) => ({ text: each, label }));
 }

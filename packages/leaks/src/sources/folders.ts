@@ -27,18 +27,19 @@ export async function scanPath(scan: Scan, path: string): Promise<void> {
   try {
     const stats = statSync(path);
     // A pipe that the user names is read, such as that of a process substitution.
-    if (!stats.isFile() && !stats.isDirectory())
-      return await scan.add({ file: path, portable: path }, createReadStream(path));
+    if (!stats.isFile() && !stats.isDirectory()) return await scan.addPipe(path, createReadStream(path));
     const folder = realpathSync(stats.isFile() ? dirname(path) : path);
     const checkout = checkoutOf(folder);
     const prefix = checkout === undefined ? "" : relative(checkout, folder);
     const top = { name: stats.isFile() ? basename(path) : "", bytes: Buffer.from(path) };
-    const files = stats.isFile() ? [top] : [...filesBelow(scan, path, top)];
+    const files = stats.isFile() ? [top] : [...filesBelow(scan, { path, prefix }, top)];
+    const before = scan.scanned.files;
     for (const { name, bytes } of files) {
       const file = stats.isFile() ? path : join(path, name);
-      await scan.add({ file, portable: join(prefix, name), checkout }, chunksOf(bytes));
+      await scan.add({ file, portable: join(prefix, name), checkout }, chunksOf(bytes), { isNamed: stats.isFile() });
       scan.onProgress(files.length);
     }
+    if (stats.isDirectory() && scan.scanned.files === before) scan.omit(path, "no file in it was read", true);
   } catch (error) {
     scan.omit(path, reasonOf(error), true);
   }
@@ -53,11 +54,17 @@ function child(folder: Entry, name: Buffer): Entry {
   return { name: join(folder.name, name.toString()), bytes: Buffer.concat([folder.bytes, SLASH, name]) };
 }
 
-function* filesBelow(scan: Scan, root: string, folder: Entry): Generator<Entry> {
+/** `prefix` is the way from the top of the checkout to the scanned folder. */
+function* filesBelow(
+  scan: Scan,
+  root: { readonly path: string; readonly prefix: string },
+  folder: Entry,
+): Generator<Entry> {
   const listed = readdirSync(folder.bytes, { withFileTypes: true, encoding: "buffer" });
   for (const each of listed.sort((a, b) => a.name.compare(b.name))) {
     const entry = child(folder, each.name);
-    const path = join(root, entry.name);
+    const path = join(root.path, entry.name);
+    if (scan.excludes(join(root.prefix, entry.name))) continue;
     try {
       const target = each.isSymbolicLink() ? statSync(entry.bytes, { throwIfNoEntry: false }) : each;
       if (target === undefined) scan.omit(path, "the link leads nowhere", false);

@@ -1,6 +1,8 @@
 /** Reads a repository with git's plumbing commands, whose output does not depend on the user's configuration. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { createReadStream, existsSync } from "node:fs";
+import { join } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { asError } from "@strongroom/runtime";
@@ -24,6 +26,7 @@ type RawEntry = { readonly commit: string } | { readonly change: Change } | { re
 export class Repository {
   readonly folder: string;
   readonly #environment: NodeJS.ProcessEnv;
+  #gitFolder: Promise<string> | undefined;
 
   /** `folder` is any folder of the repository. */
   constructor(folder: string, environment: NodeJS.ProcessEnv = process.env) {
@@ -40,6 +43,13 @@ export class Repository {
   head(): Promise<string | undefined> {
     return this.output(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"]).catch(() => undefined);
   }
+
+  /** Returns the content of a file of Git LFS by its SHA-256; undefined if it has not been fetched. */
+  readonly largeFile = async (id: string): Promise<Chunks | undefined> => {
+    this.#gitFolder ??= this.output(["rev-parse", "--path-format=absolute", "--git-common-dir"]);
+    const file = join(await this.#gitFolder, "lfs", "objects", id.slice(0, 2), id.slice(2, 4), id);
+    return existsSync(file) ? createReadStream(file) : undefined;
+  };
 
   /** Yields the entries of `diff-tree` or `diff-index`, without deletions. */
   async *differences(args: readonly string[], input: readonly string[] = []): AsyncGenerator<RawEntry> {

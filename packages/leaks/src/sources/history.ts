@@ -5,9 +5,11 @@
 import { join } from "node:path";
 import type { Finding, Place } from "../finding.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
-import { formatOf, HEAD_BYTES } from "./formats.ts";
+import { formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import type { Repository } from "./git.ts";
 import { lineBreaks, type Scan } from "./scan.ts";
+import { valuesIn } from "./staged.ts";
+import { zipEndIn } from "./zip-entries.ts";
 
 /** Larger files are streamed, and scanned whole in each version. */
 const COMPARED_BYTES_MAX = 8 * 1024 * 1024;
@@ -22,6 +24,15 @@ interface Version {
   /** The path of a file; for a commit or a tag, a description in parentheses. */
   readonly path: string;
   readonly isFile: boolean;
+  /** The object that it replaces. */
+  readonly before?: string | undefined;
+}
+
+export interface HistoryOptions {
+  /** Only these commits, in git's notation, such as `main..HEAD`. */
+  readonly range?: string | undefined;
+  /** Also the commits that only the reflog still has, such as amended ones. */
+  readonly reflog?: boolean | undefined;
 }
 
 /** The objects of a repository that a scan reads. */
@@ -29,8 +40,13 @@ export interface History {
   readonly repository: Repository;
   /** The way from the repository's `folder` to the top of the checkout. */
   readonly prefix: string;
+  /** True if the clone lacks commits that belong to the scan. */
   readonly isShallow: boolean;
   readonly commits: number;
+  /** The number of commits that were left out because only the reflog has them. */
+  readonly abandoned: number;
+  /** For a range, the commits outside of it that its own commits build on. */
+  readonly bases: readonly string[] | undefined;
   readonly submodules: ReadonlySet<string>;
   /** The versions of one file after another, each from its oldest to its newest. */
   readonly versions: readonly Version[];
@@ -38,14 +54,27 @@ export interface History {
 
 /** Reports each value once for each file, at the first commit that has it there. Throws `LeakScanError`. */
 export async function scanHistory(scan: Scan, history: History): Promise<void> {
-  const { repository, prefix, versions } = history;
-  const { folder } = repository;
+  const { repository, prefix, abandoned, bases } = history;
+  const { folder, largeFile } = repository;
+  const excluded = new Set(
+    [...new Set(history.versions.filter(({ isFile }) => isFile).map(({ path }) => path))].filter((path) =>
+      scan.excludes(path),
+    ),
+  );
+  const versions = history.versions.filter(({ path, isFile }) => !isFile || !excluded.has(path));
+  if (history.commits === 0) scan.omit(folder, `${bases === undefined ? "it" : "the range"} has no commits`, true);
+  if (abandoned > 0) {
+    scan.omit(folder, `the reflog has amended or abandoned commits (${abandoned}): -reflog scans them too`, false);
+  }
   if (history.isShallow) {
     scan.omit(folder, "this is a shallow clone, which lacks older commits: run git fetch --unshallow", true);
   }
-  for (const path of history.submodules) scan.omit(path, "a submodule has a history of its own", false);
+  for (const path of history.submodules) {
+    if (!scan.excludes(path)) scan.omit(path, "a submodule has a history of its own", false);
+  }
   scan.scanned.commits += history.commits;
   const reported = new Set<string>();
+  const suspects: Suspect[] = [];
   let previous: { readonly path: string; readonly content: Buffer } | undefined;
   const findingsOf = async (
     place: Place,
@@ -55,7 +84,9 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
   ): Promise<readonly Finding[]> => {
     if (bytes > COMPARED_BYTES_MAX) return scan.findingsIn(place, chunks);
     const content = await new ByteReader(chunks).read(bytes);
-    if (formatOf(content.subarray(0, HEAD_BYTES)) !== "plain") return scan.findingsIn(place, [content]);
+    const isPlain = formatOf(content.subarray(0, HEAD_BYTES)) === "plain" && !mayBeZip(path);
+    if (!isPlain || zipEndIn(content.subarray(-HEAD_BYTES)) !== undefined)
+      return scan.findingsIn(place, [content], { largeFile });
     const [start, end] = isFile && previous?.path === path ? changedRange(previous.content, content) : [0, bytes];
     previous = { path, content };
     return scan.findingsInText(place, content.subarray(start, end), () => 1 + lineBreaks(content, 0, start));
@@ -69,40 +100,79 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
       if (content === undefined) return scan.omit(place.file, `the repository lacks its version in ${commit}`, true);
       const found = await findingsOf(place, version, content.bytes, content.chunks);
       const keyOf = ({ portable, valueId }: Finding): string => `${isFile ? portable : commit}\0${valueId}`;
-      for (const finding of found) if (!reported.has(keyOf(finding))) scan.findings.push(finding);
+      const added = found.filter((finding) => !reported.has(keyOf(finding)));
+      if (added.length > 0) suspects.push({ version, found: added });
       for (const finding of found) reported.add(keyOf(finding));
       scan.onProgress(versions.length);
     },
   );
+  for (const { version, found } of suspects) {
+    const known = bases === undefined || !version.isFile ? [] : await earlierFindings(scan, repository, version, bases);
+    for (const finding of found)
+      if (!known.some(({ valueId }) => valueId === finding.valueId)) scan.findings.push(finding);
+  }
+}
+
+interface Suspect {
+  readonly version: Version;
+  readonly found: readonly Finding[];
+}
+
+/** A range has not added what the file had before the change, or what a merge brings in from outside of the range. */
+async function earlierFindings(
+  scan: Scan,
+  repository: Repository,
+  { path, before }: Version,
+  bases: readonly string[],
+): Promise<readonly Finding[]> {
+  const objects = [before, ...(path.includes("\n") ? [] : bases.map((base) => `${base}:${path}`))];
+  const found = await valuesIn(
+    scan,
+    repository,
+    objects.map((object) => ({ object, path })),
+  );
+  return found.flatMap((each) => each ?? []);
 }
 
 /** Lists a history without reading any file, so it can run while the values are fetched. Throws `LeakScanError`. */
-export async function listHistory(repository: Repository): Promise<History> {
-  const isShallow = (await repository.output(["rev-parse", "--is-shallow-repository"])) === "true";
-  const prefix = await repository.output(["rev-parse", "--show-cdup"]);
+export async function listHistory(repository: Repository, { range, reflog }: HistoryOptions = {}): Promise<History> {
+  const [shallow, prefix = ""] = (
+    await repository.output(["rev-parse", "--is-shallow-repository", "--show-cdup"])
+  ).split("\n");
   const lines = async (...args: string[]): Promise<string[]> =>
     (await repository.output(args)).split("\n").filter(Boolean);
   // Only the newest stash is a ref, and the others are in its log.
-  const stashes = await lines("rev-list", "--walk-reflogs", "refs/stash", "--").catch(() => []);
-  const commits = await lines("rev-list", "--all", "--topo-order", "--reverse", ...stashes);
+  const all = async (): Promise<string[]> => [
+    "--all",
+    ...(await lines("rev-list", "--walk-reflogs", "refs/stash", "--").catch(() => [])),
+  ];
+  const tips =
+    range === undefined ? [...(reflog ? ["--reflog"] : []), ...(await all())] : ["--end-of-options", range, "--"];
+  const listed = await lines("rev-list", "--topo-order", "--reverse", "--boundary", ...tips);
+  const commits = listed.filter((line) => !line.startsWith("-"));
+  const bases =
+    range === undefined ? undefined : listed.filter((line) => line.startsWith("-")).map((line) => line.slice(1));
+  // In a shallow clone, the oldest commits seem to have no parents.
+  const isShallow = shallow === "true" && (await lines("rev-list", "--max-parents=0", ...tips)).length > 0;
+  const abandoned = range === undefined && !reflog ? (await lines("rev-list", "--reflog", "--not", ...tips)).length : 0;
   const byPath = new Map<string, Map<string, Version>>();
   const submodules = new Set<string>();
   let commit = "";
   for await (const entry of repository.differences(
-    ["diff-tree", "--stdin", "-r", "-m", "--root", "--no-renames"],
+    ["diff-tree", "--stdin", "-r", "-m", "--root", range === undefined ? "--no-renames" : "--find-renames"],
     commits,
   )) {
     if ("commit" in entry) commit = entry.commit;
     else if ("submodule" in entry) submodules.add(entry.submodule);
     else {
-      const { path, blob } = entry.change;
+      const { path, blob, before } = entry.change;
       const ofFile = byPath.get(path) ?? new Map<string, Version>();
-      if (!ofFile.has(blob)) ofFile.set(blob, { object: blob, commit, path, isFile: true });
+      if (!ofFile.has(blob)) ofFile.set(blob, { object: blob, commit, path, isFile: true, before });
       byPath.set(path, ofFile);
     }
   }
-  const tags = (await lines("for-each-ref", "--format=%(objecttype) %(objectname)")).filter((line) =>
-    line.startsWith("tag "),
+  const tags = (range === undefined ? await lines("for-each-ref", "--format=%(objecttype) %(objectname)") : []).filter(
+    (line) => line.startsWith("tag "),
   );
   const versions = [
     ...[...byPath.values()].flatMap((ofFile) => [...ofFile.values()]),
@@ -114,7 +184,7 @@ export async function listHistory(repository: Repository): Promise<History> {
       isFile: false,
     })),
   ];
-  return { repository, prefix, isShallow, commits: commits.length, submodules, versions };
+  return { repository, prefix, isShallow, commits: commits.length, abandoned, bases, submodules, versions };
 }
 
 /** Returns the whole lines of `after` outside of which it equals `before`, with a margin. The rest was scanned before. */

@@ -6,10 +6,8 @@ import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { StoredValues } from "../search/stored-values.ts";
-import { Scan } from "./scan.ts";
+import { base64, found, SEED, scanned } from "../testing/scanning.ts";
 
-const SEED = Number(process.env["STRONGROOM_SEED"] ?? 20_300_101);
 const MIB = 1024 * 1024;
 const VALUE = 'k9/Zq"7 &<x>+é\\Tt4';
 /** Credentials are assembled here, so that a scan of this file is clean. */
@@ -19,25 +17,6 @@ const TOKEN = `hvs.${random(24)}`;
 const pemOf = ({ privateKey }: { privateKey: KeyObject }) =>
   String(privateKey.export({ type: "pkcs8", format: "pem" }));
 const RSA = pemOf(generateKeyPairSync("rsa", { modulusLength: 2048 }));
-const base64 = (text: string) => Buffer.from(text).toString("base64");
-
-async function scanned(content: string | Buffer, data?: object, file = "f") {
-  const values = new StoredValues();
-  values.add({ path: "secret/app", version: 1, current: true }, data);
-  const scan = new Scan({ values });
-  const bytes = Buffer.from(content);
-  const chunks = Array.from({ length: Math.ceil(bytes.length / 65_537) }, (_, i) =>
-    bytes.subarray(i * 65_537, (i + 1) * 65_537),
-  );
-  await scan.add({ file, portable: file }, chunks);
-  return scan;
-}
-
-async function found(content: string | Buffer, data?: object) {
-  const { findings, omissions } = await scanned(content, data);
-  expect(omissions).toEqual([]);
-  return findings.map(({ file, line, rule, secret }) => `${file}:${line} ${secret?.key ?? rule}`);
-}
 
 describe("without a server", () => {
   const share = Buffer.from(random(33));
@@ -226,7 +205,7 @@ describe("formats", () => {
   );
 
   it("counts an archive that it does not open, and stops at one that expands without end", async () => {
-    expect((await scanned(Buffer.from("PK\x03\x04rest"))).omissions).toMatchObject([{ isError: false }]);
+    expect((await scanned(Buffer.from("\xfd7zXZ\0rest", "latin1"))).omissions).toMatchObject([{ isError: false }]);
     const member = gzipSync(Buffer.alloc(16 * MIB, "a "));
     const { omissions } = await scanned(gzipSync(Buffer.concat(Array.from({ length: 200 }, () => member))));
     expect(omissions).toMatchObject([{ reason: expect.stringContaining("expands"), isError: true }]);

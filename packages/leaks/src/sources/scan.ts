@@ -7,8 +7,10 @@ import type { Hit } from "../search/hit.ts";
 import { Searcher } from "../search/searcher.ts";
 import type { StoredValues } from "../search/stored-values.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
-import { asUtf8, decompressed, formatOf, HEAD_BYTES } from "./formats.ts";
+import { Exclusions } from "./exclusions.ts";
+import { asUtf8, decompressed, formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import { forEachFile } from "./tar-entries.ts";
+import { readZip, zipEndIn } from "./zip-entries.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 /** No secret is longer, in any encoding. */
@@ -17,13 +19,34 @@ const NESTING_MAX = 8;
 /** One layer of gzip expands by at most 1,032. Only archives that were built to exhaust a reader expand by much more. */
 const EXPANSION_MAX = 2000;
 const EXPANSION_ALLOWANCE_BYTES = 64 * 1024 * 1024;
+/** The directory of a zip archive is at its end, so the archive is held in memory, with those around it. */
+const HELD_MIB_MAX = 512;
 const REDACTED = "[redacted]";
 
 export interface ScanOptions {
   /** The cluster's values; without them only known forms are found. */
   readonly values?: StoredValues | undefined;
+  /** Patterns of the paths that are not scanned. */
+  readonly exclude?: readonly string[] | undefined;
   /** Called after each file or commit of a source. `total` is the number of these. */
   readonly onProgress?: ((total: number) => void) | undefined;
+}
+
+/** What a source knows about a content. */
+export interface Source {
+  /** True if the user has named it, so that no part of it may be skipped. */
+  readonly isNamed?: boolean;
+  /** Returns the content of a file of Git LFS; undefined if it has not been fetched. */
+  readonly largeFile?: (id: string) => Promise<Chunks | undefined>;
+}
+
+/** The state of the reading of one content, at one depth of its archives. */
+interface Reading extends Source {
+  readonly found: Finding[];
+  readonly expansion: Expansion;
+  readonly depth: number;
+  /** The size of the zip archives around it. */
+  readonly heldBytes: number;
 }
 
 /** The bytes that one file has yielded so far, before and after decompression. */
@@ -36,28 +59,47 @@ export class Scan {
   readonly findings: Finding[] = [];
   readonly omissions: Omission[] = [];
   readonly scanned: { files: number; bytes: number; commits: number } = { files: 0, bytes: 0, commits: 0 };
+  /** The number of files and folders that `exclude` has matched. */
+  excluded = 0;
   readonly onProgress: (total: number) => void;
   readonly #searcher: Searcher;
+  readonly #exclusions: Exclusions;
   readonly #valueIds = new Map<string, number>();
 
-  constructor({ values, onProgress = () => {} }: ScanOptions = {}) {
+  constructor({ values, exclude = [], onProgress = () => {} }: ScanOptions = {}) {
     this.#searcher = new Searcher(values);
+    this.#exclusions = new Exclusions(exclude);
     this.onProgress = onProgress;
   }
 
+  /** True if a source must pass over this `portable` name. */
+  excludes(portable: string): boolean {
+    const isExcluded = this.#exclusions.has(portable);
+    if (isExcluded) this.excluded++;
+    return isExcluded;
+  }
+
   /** Scans a content and keeps its findings. */
-  async add(place: Place, chunks: Chunks): Promise<void> {
-    for (const finding of await this.findingsIn(place, chunks)) this.findings.push(finding);
+  async add(place: Place, chunks: Chunks, source: Source = {}): Promise<void> {
+    for (const finding of await this.findingsIn(place, chunks, source)) this.findings.push(finding);
+  }
+
+  /** Scans a pipe that the user has named. An empty one is an error, since the program before it may have failed. */
+  async addPipe(name: string, chunks: Chunks): Promise<void> {
+    const reader = new ByteReader(chunks);
+    if ((await reader.peek(1)).length > 0)
+      await this.add({ file: name, portable: name }, reader.rest(), { isNamed: true });
+    else this.omit(name, "it is empty; to scan the current folder, give . as the path", true);
   }
 
   /** Returns the findings of a content without keeping them. A content that cannot be read to its end is an omission. */
-  async findingsIn(place: Place, chunks: Chunks): Promise<readonly Finding[]> {
+  async findingsIn(place: Place, chunks: Chunks, source: Source = {}): Promise<readonly Finding[]> {
     const found: Finding[] = [];
     const expansion = { stored: 0, expanded: 0 };
     const counted = counting(chunks, (bytes) => {
       expansion.stored += bytes;
     });
-    await this.#content(place, counted, { found, expansion, depth: 0 });
+    await this.#content(place, counted, { ...source, found, expansion, depth: 0, heldBytes: 0 });
     await counted.return();
     return found;
   }
@@ -67,7 +109,7 @@ export class Scan {
     this.scanned.files++;
     this.scanned.bytes += bytes.length;
     const text = bytes.toString("latin1");
-    const hits = this.#searcher.find(text);
+    const hits = this.#hitsIn(place, text);
     return hits.length === 0 ? [] : this.#findingsOf(place, text, hits, firstLine(), new Set());
   }
 
@@ -75,49 +117,94 @@ export class Scan {
     this.omissions.push({ file: this.#withoutSecrets(file), reason: this.#withoutSecrets(reason), isError });
   }
 
-  async #content(
-    place: Place,
-    chunks: Chunks,
-    state: { found: Finding[]; expansion: Expansion; depth: number },
-  ): Promise<void> {
-    const { found, expansion, depth } = state;
-    const inner = { ...state, depth: depth + 1 };
+  async #content(place: Place, chunks: Chunks, reading: Reading): Promise<void> {
+    const { expansion, depth } = reading;
+    const inner = { ...reading, depth: depth + 1 };
     try {
       if (depth > NESTING_MAX) throw new LeakScanError(`it is nested in more than ${NESTING_MAX} archives`);
       const reader = new ByteReader(chunks);
       const format = formatOf(await reader.peek(HEAD_BYTES));
       if (format === "tar") {
-        await forEachFile(reader, (name, content) => this.#content(inside(place, name), content, inner));
+        await forEachFile(reader, (name, content) => this.#member(inside(place, name), content, inner));
+      } else if (format === "zip" || (format === "plain" && mayBeZip(place.portable))) {
+        await this.#zip(place, reader, inner);
       } else if (format === "gzip" || format === "zstd") {
-        await this.#content(
-          place,
-          counting(decompressed(format, reader.rest()), (bytes) => expand(expansion, bytes)),
-          inner,
-        );
+        await this.#content(place, expanding(decompressed(format, reader.rest()), expansion), inner);
       } else if (format === "utf-16le" || format === "utf-16be") {
-        await this.#text(place, new ByteReader(asUtf8(format, reader.rest())), found);
+        await this.#text(place, new ByteReader(asUtf8(format, reader.rest())), inner);
+      } else if (format === "lfs") {
+        await this.#largeFile(place, reader, inner);
       } else if (format === "plain") {
-        await this.#text(place, reader, found);
+        await this.#text(place, reader, inner);
       } else {
-        this.omit(place.file, `${format} archives are not opened`, false);
+        this.omit(place.file, `${format} archives are not opened`, reading.isNamed === true);
       }
     } catch (error) {
       this.omit(place.file, reasonOf(error), true);
     }
   }
 
+  async #member(place: Place, chunks: Chunks, reading: Reading): Promise<void> {
+    if (!this.excludes(place.portable)) await this.#content(place, chunks, reading);
+  }
+
+  async #zip(place: Place, reader: ByteReader, reading: Reading): Promise<void> {
+    const room = HELD_MIB_MAX * 2 ** 20 - reading.heldBytes;
+    const archive = await reader.read(room + 1);
+    if (archive.length > room) throw new LeakScanError(`zip archives are opened up to ${HELD_MIB_MAX} MiB; unpack it`);
+    if (formatOf(archive.subarray(0, HEAD_BYTES)) !== "zip" && zipEndIn(archive) === undefined)
+      return await this.#text(place, new ByteReader([archive]), reading);
+    const { entries, surroundings } = readZip(archive);
+    const inner = { ...reading, heldBytes: reading.heldBytes + archive.length };
+    for (const bytes of surroundings) await this.#text(place, new ByteReader([bytes]), inner);
+    for (const { name, method, bytes } of entries) {
+      // Entries may share their bytes, so the limit ends the whole archive, and stored ones count too.
+      expand(reading.expansion, bytes.length);
+      const member = inside(place, name);
+      if (method !== "encrypted" && method !== "unknown") {
+        const content = method === "stored" ? [bytes] : expanding(decompressed(method, [bytes]), reading.expansion);
+        await this.#member(member, content, inner);
+      } else if (!this.excludes(member.portable)) {
+        const reason = method === "encrypted" ? "it is encrypted" : "its compression is not supported";
+        this.omit(member.file, reason, reading.isNamed === true);
+      }
+    }
+  }
+
+  /** A pointer has a few lines. Anything longer is a text that begins like one. */
+  async #largeFile(place: Place, reader: ByteReader, reading: Reading): Promise<void> {
+    const pointer = await reader.peek(HEAD_BYTES);
+    const id = /^oid sha256:([\da-f]{64})$/m.exec(pointer.toString())?.[1];
+    if (id === undefined || pointer.length === HEAD_BYTES) return await this.#text(place, reader, reading);
+    const content = await reading.largeFile?.(id);
+    const counted = (bytes: number): void => {
+      reading.expansion.stored += bytes;
+    };
+    if (content !== undefined) return await this.#content(place, counting(content, counted), reading);
+    const isError = reading.isNamed === true || reading.largeFile !== undefined;
+    const command = reading.largeFile === undefined ? "pull" : "fetch --all";
+    this.omit(place.file, `its content is in Git LFS: run git lfs ${command}`, isError);
+  }
+
+  #hitsIn({ file, portable }: Place, text: string): readonly Hit[] {
+    return this.#searcher.find(text, { name: portable, onUnread: (reason) => this.omit(file, reason, true) });
+  }
+
   /** Chunks overlap, and each one reports only the hits that have their whole surroundings in it. */
-  async #text(place: Place, reader: ByteReader, found: Finding[]): Promise<void> {
+  async #text(place: Place, reader: ByteReader, reading: Reading): Promise<void> {
     this.scanned.files++;
     const seen = new Set<string>();
     const step = CHUNK_BYTES - 3 * REACH_BYTES;
     for (let line = 1, start = 0; ; start = REACH_BYTES / 8) {
-      const text = (await reader.peek(CHUNK_BYTES)).toString("latin1");
+      const bytes = await reader.peek(CHUNK_BYTES);
+      const text = bytes.toString("latin1");
       const isLast = text.length < CHUNK_BYTES;
       const end = isLast ? text.length : text.length - REACH_BYTES;
-      const hits = this.#searcher.find(text).filter(({ offset }) => offset >= start && offset <= end);
-      for (const finding of this.#findingsOf(place, text, hits, line, seen)) found.push(finding);
+      const hits = this.#hitsIn(place, text).filter(({ offset }) => offset >= start && offset <= end);
+      for (const finding of this.#findingsOf(place, text, hits, line, seen)) reading.found.push(finding);
       this.scanned.bytes += isLast ? text.length : step;
+      if (isLast && !text.startsWith("PK") && zipEndIn(bytes) !== undefined)
+        this.omit(place.file, "the zip archive at its end is not opened; name it *.zip", reading.isNamed === true);
       if (isLast) return;
       line += lineBreaks(text, 0, step);
       await reader.read(step);
@@ -138,7 +225,7 @@ export class Scan {
       line += lineBreaks(text, counted, offset);
       counted = offset;
       const valueId = this.#idOf(`${rule} ${value}`);
-      if (seen.has(`${line} ${valueId}`)) return [];
+      if (secrets.length === 0 || seen.has(`${line} ${valueId}`)) return [];
       seen.add(`${line} ${valueId}`);
       return secrets.map((secret) => ({ ...shown, rule, line, secret, valueId }));
     });
@@ -175,6 +262,10 @@ function expand(expansion: Expansion, bytes: number): void {
   expansion.expanded += bytes;
   if (expansion.expanded <= EXPANSION_ALLOWANCE_BYTES + EXPANSION_MAX * expansion.stored) return;
   throw new LeakScanError(`it expands to more than ${EXPANSION_MAX} times its size`);
+}
+
+function expanding(chunks: Chunks, expansion: Expansion): Chunks {
+  return counting(chunks, (bytes) => expand(expansion, bytes));
 }
 
 async function* counting(chunks: Chunks, count: (bytes: number) => void): AsyncGenerator<Uint8Array, void> {

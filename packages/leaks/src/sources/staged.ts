@@ -9,7 +9,7 @@ export async function scanStaged(scan: Scan, repository: Repository): Promise<vo
   const base = (await repository.head()) ?? (await repository.output(["hash-object", "-t", "tree", "--stdin"]));
   const changes: Change[] = [];
   for await (const entry of repository.differences(["diff-index", "--cached", "--find-renames", base, "--"])) {
-    if ("change" in entry) changes.push(entry.change);
+    if ("change" in entry && !scan.excludes(entry.change.path)) changes.push(entry.change);
   }
   const placeOf = ({ path }: Change): Place => ({ file: path, portable: path, checkout });
   const suspects: { readonly change: Change; readonly found: readonly Finding[] }[] = [];
@@ -18,7 +18,7 @@ export async function scanStaged(scan: Scan, repository: Repository): Promise<vo
     async (index, content) => {
       const change = changes[index] as Change;
       if (content === undefined) return scan.omit(change.path, "the repository lacks its content", true);
-      const found = await scan.findingsIn(placeOf(change), content.chunks);
+      const found = await scan.findingsIn(placeOf(change), content.chunks, { largeFile: repository.largeFile });
       if (found.length > 0) suspects.push({ change, found });
       scan.onProgress(changes.length);
     },
@@ -26,7 +26,7 @@ export async function scanStaged(scan: Scan, repository: Repository): Promise<vo
   const earlier = await valuesIn(
     scan,
     repository,
-    suspects.map(({ change }) => change.before),
+    suspects.map(({ change }) => ({ object: change.before, path: change.path })),
   );
   for (const [index, { found }] of suspects.entries()) {
     for (const finding of found)
@@ -38,17 +38,19 @@ export async function scanStaged(scan: Scan, repository: Repository): Promise<vo
 export async function valuesIn(
   scan: Scan,
   repository: Repository,
-  objects: readonly (string | undefined)[],
+  objects: readonly { readonly object: string | undefined; readonly path: string }[],
 ): Promise<readonly (readonly Finding[] | undefined)[]> {
   const results: (readonly Finding[] | undefined)[] = [];
-  const [scanned, omissions] = [{ ...scan.scanned }, scan.omissions.length];
+  const [scanned, omissions, excluded] = [{ ...scan.scanned }, scan.omissions.length, scan.excluded];
   await repository.objects(
-    objects.map((object) => object ?? ""),
+    objects.map(({ object }) => object ?? ""),
     async (index, content) => {
-      results[index] = content && (await scan.findingsIn({ file: "", portable: "" }, content.chunks));
+      const place = { file: "", portable: objects[index]?.path ?? "" };
+      results[index] = content && (await scan.findingsIn(place, content.chunks, { largeFile: repository.largeFile }));
     },
   );
   Object.assign(scan.scanned, scanned);
   scan.omissions.length = omissions;
+  scan.excluded = excluded;
   return results;
 }

@@ -17,6 +17,7 @@ export const leaksInstallHook: Command = defineCommand({
   strongroom leaks install-hook -match=secret/app/ -baseline=accepted.json`,
   flags: {
     match: { kind: "list", value: "PATH", help: "Also find the values of this KV mount, folder or secret." },
+    exclude: { kind: "list", value: "PATTERN", help: "Pass over the paths that match, as in .gitignore." },
     baseline: { kind: "string", value: "FILE", help: "A baseline, by its path from the top of the checkout." },
   },
   positional: { min: 0, max: 1 },
@@ -29,6 +30,7 @@ export const leaksInstallHook: Command = defineCommand({
     ]);
     const options = [
       ...flags.match.map((path) => `-match=${path}`),
+      ...flags.exclude.map((pattern) => `-exclude=${pattern}`),
       ...(flags.baseline ? [`-baseline=${flags.baseline}`] : []),
     ];
     const scan = ["leaks scan -staged", ...options.map(shellQuoted)].join(" ");

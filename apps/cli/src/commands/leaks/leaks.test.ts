@@ -1,10 +1,11 @@
 /** `leaks scan` and its hook with real git repositories. */
 import { execFileSync, spawnSync } from "node:child_process";
+import { hash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { run } from "../../testing/harness.ts";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { run, startHarness } from "../../testing/harness.ts";
 
 const token = (n: number) => `hvs.${"aB3dE5gH7jK9mN1pQ2rS4t"}${String(n).padStart(2, "0")}`;
 let home: string;
@@ -81,6 +82,26 @@ describe("a folder", () => {
     expect(err).toMatch(/Error: .*b-unreadable: .*\nSkipped: .*a-link: /);
   });
 
+  it("is never clean if a named input was not read", async () => {
+    write("a.xz", Buffer.from("\xfd7zXZ\0rest", "latin1"));
+    expect(await scan(repository)).toMatchObject({ code: 0, report: { skipped: [{}] } });
+    mkdirSync(join(home, "empty"));
+    for (const path of [join(repository, "a.xz"), join(home, "empty"), "/dev/null"])
+      expect(await scan(path)).toMatchObject({ code: 2, report: { errors: [{ file: path }] } });
+    expect((await scan("-history", repository)).code).toBe(2);
+  });
+
+  it("passes over excluded paths in files, the index and the history", async () => {
+    for (const name of ["a.snap", "docs/a", "src/docs/a", "src/testdata/deep/a"]) write(name, token(1));
+    git("add", "-A");
+    const exclude = ["-exclude=*.sn?p", "-exclude=/docs/", "-exclude=src/**/deep", repository];
+    const expected = { places: [expect.stringContaining("src/docs/a:1")], report: { excluded: 3 } };
+    expect(await scan(...exclude)).toMatchObject(expected);
+    expect(await scan("-staged", ...exclude)).toMatchObject(expected);
+    commit({});
+    expect(await scan("-history", ...exclude)).toMatchObject(expected);
+  });
+
   it("is read even if a name is not UTF-8", async () => {
     writeFileSync(Buffer.concat([Buffer.from(`${repository}/caf`), Buffer.of(0xe9)]), token(1));
     expect(await scan(repository)).toMatchObject({ code: 1, places: ["caf\ufffd:1"] });
@@ -128,6 +149,40 @@ describe("-history", () => {
     expect((await scan("-history", repository)).places).toEqual(expected);
   });
 
+  it("reports only what a range adds, and not what it moves or merges", async () => {
+    const old = `${"a line\n".repeat(50)}${token(1)}\n`;
+    commit({ edited: old, moved: `${old}end\n` });
+    git("checkout", "-b", "side");
+    git("mv", "moved", "renamed");
+    const added = commit({ edited: `${old}${token(2)}\n` });
+    commit({ edited: old });
+    git("checkout", "main");
+    commit({ other: token(3) });
+    git("checkout", "side");
+    git("merge", "--no-edit", "main");
+    expect((await scan("-range=main..side", repository)).places).toEqual([`edited:52 ${added}`]);
+    for (const range of ["side..main", "missing..side", "--all"])
+      expect((await scan(`-range=${range}`, repository)).code).toBe(2);
+  });
+
+  it("names the commits that only the reflog has, and scans them on request", async () => {
+    const amended = commit({ a: token(1) });
+    commit({ a: "" }, "--amend");
+    expect(await scan("-history", repository)).toMatchObject({ code: 0, err: expect.stringContaining("-reflog") });
+    expect((await scan("-history", "-reflog", repository)).places).toEqual([`a:1 ${amended}`]);
+  });
+
+  it("reads the files of Git LFS, and is never clean without them", async () => {
+    const id = hash("sha256", token(1));
+    const first = commit({ a: `version https://git-lfs.github.com/spec/v1\noid sha256:${id}\nsize 28\n` });
+    expect(await scan("-history", repository)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("git lfs fetch"),
+    });
+    write(`.git/lfs/objects/${id.slice(0, 2)}/${id.slice(2, 4)}/${id}`, token(1));
+    expect((await scan("-history", repository)).places).toEqual([`a:1 ${first}`]);
+  });
+
   it("is never clean in a shallow clone, or where git refuses the folder", async () => {
     commit({ a: token(1) });
     commit({ a: "" });
@@ -165,6 +220,17 @@ describe("-staged", () => {
     write(".git/hooks/pre-commit", "#!/bin/sh\n");
     expect((await run(["leaks", "install-hook", repository])).err).toContain("exists already");
   }, 60_000);
+});
+
+it("is never clean if -match has no value to search for", async () => {
+  write("a", "nothing");
+  const server = await startHarness({
+    "GET /v1/sys/internal/ui/mounts/kv/app": [200, { data: { path: "kv/", type: "kv", options: { version: "2" } } }],
+    "GET /v1/kv/data/app": [404, { data: { data: null, metadata: { version: 1 } } }],
+  });
+  onTestFinished(() => server.close());
+  const result = await server.run(["leaks", "scan", "-match=kv/app", repository]);
+  expect(result).toMatchObject({ code: 2, err: expect.stringContaining("no value to match at kv/app") });
 });
 
 describe("a baseline", () => {

@@ -2,6 +2,7 @@ import { fstatSync } from "node:fs";
 import {
   type Baseline,
   baselineOf,
+  type HistoryOptions,
   listHistory,
   parseBaseline,
   Repository,
@@ -27,16 +28,16 @@ import { ProgressBar } from "../../output/progress-bar.ts";
 
 const EXIT_OF = { clean: 0, findings: 1, error: 2 } as const;
 const FORMATS = ["table", "json", "sarif"];
-const STANDARD_INPUT = { file: "(standard input)", portable: "(standard input)" };
 
 export const leaksScan: Command = defineCommand({
   usage: "[options] [PATH… | -]",
-  description: `Searches files, folders, archives of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets in any form, including old versions: it reads them with your token and compares them on this machine.
+  description: `Searches files, folders, zip and tar archives, images of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets and their secret parts, also escaped, encoded or in old versions: it reads them with your token and compares them on this machine.
 
-Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
+Exit codes: 0 if it is clean, 1 with findings, 2 without findings if an input was empty or not read, or -match has no value.
 
   strongroom leaks scan
   strongroom leaks scan -history -match=secret/
+  strongroom leaks scan -range=origin/main..HEAD -exclude=testdata
   docker save app:latest | strongroom leaks scan -match=secret/app/ -`,
   flags: {
     ...CONNECTION_FLAGS,
@@ -46,6 +47,13 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
       help: "Find the values of this KV mount, folder or secret. May be given more than once.",
     },
     history: { kind: "switch", help: "Search all commits of the git repository at PATH." },
+    range: { kind: "string", value: "A..B", help: "Search only what these commits add, such as main..HEAD." },
+    reflog: { kind: "switch", help: "With -history, also search amended and abandoned commits." },
+    exclude: {
+      kind: "list",
+      value: "PATTERN",
+      help: "Pass over the paths that match, as in .gitignore. May be given more than once.",
+    },
     staged: { kind: "switch", help: "Search what the next commit adds." },
     format: { kind: "string", values: FORMATS, help: "Output format: table, json or sarif.", default: "table" },
     baseline: { kind: "string", value: "FILE", help: "Do not report the findings that this file accepts." },
@@ -55,18 +63,25 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
   errorExit: EXIT_OF.error,
   async run(context, { flags, positional }) {
     const { terminal } = context;
-    const { format = "table", history, staged, "write-baseline": newBaseline } = flags;
+    const { format = "table", range, reflog, staged, exclude, "write-baseline": newBaseline } = flags;
+    const history = flags.history || range !== undefined;
     if (!FORMATS.includes(format)) throw new LocalError(`Invalid output format "${format}": use table, json or sarif.`);
-    if (history && staged) throw new LocalError("Give either -history or -staged.");
+    if (history && staged) throw new LocalError(`Give either ${flags.history ? "-history" : "-range"} or -staged.`);
+    if (reflog && (!history || range !== undefined)) throw new LocalError("-reflog needs -history, without -range.");
+    if (range === "" || exclude.some((pattern) => /^[./]*$|^!/.test(pattern)))
+      throw new LocalError("-range must not be empty, and -exclude needs a name without a leading !.");
     const baseline = flags.baseline === undefined ? undefined : readBaseline(flags.baseline);
     const defaultPath = !history && !staged && hasInput() ? "-" : ".";
-    const sources = (positional.length > 0 ? positional : [defaultPath]).map((path) => sourceAt(path, flags));
+    const sources = (positional.length > 0 ? positional : [defaultPath]).map((path) =>
+      sourceAt(path, { history, staged, range, reflog }),
+    );
     const values =
       flags.match.length === 0 ? undefined : await valuesOf(context, connectionFrom(context, flags), flags.match);
 
     let bar: ProgressBar | undefined;
     const scan = new Scan({
       values,
+      exclude,
       onProgress: (total) => {
         bar ??= new ProgressBar(terminal, "Scanning", total);
         bar.add();
@@ -94,12 +109,12 @@ Exit codes: 0 if it is clean, 1 with findings, 2 on errors without findings.
 /** Returns the function that scans a path. Git begins to list a history at once, while the cluster's values are read. */
 function sourceAt(
   path: string,
-  { history, staged }: { readonly history: boolean | undefined; readonly staged: boolean | undefined },
+  { history, staged, ...options }: HistoryOptions & { readonly history: boolean; readonly staged: boolean | undefined },
 ): (scan: Scan) => Promise<void> {
   if (!history && !staged)
-    return (scan) => (path === "-" ? scan.add(STANDARD_INPUT, process.stdin) : scanPath(scan, path));
+    return (scan) => (path === "-" ? scan.addPipe("(standard input)", process.stdin) : scanPath(scan, path));
   const repository = new Repository(path);
-  const listing = history ? listHistory(repository) : undefined;
+  const listing = history ? listHistory(repository, options) : undefined;
   // The scan reports the failure later.
   listing?.catch(() => undefined);
   return async (scan) => {

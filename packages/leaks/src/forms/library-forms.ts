@@ -4,7 +4,8 @@
  */
 import { rules } from "@secretlint/secretlint-rule-preset-recommend";
 import { present } from "@strongroom/runtime";
-import type { Form } from "./own-forms.ts";
+import { isRandom } from "../text/randomness.ts";
+import { type Form, isFilledIn } from "./form.ts";
 
 /** The part of a rule's interface that the rules use. */
 interface LibraryRule {
@@ -25,14 +26,15 @@ interface RuleContext {
   report(problem: { readonly message: Message; readonly range: readonly [number, number] }): void;
 }
 
+const CREDENTIAL_MIN = 10;
+const RANDOM_END = 32;
+
 /** The keywords of each rule, by the end of its id. */
 const KEYWORDS: Readonly<Record<string, string>> = {
   "1password": "ops_ey",
   anthropic: "sk-ant-",
   aws: "AKIA ASIA ECRET_ACCESS ECRETACCESS ecret_access ecret_Access ecretAccess ecretaccess",
-  basicauth: "://",
   cloudflare: "cfk_ cfut_ cfat_",
-  "database-connection-string": "mongodb mysql postgres",
   databricks: "dapi",
   docker: "dckr_pat_",
   figma: "figd_",
@@ -45,7 +47,6 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   notion: "ntn_",
   npm: "npm_",
   openai: "T3BlbkFJ",
-  privatekey: "KEY--",
   sendgrid: "SG.",
   shopify: "shppa_ shpca_ shpat_ shpss_",
   slack: "xox xapp- hooks.slack.com",
@@ -54,8 +55,15 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   vercel: "vcp_ vci_ vca_ vcr_ vck_",
 };
 
-/** `gcp` reads files by their names and finds private keys again, and our own form of tokens includes Vault's. */
-const UNUSED = new Set(["gcp", "hashicorp-vault", "filter-comments"]);
+/** `gcp` reads files by their names, and our own forms of tokens, keys and URLs include what the others find. */
+const UNUSED = new Set([
+  "gcp",
+  "hashicorp-vault",
+  "filter-comments",
+  "basicauth",
+  "database-connection-string",
+  "privatekey",
+]);
 
 /** Throws if the library has a rule without keywords, which only an upgrade can cause. */
 export function libraryForms(): readonly Form[] {
@@ -63,8 +71,14 @@ export function libraryForms(): readonly Form[] {
     const name = rule.meta.id.replace("@secretlint/secretlint-rule-", "");
     if (UNUSED.has(name)) return [];
     const keywords = present(KEYWORDS[name], `the rule ${name} has keywords`).split(" ");
-    return [{ rule: name === "privatekey" ? "private-key" : name, keywords, find: finderOf(rule) }];
+    return [{ rule: name, keywords, find: finderOf(rule) }];
   });
+}
+
+/** True for a placeholder, and for an identifier with a token's prefix. The name of a token's type is neither. */
+function isLookalike(text: string): boolean {
+  if (text.length < CREDENTIAL_MIN || text.includes(" ")) return false;
+  return !isFilledIn(text) || (text.length > RANDOM_END && !isRandom(text.slice(-RANDOM_END)));
 }
 
 function finderOf(rule: LibraryRule): Form["find"] {
@@ -73,6 +87,7 @@ function finderOf(rule: LibraryRule): Form["find"] {
     createTranslator: () => (id, values) => ({ id, values }),
     report({ message: { id, values }, range: [start] }) {
       const value = Object.values(values).join(" ");
+      if (Object.values(values).some(isLookalike)) return;
       // The ids of accounts, users and roles are no credentials.
       if (id !== "AWSAccountID" && (id !== "AWSAccessKeyID" || /^A[KS]IA/.test(value))) found.push([start, value]);
     },
