@@ -16,7 +16,7 @@ const IN_EXTRA_64 = 0xffff_ffff;
 const ENCRYPTED = 1;
 const METHODS: Readonly<Record<number, ZipEntry["method"]>> = { 0: "stored", 8: "deflate", 93: "zstd" };
 
-export interface ZipEntry {
+interface ZipEntry {
   readonly name: string;
   readonly method: "stored" | "deflate" | "zstd" | "encrypted" | "unknown";
   /** A view of the archive. */
