@@ -290,6 +290,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     expect(await snapshot("list -auto-snapshot-name=s3")).toMatch(new RegExp(`true +${name}`));
     expect(await snapshot(`list ${place}`)).toMatch(new RegExp(`${id} +${name}`));
     expect(await snapshot(`inspect ${place}${name}`)).toContain(id);
+    expect(await snapshot(`inspect ${place.slice(0, -1)}`)).toContain(id);
     expect(await snapshot(`drill ${place} ${cluster.unsealKeys.join(" ")}`)).toMatch(/rows_failed +0/);
     await expect(snapshot(`inspect ${place}missing.snap`)).rejects.toThrow("NoSuchKey");
   });

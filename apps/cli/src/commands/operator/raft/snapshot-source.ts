@@ -19,7 +19,7 @@ export const BUCKET_FLAGS = {
 } as const;
 
 export const SOURCE_HELP =
-  "FILE can also be s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, or an s3:// address that ends with a slash, stands for its newest scheduled backup.";
+  "FILE can also be s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, also one in a bucket, stands for its newest scheduled backup.";
 
 export type BucketFlags = FlagValues<typeof BUCKET_FLAGS>;
 
@@ -33,6 +33,12 @@ export async function snapshotSource(context: Context, place: string, flags: Buc
   const nameAt = isInBucket && place.includes("/", SCHEME.length) ? place.lastIndexOf("/") + 1 : place.length;
   const store = await folderStore(context, place.slice(0, nameAt), flags);
   let name = place.slice(nameAt);
+  if (
+    name !== "" &&
+    !name.endsWith(".snap") &&
+    (await isFolderIn(store, name, await folderStore(context, place, flags)))
+  )
+    return await snapshotSource(context, `${place}/`, flags);
   if (name === "") {
     const { newestOfOneHistory, surveyBackups } = await import("@strongroom/server/backups");
     name = newestOfOneHistory(await surveyBackups(store, ""), place, "Name one of the files.");
@@ -58,6 +64,16 @@ export async function folderStore({ environment }: Context, place: string, flags
     forcePathStyle: flags["s3-path-style"],
     caCertificate: caFile && textOf(caFile),
   });
+}
+
+/** Some stores return an empty file for a folder. A key that may not list can still read a file. */
+async function isFolderIn(parent: BackupStore, name: string, folder: BackupStore): Promise<boolean> {
+  try {
+    if ((await parent.list(name, NEVER)).some((file) => file.name === name)) return false;
+    return (await folder.list("", NEVER)).length > 0;
+  } catch {
+    return false;
+  }
 }
 
 function isFolder(path: string): boolean {
