@@ -31,7 +31,7 @@ const WITH_SERVICES = [
 const LONG = [
   "apps/agent/src/health.test.ts",
   "test/e2e/**/*.test.ts",
-  "test/guarantees/{audit,init,process}.test.ts",
+  "test/guarantees/{audit,certificates,init,process}.test.ts",
   "test/simulation/{campaign,replica-simulation}.test.ts",
 ];
 

@@ -139,7 +139,8 @@ describe("enforcement", () => {
           // The engine does not exist, so an allowed request fails before it does anything.
           const engine = { mountPath: "none", type: "none", version: "0" };
           // The handler of a search makes the check itself, and changes nothing.
-          const options = { token, body: {}, ...(at === "sys/audit-search" ? undefined : { engine }) };
+          const searches = at === "sys/audit-search" || at === "sys/unreported-readers";
+          const options = { token, body: {}, ...(searches ? undefined : { engine }) };
           const code = await wireCode(node.call(asked, at, options));
           expect({ operation, at, allowed: told.allowed, text }).toEqual({
             operation,
