@@ -27,8 +27,10 @@ export class MaskedValues {
       const history = [...(this.#histories.get(name) ?? []), value];
       this.#histories.set(name, history.length > HISTORY_MAX + 1 ? history.toSpliced(1, 1) : history);
     }
-    const all = [...new Set([...this.#histories.values()].flat())];
-    const needles = new Set(all.flatMap((value) => printedForms(value, MASKED_BYTES_MIN)).flatMap(piecesOf));
+    const forms = [...this.#histories].flatMap(([name, history]) =>
+      [...new Set(history)].flatMap((value) => printedForms(name, value, MASKED_BYTES_MIN)),
+    );
+    const needles = new Set(forms.flatMap(piecesOf));
     this.#sorted = [...needles].filter(({ length }) => length >= MASKED_BYTES_MIN).sort();
     const { long, short } = Object.groupBy(this.#sorted, ({ length }) => (length < WIDE_WINDOW ? "short" : "long"));
     const unlabeled = (text: string) => ({ text, label: undefined });

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -77,6 +78,29 @@ describe("Masker", () => {
     );
     const input = "10:00 first line\r\n10:01 second line\r\np@ss-w0rd p%40ss-w0rd inner-secret 7";
     expect(masked(values, input).toString()).toBe("10:00 ***\r\n10:01 ***\r\n*** *** *** 7");
+  });
+
+  it.each([
+    ["a header", (secret: string) => `Bearer ${secret}`],
+    ["an environment file", (secret: string) => `PORT=8080\nexport MAIL="${secret}"\n`],
+    ["a connection string", (secret: string) => `Server=db;Password=${secret};`],
+    ["a URL in JSON", (secret: string) => JSON.stringify({ url: `https://api/v1?token=${secret}` })],
+    ["base64", (secret: string) => base64(`ci:${secret}`)],
+  ])("masks the secret part of %s", (_name, around) => {
+    expect(masked(valuesOf(around(noise(3, 15))), `8080 ${noise(3, 15)}.`).toString()).toBe("8080 ***.");
+  });
+
+  it("masks a short password in a value, and one as its URL escapes it", () => {
+    const values = valuesOf("redis://:s3cr3t@cache", "db://app:a%2fb%2Bc@host", '{"password":"1234","tier":"gold"}');
+    expect(masked(values, "s3cr3t a%2fb%2Bc a/b+c 1234 gold").toString()).toBe("*** *** *** *** gold");
+  });
+
+  it("masks a value as bash and Python quote it with backslashes", () => {
+    const secret = `r7${String.fromCharCode(...Array.from({ length: 95 }, (_, i) => 32 + i))}z`;
+    const script = 'printf "%q " "$1"; V=$1; declare -p V';
+    const output = execFileSync("bash", ["-c", script, "bash", secret], { encoding: "utf8" });
+    expect(masked(valuesOf(secret), output).toString()).toBe('*** declare -- V="***"\n');
+    expect(masked(valuesOf(`a'b"c\\d`), String.raw`'a\'b"c\\d'`).toString()).toBe("'***'");
   });
 
   it("passes other bytes unchanged, and values that are too short", () => {

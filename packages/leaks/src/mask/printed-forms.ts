@@ -2,26 +2,35 @@
  * The ways in which programs print a value. The scanner decodes the text that it searches, but a stream has no time for
  * that, so these forms include the escaped ones. In all results, each character is one byte.
  */
-import querystring from "node:querystring";
 import { base64Needles, jsonForms, spellingsOf } from "../search/spellings.ts";
+import { partsOf } from "../search/value-parts.ts";
+import { secretKindOf } from "../text/names.ts";
 
 const XML: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;" };
 /** The characters that JavaScript, Python's `quote`, and strict encoders escape in a URL. */
 const URL_ESCAPED = [/[^\w.~!*'()-]/g, /[^\w.~/-]/g, /[^\w.~-]/g];
+/** The characters that get a backslash: in a shell's double quotes, in Python's single quotes, and from bash's `printf %q`. */
+const BACKSLASHED = [/["$`\\]/g, /['\\]/g, /[ !"$&'()*,;<>?[\\\]^`{|}]|^[#~]|(?<=[:=])~/g];
 /** OpenSSL and coreutils wrap base64 at these widths. */
 const BASE64_LINES = [/.{1,64}/g, /.{1,76}/g];
-/** A shorter text in JSON is more likely a word than a secret. */
-const MEMBER_BYTES_MIN = 8;
+/** A shorter part is more likely a word than a secret, unless it is named as a password. */
+const PART_BYTES_MIN = 8;
 
 /** Returns the forms of a value and of its parts. `bytesMin` is the length below which a part is left alone. */
-export function printedForms(value: string, bytesMin: number): readonly string[] {
-  const texts = [value, ...jsonMembers(value)];
-  const long = (parts: readonly string[]): string[] =>
-    [...new Set(parts)].map((part) => Buffer.from(part).toString("latin1")).filter(({ length }) => length >= bytesMin);
-  const wholes = long(texts.flatMap((text) => [text.trim(), ...urlPasswords(text)]));
+export function printedForms(name: string, value: string, bytesMin: number): readonly string[] {
+  const bytesOf = (text: string): string => Buffer.from(text).toString("latin1");
+  const long = (texts: readonly string[]): string[] => [...new Set(texts)].filter(({ length }) => length >= bytesMin);
+  const trimmed = bytesOf(value.trim());
+  const parts = partsOf(
+    name,
+    trimmed,
+    ([key, text]) => text.length >= PART_BYTES_MIN || secretKindOf(key) === "password",
+  );
+  const wholes = long([trimmed, ...parts]);
   // A logger may put a prefix before each line, or end it differently.
-  const lines = long(texts.flatMap((text) => text.split(/[\r\n]/).map((line) => line.trim())));
-  const encoded = [...long([value]), ...wholes].flatMap(base64Outputs);
+  const texts = wholes.map((bytes) => Buffer.from(bytes, "latin1").toString());
+  const lines = long(texts.flatMap((text) => text.split(/[\r\n]/).map((line) => bytesOf(line.trim()))));
+  const encoded = long([bytesOf(value), ...wholes]).flatMap(base64Outputs);
   return [...new Set([...lines, ...wholes.flatMap(escapedForms), ...encoded])];
 }
 
@@ -32,6 +41,7 @@ function escapedForms(bytes: string): readonly string[] {
   return [
     ...spellingsOf(bytes),
     ...json,
+    ...BACKSLASHED.map((pattern) => bytes.replace(pattern, "\\$&")),
     ...inUrl.flatMap((text) => [text, text.replaceAll("%20", "+")]),
     ...["&apos;", "&#39;", "&#x27;"].map((quote) => inXml.replaceAll("&apos;", quote)),
     bytes.replace(/[&<>]/g, (byte) => XML[byte] ?? byte),
@@ -51,22 +61,4 @@ function base64Outputs(bytes: string): readonly string[] {
 
 function hexOf(bytes: string): string {
   return Buffer.from(bytes, "latin1").toString("hex");
-}
-
-function urlPasswords(text: string): readonly string[] {
-  const password = URL.parse(text.trim())?.password ?? "";
-  return [password, querystring.unescape(password)];
-}
-
-function jsonMembers(value: string): readonly string[] {
-  const members: string[] = [];
-  try {
-    JSON.parse(value, (_, member: unknown) => {
-      if (typeof member === "string" && Buffer.byteLength(member) >= MEMBER_BYTES_MIN) members.push(member);
-      return member;
-    });
-  } catch {
-    // Most values are not JSON.
-  }
-  return members;
 }

@@ -16,13 +16,16 @@ const ELEMENT = /<([\w.:-]{1,64})>([^<>\n]{1,2048})<\//g;
 /** A text in a value, with the name that it has there. */
 type Member = readonly [name: string, text: string];
 
-/** Returns the smallest secret parts of a value; none if it has no structure. Each character is one byte. */
-export function partsOf(key: string, value: string, depth = 0): readonly string[] {
+/** Decides whether a member is a part. `inner` are the parts that it contains. */
+type Selector = (member: Member, inner: readonly string[]) => boolean;
+
+/** Returns the parts of a value, by default the smallest secret ones; none if it has no structure. Each character is one byte. */
+export function partsOf(key: string, value: string, isPart: Selector = isSmallestSecret, depth = 0): readonly string[] {
   const { blocks, rest } = pemBlocks(value);
   const members = depth < DEPTH_MAX ? membersOf(key, rest.trim()) : [];
   const parts = members.flatMap(([name, text]) => {
-    const inner = partsOf(name, text, depth + 1);
-    return inner.length > 0 || text.includes(PEM_BEGIN) || isCommon(name, text) || isReference(text) ? inner : [text];
+    const inner = partsOf(name, text, isPart, depth + 1);
+    return isPart([name, text], inner) ? [...inner, text] : inner;
   });
   const keys = blocks.filter((block) => !/^-----BEGIN [A-Z\d ]{0,20}(?:CERTIFICATE|PUBLIC|CRL|PARAMETERS)/.test(block));
   return [...new Set([...keys, ...parts])];
@@ -31,6 +34,10 @@ export function partsOf(key: string, value: string, depth = 0): readonly string[
 /** True if a value is nothing but PEM blocks, of which some may be public. */
 export function isPem(value: string): boolean {
   return value.startsWith(PEM_BEGIN);
+}
+
+function isSmallestSecret([name, text]: Member, inner: readonly string[]): boolean {
+  return inner.length === 0 && !text.includes(PEM_BEGIN) && !isCommon(name, text) && !isReference(text);
 }
 
 /** The blocks of JSON text have escapes in place of line breaks, so they stay in the rest until that is parsed. */
@@ -68,7 +75,9 @@ function inUrl(value: string, text: string): string {
 }
 
 function urlMembers(value: string): readonly Member[] {
-  const passwords = urlCredentials(value).map(({ password }): Member => ["password", percentDecoded(password)]);
+  const passwords = urlCredentials(value).flatMap(({ password }) =>
+    [...new Set([percentDecoded(password), password])].map((text): Member => ["password", text]),
+  );
   // The token of a webhook ends its path. A UUID there names a tenant or another resource more often.
   const [, user = "", last = ""] = /^https?:\/\/(?:([\w-]+)@)?(?:[^\s/?]+\/)+([\w.-]*)(?:\?\S*)?$/.exec(value) ?? [];
   const tokens = [user, last].filter(
