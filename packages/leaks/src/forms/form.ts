@@ -1,5 +1,5 @@
 /** A form is a rule that knows a kind of credential by its text. */
-import { isPlaceholder } from "../text/placeholders.ts";
+import { hasCountingDigits, isPlaceholder } from "../text/placeholders.ts";
 
 /** A credential at an offset, with its rule if that is not the form's own. */
 export type Match = readonly [offset: number, value: string, rule?: string];
@@ -35,7 +35,7 @@ export function matchAt(pattern: RegExp, text: string, offset: number): RegExpEx
   return pattern.exec(text);
 }
 
-/** False for a token whose end is a placeholder, such as `hvs.xxxx`. */
+/** False for a token whose end is a placeholder, such as `hvs.xxxx`, or whose digits count past ten. */
 export function isFilledIn(token: string): boolean {
-  return !isPlaceholder(token.slice(-32));
+  return !isPlaceholder(token.slice(-32)) && !hasCountingDigits(token);
 }

@@ -97,6 +97,8 @@ function* labelledValues(text: string, offsets: readonly number[]): Generator<Ma
     done = nameEnd;
     // The header of a PEM block ends in dashes.
     if (matchAt(MAY_FOLLOW, text, nameEnd) === null || text.endsWith("--", nameEnd)) continue;
+    // The token of a status badge is meant to be published.
+    if (text.endsWith(".svg?token", nameEnd)) continue;
     const nameStart = (): number => offset - (matchAt(NAME_START, text, offset)?.[1]?.length ?? 0);
     for (const [start, value] of valuesAfter(text, nameEnd, nameStart)) {
       const isCandidate = isRandom(value) || isComposed(value);

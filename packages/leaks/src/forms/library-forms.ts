@@ -48,16 +48,19 @@ const KEYWORDS: Readonly<Record<string, string>> = {
   npm: "npm_",
   openai: "T3BlbkFJ",
   sendgrid: "SG.",
-  shopify: "shppa_ shpca_ shpat_ shpss_",
   slack: "xox xapp- hooks.slack.com",
   stripe: "k_live_ k_test_",
   tailscale: "tskey-",
   vercel: "vcp_ vci_ vca_ vcr_ vck_",
 };
 
-/** `gcp` reads files by their names, and our own forms of tokens, keys and URLs include what the others find. */
+/**
+ * `gcp` reads files by their names, and `shopify` accepts letters that no token has. Our own forms of tokens, keys and URLs
+ * include what the others find.
+ */
 const UNUSED = new Set([
   "gcp",
+  "shopify",
   "hashicorp-vault",
   "filter-comments",
   "basicauth",

@@ -52,6 +52,7 @@ const PREFIXED: readonly (readonly [rule: string, prefixes: string, rest: RegExp
   ["replicate", "r8_", /[A-Za-z\d]{37}(?![\w-])/y],
   ["rubygems", "rubygems_", HEX],
   ["sentry", "sntrys_ sntryu_", BASE64],
+  ["shopify", "shpat_ shpca_ shppa_ shpss_", /[\da-fA-F]{32,64}(?![\w-])/y],
   ["slack", "xoxe- xoxs- xoxc- xoxd-", BASE64URL],
   ["slack", "hooks.slack.com/workflows/ hooks.slack.com/triggers/", /[\w/]{40,120}/y],
   ["sonar", "squ_ sqp_ sqa_", HEX],

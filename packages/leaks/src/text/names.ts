@@ -16,7 +16,7 @@ const BEFORE_SECRET_KEY = setOf(
 /** These words make a key or token public. */
 const BEFORE_PUBLIC = setOf(
   "public pub publishable site host cache primary foreign partition sort row object idempotency gpg pgp next page " +
-    "pagination continuation csrf xsrf sync cancel",
+    "pagination continuation csrf xsrf sync cancel recv",
 );
 /** With one of these after the secret word, the value only describes a secret, as in `token_url`. */
 const DESCRIBING = setOf(

@@ -21,7 +21,13 @@ export function isReference(value: string): boolean {
 
 /** True for a reference, an instruction such as `your-token`, a shortened value and a pattern such as `abc123`. */
 export function isPlaceholder(value: string): boolean {
+  if (hasCountingDigits(value)) return true;
   return isReference(value) || [INSTRUCTION, ELISION, SAMPLE_SEED].some((form) => form.test(value)) || isPattern(value);
+}
+
+/** True if digits count past ten, as in the account IDs that manuals invent. */
+export function hasCountingDigits(value: string): boolean {
+  return value.includes("12345678901");
 }
 
 /** True for a password that only says what it is, such as `mypassword1` or `P@ssw0rd!`. */
