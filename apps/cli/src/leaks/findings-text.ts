@@ -35,7 +35,7 @@ export function summaryLine(scan: Scan, findings: readonly Finding[]): string {
   const notes = [
     [scan.findings.length - findings.length, "accepted by the baseline"],
     [scan.excluded, "excluded"],
-    [scan.omissions.length - errors, "skipped"],
+    [scan.omissions.length - errors, "skipped: the result covers only the rest"],
     [errors, "not read: the scan is incomplete"],
   ].flatMap(([count, what]) => (count === 0 ? [] : [`; ${count} ${what}`]));
   const size = `${(bytes / 2 ** 20).toFixed(1)} MiB`;

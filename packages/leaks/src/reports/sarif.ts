@@ -15,7 +15,7 @@ export function sarifOf(scan: Scan, findings: readonly Finding[]): object {
   const invocation = {
     executionSuccessful: !scan.omissions.some(({ isError }) => isError),
     toolExecutionNotifications: scan.omissions.map(({ file, reason, isError }) => ({
-      level: isError ? "error" : "note",
+      level: isError ? "error" : "warning",
       message: { text: `${file}: ${reason}` },
     })),
   };

@@ -83,7 +83,7 @@ function boundedGunzip(origin: Origin | undefined): Gunzip {
   let left = INFLATED_MIB_MAX * 2 ** 20;
   return (bytes) => {
     try {
-      // The end of the data may lie in the next chunk.
+      // Data that is cut short still yields its beginning.
       const content = gunzipSync(bytes, { maxOutputLength: Math.max(1, left), finishFlush: constants.Z_SYNC_FLUSH });
       left -= content.length;
       return content;

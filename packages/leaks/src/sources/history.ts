@@ -4,6 +4,7 @@
  */
 import { join } from "node:path";
 import type { Finding, Place } from "../finding.ts";
+import { openBase64At } from "../text/decoded-views.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import type { Repository } from "./git.ts";
@@ -197,7 +198,11 @@ function changedRange(before: Buffer, after: Buffer): readonly [start: number, e
   while (head + block <= length && isEqual(head, head)) head += block;
   while (head + tail + block <= length && isEqual(before.length - tail - block, after.length - tail - block))
     tail += block;
-  const start = head <= MARGIN_BYTES ? 0 : after.lastIndexOf(LINE_FEED, head - MARGIN_BYTES) + 1;
+  const lineAt = (offset: number): number => (offset <= 0 ? 0 : after.lastIndexOf(LINE_FEED, offset) + 1);
+  const start = lineAt(head - MARGIN_BYTES);
   const end = after.indexOf(LINE_FEED, after.length - tail + MARGIN_BYTES);
-  return [start, end < 0 ? after.length : end];
+  // Wrapped base64 is decoded from its first line to its last.
+  const isOpen = end < 0 || openBase64At(after.subarray(0, end)) !== undefined;
+  const open = openBase64At(after.subarray(0, start));
+  return [open === undefined ? start : lineAt(open), isOpen ? after.length : end];
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { base64, found, SEED, scanned } from "../testing/scanning.ts";
+import { base64, found, generated, SEED, scanned } from "../testing/scanning.ts";
 
 const MIB = 1024 * 1024;
 const VALUE = 'k9/Zq"7 &<x>+é\\Tt4';
@@ -59,6 +59,39 @@ describe("without a server", () => {
       ]);
     }
   });
+
+  it.each([
+    ["gzip", (text: string) => base64(gzipSync(text, { level: 0 }))],
+    ["gzip in two layers", (text: string) => base64(base64(gzipSync(text, { level: 0 })))],
+    [
+      "gzip in wrapped lines in JSON",
+      (text: string) => JSON.stringify(base64(gzipSync(text)).replace(/.{76}/g, "$&\n")),
+    ],
+    ["text", base64],
+  ])("reads long base64 of %s across chunks", async (_name, encode) => {
+    for (const [lines, bytes] of [
+      [56_000, 200_000],
+      [1, 1_100_000],
+    ] as const) {
+      const encoded = encode(`${generated(bytes, "abcdefghijklmnopqrstuvwxyz!,;() ")} ${TOKEN}\n`);
+      expect(await found(`${"some plain text\n".repeat(lines)}data: ${encoded}\n${TOKEN}\n`)).toEqual([
+        `f:${lines + 1} token`,
+        `f:${lines + 2} token`,
+      ]);
+    }
+  });
+
+  it("reads gzip in base64 before another line, with and without padding", async () => {
+    for (const padding of ["", " ", "  "]) {
+      const encoded = base64(gzipSync(TOKEN + padding, { level: 0 }));
+      expect(await found(`data: ${encoded}\nreplicas = 1\n`)).toEqual(["f:1 token"]);
+    }
+  });
+
+  it("is incomplete if base64 is too long to be decoded", async () => {
+    const { omissions } = await scanned(`H4sI${"/".repeat(33 * MIB)}`);
+    expect(omissions).toMatchObject([{ reason: expect.stringContaining("up to 32 MiB"), isError: true }]);
+  }, 60_000);
 
   it("reads a very long line", async () => {
     expect(await found(`${"word ".repeat(MIB)}${TOKEN} ${"word ".repeat(MIB)}`)).toEqual(["f:1 token"]);

@@ -6,6 +6,7 @@ import type { Finding, Omission, Place } from "../finding.ts";
 import type { Hit } from "../search/hit.ts";
 import { Searcher } from "../search/searcher.ts";
 import type { StoredValues } from "../search/stored-values.ts";
+import { openBase64At } from "../text/decoded-views.ts";
 import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { Exclusions } from "./exclusions.ts";
 import { asUtf8, decompressed, formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
@@ -13,6 +14,8 @@ import { forEachFile } from "./tar-entries.ts";
 import { readZip, zipEndIn } from "./zip-entries.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
+/** A chunk grows to this size to hold base64 of text or gzip whole. */
+const CHUNK_MIB_MAX = 32;
 /** No secret is longer, in any encoding. */
 const REACH_BYTES = 32 * 1024;
 const NESTING_MAX = 8;
@@ -194,13 +197,11 @@ export class Scan {
   async #text(place: Place, reader: ByteReader, reading: Reading): Promise<void> {
     this.scanned.files++;
     const seen = new Set<string>();
-    const step = CHUNK_BYTES - 3 * REACH_BYTES;
     for (let line = 1, start = 0; ; start = REACH_BYTES / 8) {
-      const bytes = await reader.peek(CHUNK_BYTES);
+      const { bytes, end, isLast } = await this.#chunk(place, reader, start);
       const text = bytes.toString("latin1");
-      const isLast = text.length < CHUNK_BYTES;
-      const end = isLast ? text.length : text.length - REACH_BYTES;
-      const hits = this.#hitsIn(place, text).filter(({ offset }) => offset >= start && offset <= end);
+      const step = end - 2 * REACH_BYTES;
+      const hits = this.#hitsIn(place, text).filter(({ offset }) => offset >= start && offset < end);
       for (const finding of this.#findingsOf(place, text, hits, line, seen)) reading.found.push(finding);
       this.scanned.bytes += isLast ? text.length : step;
       if (isLast && !text.startsWith("PK") && zipEndIn(bytes) !== undefined)
@@ -208,6 +209,26 @@ export class Scan {
       if (isLast) return;
       line += lineBreaks(text, 0, step);
       await reader.read(step);
+    }
+  }
+
+  /** Peeks at the next chunk. Hits from `end` on belong to the one after it, and so does base64 that the chunk cuts. */
+  async #chunk(
+    place: Place,
+    reader: ByteReader,
+    start: number,
+  ): Promise<{ readonly bytes: Buffer; readonly end: number; readonly isLast: boolean }> {
+    for (let size = CHUNK_BYTES; ; size *= 2) {
+      const bytes = await reader.peek(size);
+      if (bytes.length < size) return { bytes, end: bytes.length, isLast: true };
+      const chunk = { bytes, end: size - REACH_BYTES, isLast: false };
+      const open = openBase64At(bytes);
+      if (open === undefined || open < start) return chunk;
+      if (open >= CHUNK_BYTES / 2) return { ...chunk, end: Math.min(open, chunk.end) };
+      if (size >= CHUNK_MIB_MAX * 2 ** 20) {
+        this.omit(place.file, `its base64 is decoded only up to ${CHUNK_MIB_MAX} MiB; decode it first`, true);
+        return chunk;
+      }
     }
   }
 

@@ -16,6 +16,15 @@ export interface Piece {
 /** Returns the content of gzip data, or as much of it as can be read. */
 export type Gunzip = (bytes: Buffer) => Buffer;
 
+/** Base64 of at least `RUN_MIN` characters, which may be wrapped. */
+interface Run {
+  readonly lines: readonly { readonly text: string; readonly offset: number }[];
+  readonly start: number;
+  readonly end: number;
+  /** What its first bytes are; undefined for other binary data. */
+  readonly content: "gzip" | "text" | "utf-16" | undefined;
+}
+
 const ESCAPE =
   /\\(?:u[dD][89abAB][\da-fA-F]{2}\\u[\da-fA-F]{4}|u[\da-fA-F]{4}|U000[\da-fA-F]{5}|x[\da-fA-F]{2}|[0-3][0-7]{2}|[bfnrt -/:-@[-`{-~])/g;
 const PERCENT = /%[\da-fA-F]{2}/g;
@@ -25,8 +34,13 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">",
 const GZIP_IN_BASE64 = "H4sI";
 /** Tools wrap base64 at 60, 64 or 76 characters. */
 const RUN_MIN = 40;
-const LINE_BREAK = /\r?\n[ \t]{0,64}/y;
-const IS_BASE64 = Uint8Array.from({ length: 256 }, (_, code) => Number(/[A-Za-z\d+/]/.test(String.fromCharCode(code))));
+/** A line that begins with a name or a token, such as `key:` or `hvs.a`, does not continue base64. */
+const LINE_BREAK = /\r?\n[ \t]{0,64}(?![A-Za-z\d]{1,39}(?::|[._-]\w))/y;
+/** A line break with its indentation is no longer. */
+const GAP_MAX = 80;
+const IS_BASE64 = tableOf(/[A-Za-z\d+/]/);
+/** The characters of base64 that is wrapped or escaped. */
+const MAY_BE_BASE64 = tableOf(/[A-Za-z\d+/\\% \t\r\n]/);
 
 /** Returns the pieces in order of their kind. A piece that continues in the next one does not end with a line break. */
 export function decodedPieces(text: string, gunzip: Gunzip): readonly Piece[] {
@@ -52,6 +66,22 @@ export function textInBase64(value: string): string | undefined {
   const bytes = /^[\w+/-]{6,}={0,2}$/.test(value) ? Buffer.from(value, "base64") : undefined;
   const text = bytes !== undefined && isUtf8(bytes) ? bytes.toString("latin1") : undefined;
   return text !== undefined && /^[\t\n\r -~\x80-\xff]*$/.test(text) ? text : undefined;
+}
+
+/**
+ * Returns an offset at or before the start of the base64 in which `bytes` end, if it encodes text or gzip. Such base64 can
+ * only be decoded from its start, so a reader must not cut it.
+ */
+export function openBase64At(bytes: Buffer): number | undefined {
+  let from = bytes.length;
+  while (from > 0 && MAY_BE_BASE64[bytes[from - 1] as number] === 1) from--;
+  const tail = percentDecoded(withoutEscapes(bytes.toString("latin1", from)));
+  const last = [...base64Runs(tail)].at(-1);
+  return last?.content !== undefined && tail.length - last.end <= GAP_MAX ? from + last.start : undefined;
+}
+
+function tableOf(characters: RegExp): Uint8Array {
+  return Uint8Array.from({ length: 256 }, (_, code) => Number(characters.test(String.fromCharCode(code))));
 }
 
 function* decodedLines(text: string, marker: RegExp, decode: (line: string) => string): Generator<Piece> {
@@ -93,6 +123,27 @@ function byteOf(hex: string): string {
 
 /** Yields wrapped base64 without its line breaks, and the content of base64 that encodes text or gzip. */
 function* base64Pieces(text: string, gunzip: Gunzip): Generator<Piece> {
+  const bytesOf = (lines: Run["lines"]): Buffer => Buffer.from(lines.map((line) => line.text).join(""), "base64");
+  for (const { lines, start, end, content } of base64Runs(text)) {
+    if (lines.length > 1) {
+      for (const line of lines) yield { ...line, start, end };
+      yield { text: "\n", offset: end, start, end };
+    }
+    const place = { offset: start, start, end };
+    if (content === "gzip") {
+      // After base64 without padding, the first word of the next line looks like its last line.
+      const whole = gunzip(bytesOf(lines));
+      const inflated = whole.length === 0 && lines.length > 1 ? gunzip(bytesOf(lines.slice(0, -1))) : whole;
+      yield { ...place, text: `${inflated.toString("latin1")}\n`, isCompressed: true };
+    } else if (content === "text") {
+      yield { ...place, text: `${bytesOf(lines).toString("latin1")}\n` };
+    } else if (content === "utf-16") {
+      yield { ...place, text: `${Buffer.from(bytesOf(lines).toString("utf16le")).toString("latin1")}\n` };
+    }
+  }
+}
+
+function* base64Runs(text: string): Generator<Run> {
   const isBase64 = (at: number): boolean => IS_BASE64[text.charCodeAt(at)] === 1;
   const endOfRun = (from: number): number => {
     let at = from;
@@ -115,20 +166,14 @@ function* base64Pieces(text: string, gunzip: Gunzip): Generator<Piece> {
       LINE_BREAK.lastIndex = end;
       offset = end - offset >= RUN_MIN && LINE_BREAK.test(text) ? LINE_BREAK.lastIndex : -1;
     }
-    if (lines.length > 1) {
-      for (const line of lines) yield { ...line, start, end };
-      yield { text: "\n", offset: end, start, end };
-    }
-    const head = atob(text.slice(start, start + RUN_MIN));
-    const bytes = (): Buffer => Buffer.from(lines.map((line) => line.text).join(""), "base64");
-    const place = { offset: start, start, end };
-    if (text.startsWith(GZIP_IN_BASE64, start)) {
-      yield { ...place, text: `${gunzip(bytes()).toString("latin1")}\n`, isCompressed: true };
-    } else if (/^[\t\n\r -~]*$/.test(head)) {
-      yield { ...place, text: `${bytes().toString("latin1")}\n` };
-    } else if (/^(?:\xff\xfe)?(?:[\t\n\r -~]\0)*$/.test(head)) {
-      yield { ...place, text: `${Buffer.from(bytes().toString("utf16le")).toString("latin1")}\n` };
-    }
+    yield { lines, start, end, content: contentOf(text.slice(start, start + RUN_MIN)) };
     start = end + 1;
   }
+}
+
+function contentOf(base64: string): Run["content"] {
+  if (base64.startsWith(GZIP_IN_BASE64)) return "gzip";
+  const head = atob(base64);
+  if (/^[\t\n\r -~]*$/.test(head)) return "text";
+  return /^(?:\xff\xfe)?(?:[\t\n\r -~]\0)*$/.test(head) ? "utf-16" : undefined;
 }

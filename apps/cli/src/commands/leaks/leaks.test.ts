@@ -4,6 +4,7 @@ import { hash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { run, startHarness } from "../../testing/harness.ts";
 
@@ -85,6 +86,7 @@ describe("a folder", () => {
   it("is never clean if a named input was not read", async () => {
     write("a.xz", Buffer.from("\xfd7zXZ\0rest", "latin1"));
     expect(await scan(repository)).toMatchObject({ code: 0, report: { skipped: [{}] } });
+    expect((await run(["leaks", "scan", repository])).out).toContain("1 skipped: the result covers only the rest.");
     mkdirSync(join(home, "empty"));
     for (const path of [join(repository, "a.xz"), join(home, "empty"), "/dev/null"])
       expect(await scan(path)).toMatchObject({ code: 2, report: { errors: [{ file: path }] } });
@@ -147,6 +149,16 @@ describe("-history", () => {
     };
     for (const [key, value] of Object.entries({ ...settings, "diff.external": "false" })) git("config", key, value);
     expect((await scan("-history", repository)).places).toEqual(expected);
+  });
+
+  it("decodes wrapped base64 from its start if a commit changes only its end", async () => {
+    const wrapped = (end: string) =>
+      gzipSync(`${"a line\n".repeat(2000)}${end}`, { level: 0 })
+        .toString("base64")
+        .replace(/.{76}/g, "$&\n");
+    commit({ a: wrapped(" ".repeat(token(1).length)) });
+    const added = commit({ a: wrapped(token(1)) });
+    expect((await scan("-history", repository)).places).toEqual([`a:1 ${added}`]);
   });
 
   it("reports only what a range adds, and not what it moves or merges", async () => {

@@ -33,7 +33,7 @@ export const leaksScan: Command = defineCommand({
   usage: "[options] [PATH… | -]",
   description: `Searches files, folders, zip and tar archives, images of docker save or standard input for secrets, and never prints a value. Without a PATH it reads a pipe, or else the current folder. It needs no server to find cloud keys, private keys, tokens and key shares. With -match it also finds the cluster's own secrets and their secret parts, also escaped, encoded or in old versions: it reads them with your token and compares them on this machine.
 
-Exit codes: 0 if it is clean, 1 with findings, 2 without findings if an input was empty or not read, or -match has no value.
+Exit codes: 0 if what was read is clean, 1 with findings, 2 without findings if an input was empty or not read, or -match has no value. An archive in a folder that cannot be opened, such as xz, is named as skipped and does not change the exit code.
 
   strongroom leaks scan
   strongroom leaks scan -history -match=secret/
