@@ -1,6 +1,8 @@
 /** Types the commands of the page for the move, beside releases that stand for the other tools. The tests build on each other. */
+
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
 import { Moto } from "@strongroom/secrets/testing";
@@ -224,6 +226,8 @@ describe("the move from Vault's injector", () => {
     expect(await agents()).toBe(0);
     expect(await type("From Vault's injector", 1)).toMatch(/Pod +shop\/web-\w+ +served/);
     await expect.poll(agents).toBe(1);
+    // kubectl refuses a second restart within the same second.
+    await sleep(1000);
     await type("The way back to Vault's injector");
     await expect.poll(agents).toBe(0);
   });

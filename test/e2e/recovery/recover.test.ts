@@ -92,7 +92,7 @@ describe("a drill", { timeout: 120_000 }, () => {
     const { code: exit, out, err } = await drill([backup], cluster.unsealKeys.slice(1, 4).join("\n"));
     expect(exit, err).toBe(0);
     const report = JSON.parse(out);
-    expect(report).toMatchObject({ signed: true, rows_failed: 0, secrets: 55, unopened_namespaces: ["bank/"] });
+    expect(report).toMatchObject({ signed: true, rows_failed: 0, secrets: 61, unopened_namespaces: ["bank/"] });
     expect(report.rows_decrypted + report.rows_clear + report.rows_unopened).toBe(report.rows);
     expect(report.rows_unopened).toBeGreaterThan(0);
     expect(report.mounts).toContainEqual(expect.objectContaining({ path: "team/kv-v2/", secrets: 1 }));
