@@ -46,7 +46,7 @@ describe("parseEnvFile", () => {
   it.each([
     ['A="CORP\\tom"', "CORP\\tom", "take for an escape"],
     ['A="CORP\\robert"', "CORP\\robert", "take for an escape"],
-    ['A="C:\\new\\dir"', "C:\new\\dir", "stored as a line break"],
+    ['A="C:\\new\\dir"', "C:\new\\dir", "read as a line break"],
     ['A="a\\\\b"', "a\\b", "some readers keep"],
     ["A=postgres://$HOST/shop", "postgres://$HOST/shop", "not replaced"],
     [`A="\${PGPORT:-5432}"`, `\${PGPORT:-5432}`, "not replaced"],

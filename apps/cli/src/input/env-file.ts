@@ -28,17 +28,17 @@ const LINE_BREAKS: Readonly<Record<string, string>> = { "\\n": "\n", "\\r\\n": "
 
 /** What a shell replaces with a variable or the output of a command. */
 const EXPANSION = /\$[\w{([@*#?$!-]|`/;
-const NOT_REPLACED = "has a $ or ` that is stored as it is, not replaced by a variable or a command's output";
+const NOT_REPLACED = "has a $ or ` that is taken as it is, not replaced by a variable or a command's output";
 
 /** Text without quotes that is not read alike everywhere. The first match gives the warning. */
 const PLAIN_DOUBTS: readonly (readonly [RegExp, string])[] = [
-  [/\\/, "has a backslash that is stored, but that a shell drops"],
+  [/\\/, "has a backslash that is kept, but that a shell drops"],
   [EXPANSION, NOT_REPLACED],
-  [/#/, "has a # that is stored, but at which some readers begin a comment"],
-  [/["']/, "has quotes that are stored, but that a shell drops"],
+  [/#/, "has a # that is kept, but at which some readers begin a comment"],
+  [/["']/, "has quotes that are kept, but that a shell drops"],
   [/\s[A-Za-z_]\w*=/, "is the whole rest of the line, where a shell sets several variables"],
   [/[\s;&|<>()]/, "is the whole rest of the line, but a shell ends it at a space or at one of ;&|<>()"],
-  [/(?:^|:)~/, "has a ~ that is stored, but that a shell replaces with a home directory"],
+  [/(?:^|:)~/, "has a ~ that is kept, but that a shell replaces with a home directory"],
 ];
 
 /** True unless the text is empty or begins like JSON. */
@@ -80,7 +80,7 @@ export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvF
     if ("problem" in found) throw new LocalError(`${place}: the value of ${name} ${found.problem}.`);
     if (members.has(name)) warnings.push(`${place}: ${name} was given before; this line applies.`);
     if (found.doubt !== undefined && ours?.test(found.value) !== true) {
-      warnings.push(`${place}: the value of ${name} ${found.doubt}. Text in single quotes is stored as it is.`);
+      warnings.push(`${place}: the value of ${name} ${found.doubt}. Text in single quotes is taken as it is.`);
     }
     members.set(name, found.value);
   }
@@ -111,7 +111,7 @@ function unquoted(quoted: string, quote: Quote): Value {
   const value = quoted.replaceAll(`'\\''`, "'");
   return {
     value,
-    doubt: value === quoted ? undefined : "has '\\'', which is stored as one quote, as only shells read it",
+    doubt: value === quoted ? undefined : "has '\\'', which is read as one quote, as only shells read it",
   };
 }
 
@@ -120,8 +120,7 @@ function doubtOf(quoted: string): string | undefined {
   const escaped = [...quoted.matchAll(/\\([\s\S])/g)].map(([, character = ""]) => character);
   const others = escaped.filter((character) => character !== "n").join("");
   if (/["\\$`]/.test(others)) return 'has a backslash before ", \\, $ or ` that is dropped, but that some readers keep';
-  if (others !== "" && escaped.includes("n"))
-    return "has \\n, which is stored as a line break, beside other backslashes";
+  if (others !== "" && escaped.includes("n")) return "has \\n, which is read as a line break, beside other backslashes";
   if (/[abfrtv'\n]/.test(others)) return "has a backslash that is stored, but that some readers take for an escape";
   return EXPANSION.test(quoted) ? NOT_REPLACED : undefined;
 }
