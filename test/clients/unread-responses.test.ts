@@ -4,6 +4,7 @@ import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { startGrpcServer, startHttpServer } from "@strongroom/api";
 import { testBodies } from "@strongroom/api/testing";
+import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import {
   BatchService,
   create,
@@ -86,6 +87,20 @@ async function expectShare({ node, used, refusals }: Served, leave: () => void):
   leave();
   await expect.poll(used, PATIENT).toBe(0);
 }
+
+describe("the batches of a client that has gone", () => {
+  it("end without reading, also over HTTP", async () => {
+    const { node, sendHttp, used } = await serve();
+    const never = () => new Promise<void>(() => {});
+    const { budgets } = node.dependencies;
+    for (let count = 0; count < 8; count++)
+      void budgets.fanOut({ tenant: ROOT_NAMESPACE.id, client: String(count) }, 0, undefined, never);
+    const socket = sendHttp("POST /v1/sys/batch-read", { body: '{"paths":["secret/data/large"]}' });
+    await expect.poll(used, PATIENT).toBeGreaterThan(0);
+    socket.destroy();
+    await expect.poll(used, PATIENT).toBe(0);
+  });
+});
 
 describe("a client that does not read", () => {
   const get = { mount: "secret", path: "large" };

@@ -75,6 +75,7 @@ export interface HandlerParts {
   readonly metrics?: Metrics;
 }
 
+const GONE = new ClientGoneError("the client has closed its connection");
 const API_PREFIX = "/v1/";
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/i;
 /**
@@ -246,6 +247,8 @@ export class HttpHandler {
     if (operation !== "update" && operation !== "patch") return this.#forward(coreRequest, incoming);
     incoming.operation = operation;
     if (coreRequest.token !== undefined) incoming.token = coreRequest.token;
+    // A batch may wait long for its turn, and changes nothing.
+    if (path.endsWith("sys/batch-read")) coreRequest.signal = endOf(response);
     const hold = this.#bodies.hold(coreRequest.token);
     try {
       const body = await this.#body(request, response, headers, { coreRequest, incoming, hold });
@@ -460,3 +463,10 @@ const LINGER_MS = 500;
 const MAX_JOINED_BYTES = 64 * 1024;
 
 const NO_BODY = new Uint8Array(0);
+
+/** Returns a signal that is aborted when the response has been sent or its client has gone. */
+function endOf(response: ServerResponse): AbortSignal {
+  const end = new AbortController();
+  response.once("close", () => end.abort(GONE));
+  return end.signal;
+}

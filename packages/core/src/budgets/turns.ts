@@ -38,7 +38,7 @@ export class Turns {
   #servedAtMs: number | undefined;
   /** When a tenant last worked beside a busy one. */
   #lightAtMs = Number.NEGATIVE_INFINITY;
-  #isResting = false;
+  readonly #resting = new Set<string>();
 
   constructor(clock: Clock, timers: Pick<Timers, "after" | "immediate">, metrics: Metrics) {
     this.#clock = clock;
@@ -99,20 +99,20 @@ export class Turns {
     const startMs = this.#clock.monotonicMs();
     const lastTurnMs = startMs - (this.#servedAtMs ?? startMs);
     if (this.#hasLightTenant()) this.#lightAtMs = startMs;
+    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs);
     this.#spentMs.clear();
     this.#totalMs = 0;
     this.#servedAtMs = undefined;
-    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs);
-    if (this.#isResting || this.#waiting.size === 0) return;
     // An entry that is set again moves to the end of its map, and the loop meets it again.
     for (const [tenant, clients] of this.#waiting) {
       if (this.#totalMs >= TURN_MS) break;
+      if (this.#resting.has(tenant)) continue;
+      this.#servedAtMs = startMs;
       await this.#slice(clients);
       this.#waiting.delete(tenant);
       if (clients.size > 0) this.#waiting.set(tenant, clients);
     }
-    this.#servedAtMs = startMs;
-    this.#schedule();
+    if (this.#servedAtMs !== undefined) this.#schedule();
   }
 
   #hasLightTenant(): boolean {
@@ -122,9 +122,12 @@ export class Turns {
 
   /** Leaves the worker to the tenants that do not wait. Their requests would otherwise meet a long turn at each stage. */
   #rest(turnMs: number): void {
-    this.#isResting = true;
+    const busy = [...this.#spentMs.keys(), ...this.#waiting.keys()].filter(
+      (tenant) => !this.#resting.has(tenant) && this.isBusy({ tenant, client: "" }),
+    );
+    for (const tenant of busy) this.#resting.add(tenant);
     this.#timers.after(Math.min(2 * turnMs, REST_MS_MAX), () => {
-      this.#isResting = false;
+      for (const tenant of busy) this.#resting.delete(tenant);
       this.#schedule();
     });
   }
