@@ -94,7 +94,9 @@ export class RemoteSecret {
     if (actual !== (this.#metadataPath === undefined ? 1 : 2)) {
       throw new SetupError(`the mount of ${this.#path} has KV version ${actual}: correct the store's version`);
     }
-    this.#identity = JSON.stringify([mount?.get("uuid"), this.#path.slice(String(mount?.get("path")).length)]);
+    const mountPath = mount?.get("path");
+    const name = typeof mountPath === "string" ? this.#path.slice(mountPath.length) : this.#path;
+    this.#identity = JSON.stringify([mount?.get("uuid"), name]);
     if (this.#metadataPath === undefined) {
       const all = memberAt(await this.#send("GET", this.#path), "data");
       this.tags = memberAt(all, TAGS_MEMBER) ?? new Map();
