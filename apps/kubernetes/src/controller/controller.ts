@@ -17,7 +17,7 @@ export interface ControllerOptions extends ProgramOptions, AccessOptions, Omit<J
   /** Holds the Lease and the saved state. Default: the namespace of the pod or of the context. */
   readonly namespace?: string | undefined;
   readonly onlyNamespaces?: readonly string[] | undefined;
-  /** With false, only SealedSecrets are served. */
+  /** The controller serves only SealedSecrets if this is false. */
   readonly externalSecrets?: boolean | undefined;
   readonly leaseSeconds: number;
   /** SealedSecrets are served only with this. */

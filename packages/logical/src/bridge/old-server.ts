@@ -17,7 +17,7 @@ interface CallOptions {
   readonly body?: object;
   /** Makes the call a login of the client with this address, without the bridge's token. */
   readonly loginOf?: string;
-  /** For a call whose work grows with its input. */
+  /** This is set for a call whose work grows with its input. */
   readonly limitMs?: number;
   readonly maxResponseBytes?: number;
 }

@@ -22,7 +22,7 @@ export interface Group {
 export interface GroupsRow {
   /** The identity's name for display. */
   readonly identity: string;
-  /** In the order of their last change. */
+  /** The entries are in the order of their last change. */
   readonly groups: readonly Group[];
   readonly writtenMs: number;
 }
