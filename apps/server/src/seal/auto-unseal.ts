@@ -20,9 +20,9 @@ import { autoUnsealWaiting } from "./seal-metrics.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
 
 export interface AutoUnsealParts {
-  readonly store: WorkerStore;
+  readonly store: Pick<WorkerStore, "clock" | "localSnapshot" | "onInvalidation" | "stateAt">;
   readonly barrier: Pick<Barrier, "sealed">;
-  readonly keyServices: KeyServices;
+  readonly keyServices: Pick<KeyServices, "open">;
   /** Unseals this node; the caller wipes the bytes. */
   readonly open: (rootKey: Uint8Array) => Promise<void>;
   readonly timers: Timers;
@@ -31,6 +31,7 @@ export interface AutoUnsealParts {
   readonly metrics: Metrics;
 }
 
+const SNAPSHOT_TIMEOUT_MS = 60_000;
 const BACKOFF = { minMs: 500, maxMs: 30_000 } as const;
 
 /** For clients without a token: the log has the service's own words. */
@@ -64,7 +65,7 @@ export class AutoUnseal {
     const { store, barrier, logger } = this.#parts;
     const isSealRecord = (key: Uint8Array): boolean => key.length === 1 && key[0] === SEAL_RECORD_KEY[0];
     const unsubscribe = store.onInvalidation((event) => {
-      if (event.type === "all" || event.keys.some(isSealRecord)) this.#wake();
+      if (event.type === "all" || event.keys.some(isSealRecord)) void this.#wakeAt(event.index);
     });
     let failures = 0;
     while (!this.#closed && barrier.sealed) {
@@ -106,6 +107,14 @@ export class AutoUnseal {
     } finally {
       rootKey.wipe();
     }
+  }
+
+  /** While a node applies many entries, as after a crash, its snapshots show a change later than the invalidation. */
+  async #wakeAt(index: number): Promise<void> {
+    const { store } = this.#parts;
+    const deadlineMs = store.clock.monotonicMs() + SNAPSHOT_TIMEOUT_MS;
+    (await store.stateAt(index, { deadlineMs }).catch(() => undefined))?.close();
+    this.#wake();
   }
 
   /** Waits for `durationMs`, or for a change of the seal record. */
