@@ -21,7 +21,7 @@ export interface Credential {
 }
 
 const REVOCATIONS_AT_ONCE = 8;
-const REVOCATION_TRIES = 20;
+const TRIES = 20;
 const BACKOFF_MS_MAX = 60_000;
 
 export class Credentials {
@@ -73,15 +73,14 @@ export class Credentials {
 
   /** Looks up each lease of the current token that is not among `liveIds`. It may be newer than that list. */
   verifyOthers(liveIds: readonly string[]): void {
-    const { session, context, stopped } = this.#around;
+    const { session } = this.#around;
     const listed = new Set(liveIds.map(ownPart));
     for (const credential of this.#live) {
       const { lease, token } = credential;
       if (lease.id === "" || token !== session.token || listed.has(ownPart(lease.id))) continue;
-      this.#slots.use(stopped, lease.lookUp).then(
-        (seconds) => seconds ?? this.#end(credential),
-        (error: unknown) => stopped.aborted || context.report(asError(error)),
-      );
+      void this.#insist(async () => {
+        if (!credential.released.signal.aborted && (await lease.lookUp()) === undefined) this.#end(credential);
+      });
     }
   }
 
@@ -132,11 +131,16 @@ export class Credentials {
   }
 
   /** A lease that cannot be revoked still expires. */
-  async #revoke(lease: Lease): Promise<void> {
+  #revoke(lease: Lease): Promise<void> {
+    return this.#insist(() => lease.revoke({}));
+  }
+
+  /** Repeats a request while its failures may pass, and reports them. */
+  async #insist(request: () => Promise<void>): Promise<void> {
     const { context, stopped } = this.#around;
-    for (let failures = 0; failures < REVOCATION_TRIES && !stopped.aborted; failures++) {
+    for (let failures = 0; failures < TRIES && !stopped.aborted; failures++) {
       try {
-        return await this.#slots.use(stopped, () => lease.revoke({}));
+        return await this.#slots.use(stopped, request);
       } catch (error) {
         if (!stopped.aborted) context.report(asError(error));
         if (!isRetryable(error)) return;

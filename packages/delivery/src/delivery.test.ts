@@ -94,6 +94,27 @@ describe("a leased secret", () => {
     expect(values.slice(2)).toEqual(cluster.live("db"));
   });
 
+  it("is replaced if its revocation is still running after an outage, or if the first lookup fails", async () => {
+    const { cluster, follow } = start();
+    const { values } = follow(user);
+    const revokeUnnoticed = () => {
+      cluster.setDown(true);
+      cluster.revoke(values.at(-1) ?? "");
+      cluster.setDown(false);
+    };
+    await cluster.pass(1);
+    cluster.revoking = [...values];
+    revokeUnnoticed();
+    await cluster.pass(3);
+    expect(values).toHaveLength(2);
+    cluster.leaderless = ["sys/leases/lookup"];
+    revokeUnnoticed();
+    await cluster.pass(60);
+    cluster.leaderless = [];
+    await cluster.pass(60);
+    expect(values).toHaveLength(3);
+  });
+
   it("is shared within a scope, and stays when a KV secret beside it changes", async () => {
     const { cluster, follow } = start();
     const both = follow(async (reader) => [await user(reader), await kv("a")(reader)]);

@@ -89,8 +89,9 @@ function lifetimeIn(auth: JsonObject): Lifetime {
 }
 
 async function secondsLeft(lookup: Promise<JsonObject>): Promise<number | undefined> {
-  const { ttl } = member(await unlessRefused(lookup), "data");
-  return typeof ttl === "number" ? ttl : undefined;
+  const { ttl, state } = member(await unlessRefused(lookup), "data");
+  // A lease has a state from its end until its revocation is complete.
+  return typeof ttl === "number" && state === undefined ? ttl : undefined;
 }
 
 async function unlessRefused(response: Promise<JsonObject>): Promise<JsonObject | undefined> {

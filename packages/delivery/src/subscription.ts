@@ -10,6 +10,7 @@ import type { Consumer, Origin, Subscription, SubscriptionStatus } from "./types
 
 const BACKOFF = { minMs: 250, maxMs: 30_000 } as const;
 const SUPERSEDED = new Error("the value is no longer the newest");
+const CLOSED = new ClientOptionsError("the subscription is closed");
 
 export class Subscriber<Value> implements Subscription, Dependent {
   readonly pollMs: number | undefined;
@@ -64,7 +65,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
   }
 
   async settled(): Promise<void> {
-    if (this.#closing !== undefined) throw closedError();
+    if (this.#closing !== undefined) throw CLOSED;
     if (this.#running === undefined && this.#status.state === "current") return;
     const error = await this.#outcome.promise;
     if (error !== undefined) throw error;
@@ -96,7 +97,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   async #close(overlapMs: number, staysInUse: boolean): Promise<void> {
     this.#cancelRetry?.();
-    this.#outcome.resolve(closedError());
+    this.#outcome.resolve(CLOSED);
     this.#reading?.end();
     this.#superseded?.abort(SUPERSEDED);
     this.#onClosed();
@@ -220,8 +221,4 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#held.delete(credential);
     this.#sources.credentials.release(credential, this, overlapMs);
   }
-}
-
-function closedError(): Error {
-  return new ClientOptionsError("the subscription is closed");
 }

@@ -22,6 +22,7 @@ interface Grant {
 
 const INVALID_TOKEN: Reply = [403, { errors: ["permission denied"] }];
 const DENIED: Reply = [403, { errors: ["1 error occurred:\n\t* permission denied\n\n"] }];
+const NO_LEADER: Reply = [503, { errors: ["there is no leader"] }];
 const KV_MOUNT = { path: "kv/", type: "kv", options: { version: "2" } };
 
 export class ModelCluster {
@@ -33,6 +34,10 @@ export class ModelCluster {
   readonly reports: { atMs: number; host: string; secrets: { version?: number }[]; released: string[] }[] = [];
   /** Policies refuse the paths that begin with one of these. */
   denied: readonly string[] = [];
+  /** Requests for the paths that begin with one of these find no leader. */
+  leaderless: readonly string[] = [];
+  /** The leases that have ended, and whose revocation is not complete. */
+  revoking: readonly string[] = [];
   /** True for a cluster before 0.4.0, whose watch says nothing when a token's rights change. */
   isOld = false;
   tokenLimits: Limits = [3600, 36_000];
@@ -118,6 +123,7 @@ export class ModelCluster {
     const path = new URL(url).pathname.slice("/v1/".length);
     const token = headers?.["x-vault-token"] ?? "";
     this.requests.push(path);
+    if (this.leaderless.some((prefix) => path.startsWith(prefix))) return { path, token, refusal: NO_LEADER };
     if (!path.endsWith("/login") && !this.#isLive(token)) return { path, token, refusal: INVALID_TOKEN };
     return { path, token, refusal: this.denied.some((prefix) => path.startsWith(prefix)) ? DENIED : undefined };
   }
@@ -169,6 +175,7 @@ export class ModelCluster {
       const id = this.#issue(`${path}/`, this.leaseLimits, token);
       return [200, { lease_id: id, data: { user: id }, ...this.#lifetime(id) }];
     }
+    if (path.includes("lookup") && this.revoking.includes(name)) return [200, { data: { ttl: 0, state: "revoking" } }];
     const grant = this.#isLive(name) ? this.#grants.get(name) : undefined;
     if (path.includes("revoke")) this.revoke(name);
     else if (grant === undefined) return [400, { errors: ["invalid lease"] }];
