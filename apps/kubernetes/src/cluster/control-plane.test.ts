@@ -123,7 +123,8 @@ describe("OwnedSecrets", () => {
   let two: KubeObject;
   const write = (writer: KubeObject, name: string, data: object, more: Partial<WantedSecret> = {}) => {
     const entries = Object.entries(data).map(([key, value]) => [key, utf8(String(value))] as const);
-    return secrets.write(writer, { name, mode: "owned", data: new Map(entries), ...more });
+    const revision = JSON.stringify([name, data]);
+    return secrets.write(writer, { name, mode: "owned", data: new Map(entries), revision, ...more });
   };
   const stored = (name: string) => plane.api.get<KubeSecret>(SECRETS, { ...HERE, name });
   const foreign = (name: string) => plane.api.create(SECRETS, HERE, { metadata: { name }, stringData: { own: "1" } });
