@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { LocalCluster } from "@strongroom/cli";
 import {
@@ -14,11 +14,11 @@ import {
   vaultOf,
 } from "@strongroom/kubernetes/testing";
 import { stringify } from "yaml";
+import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
 
-const STRONGROOM = resolve(import.meta.dirname, "../../bin/strongroom");
 const run = promisify(execFile);
 
 type Sizes = Readonly<Record<"objects" | "stores", number>>;
@@ -31,9 +31,10 @@ export async function kubernetesCheckBench(args: readonly string[]): Promise<voi
     port: [25_450, "first port of the cluster"],
     json: ["bench/results/kubernetes-check.json", "where the figures are written"],
   });
+  const launcher = builtPackage();
   const directory = mkdtempSync(join(tmpdir(), "strongroom-check-bench-"));
   await using stack = new AsyncDisposableStack();
-  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 3, basePort: port });
+  const cluster = await LocalCluster.create({ launcher, directory, temporary: true, nodes: 3, basePort: port });
   stack.defer(() => cluster.close());
   await cluster.up();
   const plane = stack.adopt(await ControlPlane.start(), (started) => started.stop());
@@ -54,7 +55,10 @@ export async function kubernetesCheckBench(args: readonly string[]): Promise<voi
     const seconds = [];
     for (let i = 0; i < runs; i++) {
       const startedMs = performance.now();
-      const { stdout } = await run(STRONGROOM, ["kubernetes", "check", ...paths], { env, maxBuffer: 2 ** 28 });
+      const { stdout } = await run(process.execPath, [launcher, "kubernetes", "check", ...paths], {
+        env,
+        maxBuffer: 2 ** 28,
+      });
       seconds.push((performance.now() - startedMs) / 1000);
       if (!stdout.includes(`: ${sizes.objects} unchanged.`))
         throw new Error(`not all were compared:\n${stdout.slice(-999)}`);

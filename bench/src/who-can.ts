@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LocalCluster } from "@strongroom/cli";
+import { builtPackage } from "./built-package.ts";
 import { inParallel } from "./in-parallel.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
@@ -19,8 +20,15 @@ export async function whoCanBench(args: readonly string[]): Promise<void> {
     "base-port": [18_940, "first of the server's ports"],
     json: ["bench/results/who-can.json", "where the figures are written"],
   });
+  const launcher = builtPackage();
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
-  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 1, basePort: values["base-port"] });
+  const cluster = await LocalCluster.create({
+    launcher,
+    directory,
+    temporary: true,
+    nodes: 1,
+    basePort: values["base-port"],
+  });
   const post = async (path: string, body: object): Promise<Readonly<Record<string, unknown>>> => {
     const answer = await cluster.request(0, { method: "POST", path, body: JSON.stringify(body) });
     if (answer.status >= 300) throw new Error(`${path}: ${answer.status} ${answer.text}`);

@@ -30,6 +30,8 @@ const FLAGS_OF_SERVICES = new Map([
   ["proxy", AGENT_FLAGS],
   ["kubernetes", AGENT_FLAGS],
 ]);
+/** These end by themselves, and a small heap would only slow them down. */
+const ONE_TIME_COMMANDS = ["kubernetes check", "kubernetes adopt", "kubernetes crds"];
 
 /**
  * Settings of glibc's allocator for a server, which it reads only when a process starts. By default it keeps freed memory in
@@ -43,7 +45,8 @@ const ALLOCATOR = {
 
 const script = fileURLToPath(import.meta.url);
 const commandArguments = process.argv.slice(2);
-const flags = FLAGS_OF_SERVICES.get(commandArguments[0]) ?? BASE_FLAGS;
+const isOneTime = ONE_TIME_COMMANDS.includes(commandArguments.slice(0, 2).join(" "));
+const flags = (isOneTime ? undefined : FLAGS_OF_SERVICES.get(commandArguments[0])) ?? BASE_FLAGS;
 const node = Number(process.versions.node.split(".")[0]) >= NODE_MAJOR_MIN ? process.execPath : bundledNode();
 
 if (node === undefined) {

@@ -8,6 +8,9 @@ import { aborted } from "../cluster/program.ts";
 import { NotSeenError } from "./finding.ts";
 import type { Inventory } from "./inventory.ts";
 
+/** The first write of every Secret that is not ours yet ends with this. */
+const EXISTS = new KubernetesError(409, "the object exists");
+
 export class RehearsalApi extends KubeApi {
   /** The keys of the Secrets that objects write. One of these that the inventory lacks counts as absent. */
   readonly targets: Set<string> = new Set();
@@ -49,7 +52,7 @@ export class RehearsalApi extends KubeApi {
 
   override async create<Item = KubeObject>(resource: Resource, place: Partial<Target>, body: object): Promise<Item> {
     const target = { namespace: place.namespace, name: (body as KubeObject).metadata.name };
-    if (this.current(resource.kind, target) !== undefined) throw new KubernetesError(409, "the object exists");
+    if (this.current(resource.kind, target) !== undefined) throw EXISTS;
     return this.replace(resource, target, body);
   }
 

@@ -23,6 +23,9 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 const CONNECT_MS = 5000;
 const LINE_LENGTH_MAX = 4 * 1024 * 1024;
 
+/** Without a reason, each abort would create an exception with its stack. */
+const FINISHED = new Error("the request has finished");
+
 export class HttpChannel {
   /** The URL without a trailing slash. */
   readonly address: string;
@@ -52,7 +55,7 @@ export class HttpChannel {
       return await this.#client.send(await this.#request(request, end.signal));
     } finally {
       cancel();
-      end.abort();
+      end.abort(FINISHED);
     }
   }
 
