@@ -18,6 +18,7 @@ export {
   ROOT_NAMESPACE,
   type SealableNamespace,
 } from "./namespace.ts";
+export { readLocally } from "./read-locally.ts";
 export { base64Json, hexJson, textJson } from "./secret-json.ts";
 export { type BarrierViews, SYSTEM_SCOPE, scopeOf, scopesOf } from "./system-scope.ts";
-export { calculateTtl, secondsLeft } from "./ttl.ts";
+export { calculateTtl, leastOf, secondsLeft } from "./ttl.ts";

@@ -10,10 +10,8 @@ export { Identities, identityOf } from "./identities.ts";
 export { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 export { IdentityRows } from "./identity-rows.ts";
 export { entityOfLogin, freeName, newEntity, PLAIN_ENTITY, syncGroups } from "./login-entity.ts";
-export { type Merge, mergeEntities } from "./merge-entities.ts";
 export { MFA_PROVIDERS, type ProviderMethod, type ProviderType, parseUsernameFormat } from "./mfa/approvals.ts";
 export type { Enforcement, MfaMethod, Passcodes, TotpMethod } from "./mfa/mfa-store.ts";
-export { openAccessToken, sealAccessToken } from "./oidc/access-tokens.ts";
 export { checkedTemplate, claimsOf } from "./oidc/claims-template.ts";
 export type { Assignment, OidcClient, Provider } from "./oidc/oidc-store.ts";
 export {

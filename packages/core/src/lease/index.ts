@@ -1,12 +1,10 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { awaitRevocation, type Revocation } from "./await-revocation.ts";
 export type { LeaseEntry } from "./lease-entry.ts";
-export { batchHolder, DUE_LEASES, irrevocableRange, mountUuidOf, tokenRange } from "./lease-keys.ts";
+export { batchHolder, DUE_LEASES, irrevocableRange, isTokenKey, mountUuidOf, tokenRange } from "./lease-keys.ts";
 export { type FoundLease, unknownLease } from "./lease-manager.ts";
 export { type LeasePrefix, leaseIdOf, leaseOwner, prefixesOf, refsOf } from "./lease-paths.ts";
 export { type LeaseRef, LeaseRows } from "./lease-rows.ts";
-export { type Spellings, spellingsOf } from "./lease-spellings.ts";
 export type { NewLease, TokenExpiry } from "./lease-store.ts";
 export { addLeaseTask } from "./lease-tasks.ts";
 export { createLeases, type Leases } from "./leases.ts";

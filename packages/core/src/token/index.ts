@@ -1,7 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export type { Bearer } from "./authenticator.ts";
-export { decideToken, type TokenWish } from "./create-token.ts";
 export { hasCutoffs } from "./cutoffs.ts";
 export { liveAccessors, liveTokens } from "./live-accessors.ts";
 export { completeLogin } from "./mfa-login.ts";
@@ -11,8 +10,10 @@ export { createRootToken, generateRootToken } from "./root-token.ts";
 export { clientSubjects, entitySubjects, pathSubject, recordSubject, roleSubject } from "./subjects.ts";
 export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
+export type { NewToken } from "./token-issuer.ts";
 export { ACCESSOR_RANGE } from "./token-keys.ts";
-export { matcher } from "./token-policies.ts";
+export { creatorsWith } from "./token-lineage.ts";
+export { grantPolicies, matcher } from "./token-policies.ts";
 export type { Closing, Commands } from "./token-revoker.ts";
 export { NEW_ROLE, type TokenRole } from "./token-role.ts";
 export type { TokenServices } from "./token-services.ts";

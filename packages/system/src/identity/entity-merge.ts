@@ -1,11 +1,11 @@
 /** `identity/entity/merge`: merges entities. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type Merge, mergeEntities } from "@strongroom/core/identity";
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { bindingCheck } from "./binding-check.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
+import { type Merge, mergeEntities } from "./merge-entities.ts";
 
 export function entityMergePath(services: Pick<CoreServices, "dependencies" | "identities" | "policies">): SystemPath {
   const { identities } = services;

@@ -1,10 +1,11 @@
 /** Shared by the lease endpoints: where the lease id is, the format of a lease, and the wait for its revocation. */
 
 import { secondsLeft } from "@strongroom/core/common";
-import type { FoundLease, LeaseEntry, LeaseRef, Leases, Revocation } from "@strongroom/core/lease";
+import type { FoundLease, LeaseEntry, LeaseRef, Leases } from "@strongroom/core/lease";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, LogicalError, type Normalizer } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import type { Revocation } from "./await-revocation.ts";
 
 const MAX_ID_LENGTH = 8192;
 

@@ -1,12 +1,13 @@
 /** `sys/leases/lookup`: one lease by id; with a prefix, the ids that begin with it. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { spellingsOf, unknownLease } from "@strongroom/core/lease";
+import { unknownLease } from "@strongroom/core/lease";
 import { deniedByPolicy } from "@strongroom/core/request";
 import { type FieldSchemas, type LogicalError, listResponse, refused } from "@strongroom/logical";
 import { trimEnd } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { leaseBody, leaseIdOf } from "./lease-body.ts";
+import { spellingsOf } from "./lease-spellings.ts";
 
 type Services = Pick<CoreServices, "leases" | "mounts">;
 

@@ -6,12 +6,14 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { awaitRevocation, type LeasePrefix, prefixesOf, type Spellings, spellingsOf } from "@strongroom/core/lease";
+import { type LeasePrefix, prefixesOf } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { type FieldSchemas, LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { awaitRevocation } from "./await-revocation.ts";
 import { revocationOf } from "./lease-body.ts";
+import { type Spellings, spellingsOf } from "./lease-spellings.ts";
 import { QUEUED } from "./leases-revoke.ts";
 import { type RevocationProgress, revokePrefixes } from "./prefix-revocation.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { awaitRevocation } from "@strongroom/core/lease";
 import type { FieldSchemas } from "@strongroom/logical";
+import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases">;

@@ -1,9 +1,10 @@
 /** Requests the revocation of all leases under prefixes, and follows its progress in the leases' rows. */
 import type { WalkedRow } from "@strongroom/barrier";
 import type { CoreServices } from "@strongroom/core/endpoint";
-import { addLeaseTask, type LeasePrefix, type Leases, type Revocation } from "@strongroom/core/lease";
+import { addLeaseTask, type LeasePrefix, type Leases } from "@strongroom/core/lease";
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import type { Revocation } from "./await-revocation.ts";
 import { revocationState } from "./lease-body.ts";
 
 const LEASES_PER_LOOK = 256;

@@ -5,9 +5,10 @@
 
 import { enterNamespace } from "@strongroom/core/common";
 import { type CoreServices, type SystemContext, withoutTrailingSlash } from "@strongroom/core/endpoint";
-import { awaitRevocation, type LeasePrefix } from "@strongroom/core/lease";
+import type { LeasePrefix } from "@strongroom/core/lease";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { awaitRevocation } from "../leases/await-revocation.ts";
 import { revokePrefixes } from "../leases/prefix-revocation.ts";
 import { withoutMount } from "./mount-change.ts";
 

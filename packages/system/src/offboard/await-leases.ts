@@ -1,6 +1,7 @@
 /** Waits for the leader to revoke a client's leases, and reports those that remain. */
-import { awaitRevocation } from "@strongroom/core/lease";
+
 import { StrongroomError } from "@strongroom/runtime";
+import { awaitRevocation } from "../leases/await-revocation.ts";
 import type { HeldLease } from "./held-leases.ts";
 import type { History } from "./history.ts";
 import type { Offboarding } from "./offboarding.ts";

@@ -4,18 +4,11 @@ import { inNamespace, isBehindSeal, isWithin, lockedBy, type Namespace, namespac
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { ALL_MOUNTS, type FeedChange, type FeedEvent } from "@strongroom/core/feed";
 import { type JsonMembers, namespacePrefix } from "@strongroom/core/request";
-import {
-  cloudEvent,
-  type EventFilter,
-  mayRead,
-  metadataOf,
-  parseEventFilter,
-  requireRequest,
-  type VaultEvent,
-} from "@strongroom/core/streams";
+import { type EventFilter, mayRead, parseEventFilter, requireRequest } from "@strongroom/core/streams";
 import { type Bearer, matcher } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { cloudEvent, metadataOf, type VaultEvent } from "./cloud-event.ts";
 import { WatcherRights } from "./watcher-rights.ts";
 
 /** The events that a subscriber asks for. */

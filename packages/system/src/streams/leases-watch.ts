@@ -1,8 +1,8 @@
 /** `sys/leases/watch`: the leases of the client's own token, and their ends. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { TokenLeases } from "@strongroom/core/streams";
 import { refused } from "@strongroom/logical";
+import { TokenLeases } from "./token-leases.ts";
 
 export function leasesWatchPath({
   streams,

@@ -3,9 +3,10 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
-import { decideToken, matcher, type TokenRole, type TokenWish } from "@strongroom/core/token";
+import { matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { decideToken, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
 
 type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "tokens">;

@@ -14,16 +14,15 @@ import {
   ExpiringRows,
   type Identity,
   type OidcClient,
-  openAccessToken,
   type Provider,
   type PublicKey,
   publicKeys,
-  sealAccessToken,
   signToken,
 } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { DataResponse, FieldSchemas, Fields, LogicalRequest } from "@strongroom/logical";
 import { equalBytes, utf8 } from "@strongroom/runtime";
+import { openAccessToken, sealAccessToken } from "./access-tokens.ts";
 import { fullIssuer } from "./oidc-common.ts";
 import { ALLOW_ALL, builtIn, OPENID } from "./provider-settings.ts";
 import { clientCredentials, isRedirectAllowed, verifiesChallenge } from "./rfc6749.ts";

@@ -1,9 +1,8 @@
 /** Merges entities that are the same person or machine. */
+
+import type { Alias, BindingCheck, Entity, Identities } from "@strongroom/core/identity";
 import { type LogicalError, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import type { BindingCheck } from "./alias-names.ts";
-import type { Alias, Entity } from "./entity.ts";
-import type { Identities } from "./identities.ts";
 
 export interface Merge {
   readonly to: Entity;

@@ -1,16 +1,11 @@
 /** Decides which token a client may create: the rules of `auth/token/create` and its variants, before any write. */
+
+import { calculateTtl, leastOf, type Namespace, ownerId, ROOT_NAMESPACE } from "@strongroom/core/common";
+import type { Bearer, NewToken, TokenEntry, TokenRole } from "@strongroom/core/token";
+import { cleanPolicies, creatorsWith, DEFAULT_POLICY, grantPolicies } from "@strongroom/core/token";
 import { invalid, type MountInfo } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks, utf8 } from "@strongroom/runtime";
-import { type Namespace, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
-import { calculateTtl, leastOf } from "../common/ttl.ts";
-import type { Bearer } from "./authenticator.ts";
-import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
-import type { TokenEntry } from "./token-entry.ts";
-import type { NewToken } from "./token-issuer.ts";
-import { creatorsWith } from "./token-lineage.ts";
-import { grantPolicies } from "./token-policies.ts";
-import type { TokenRole } from "./token-role.ts";
 
 /** The client's request; times in seconds, 0 for none. */
 export interface TokenWish {

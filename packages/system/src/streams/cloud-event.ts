@@ -1,7 +1,8 @@
 /** Changes in the form of Vault's events. */
+
+import type { FeedChange } from "@strongroom/core/feed";
+import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type MountInfo, type Watchable } from "@strongroom/logical";
-import type { FeedChange } from "../feed/feed-rows.ts";
-import type { JsonMembers } from "../request/request.ts";
 
 /** An event without its envelope. */
 export interface VaultEvent {

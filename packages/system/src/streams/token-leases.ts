@@ -2,16 +2,15 @@
  * Follows the leases of tokens for the streams of a worker. It reads the lease rows themselves and records nothing: a
  * stream begins with the leases that are live, so a client that reconnects to any node sees which of its own are gone.
  */
+
+import { ownerId, readLocally } from "@strongroom/core/common";
+import type { LeaseRows } from "@strongroom/core/lease";
+import { isTokenKey, leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
+import type { Mounts } from "@strongroom/core/mounts";
+import type { StreamBudget } from "@strongroom/core/streams";
 import { LogicalError } from "@strongroom/logical";
 import { type Cancel, fromHex, sleep, toHex } from "@strongroom/runtime";
 import type { Invalidation, ReplicatedStore, Transaction } from "@strongroom/storage";
-import { ownerId } from "../common/namespace.ts";
-import { readLocally } from "../common/read-locally.ts";
-import { isTokenKey, tokenRange } from "../lease/lease-keys.ts";
-import { leaseIdOf, leaseOwner } from "../lease/lease-paths.ts";
-import type { LeaseRows } from "../lease/lease-rows.ts";
-import type { Mounts } from "../mounts/mounts.ts";
-import type { StreamBudget } from "./open-streams.ts";
 
 export type LeaseNotice =
   | { readonly type: "live" | "ended"; readonly lease_id: string }

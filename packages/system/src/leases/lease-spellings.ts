@@ -3,11 +3,10 @@
  * path as the client wrote it, and clients still hold those ids.
  */
 import { ListTooLargeError } from "@strongroom/barrier";
+import type { LeasePrefix, LeaseRows } from "@strongroom/core/lease";
+import type { MountTable } from "@strongroom/core/mounts";
+import { resolveBelow } from "@strongroom/core/mounts";
 import type { Transaction } from "@strongroom/storage";
-import type { MountTable } from "../mounts/mount-table.ts";
-import { resolveBelow } from "../mounts/resolved-path.ts";
-import type { LeasePrefix } from "./lease-paths.ts";
-import type { LeaseRows } from "./lease-rows.ts";
 
 export interface Spellings {
   /** The prefix as it was given, in its canonical spelling, and in those of existing leases. */
