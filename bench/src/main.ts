@@ -5,6 +5,7 @@ import { auditBench } from "./audit-bench.ts";
 import { auditSearchBench } from "./audit-search.ts";
 import { auditSigningBench } from "./audit-signing.ts";
 import { backupBench } from "./backup.ts";
+import { batchWriteBench } from "./batch-write.ts";
 import { budgetsBench } from "./budgets.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
@@ -42,6 +43,7 @@ import { whoCanBench } from "./who-can.ts";
 
 const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   backup: backupBench,
+  "batch-write": batchWriteBench,
   agent: agentBench,
   budgets: budgetsBench,
   client: clientBench,

@@ -9,6 +9,7 @@ const POLICY = "packages/policy/src";
 const TOKENS = `${CORE}/token/tokens.test.ts`;
 const NAMESPACES = `${CORE}/namespaces/namespaces.test.ts`;
 const BATCHES = `${SYSTEM}/batch-read.test.ts`;
+const BATCH_WRITES = `${SYSTEM}/batch-write.test.ts`;
 const STREAMS = `${SYSTEM}/streams/streams.test.ts`;
 const WRAPPING = `${CORE}/wrapping/wrapping.test.ts`;
 
@@ -179,6 +180,22 @@ const BATCH_AND_STREAM_MUTANTS = [
   ]),
   ...mutantsOf({ file: `${SYSTEM}/batch-read.ts`, test: BATCHES }, [
     ["batch-with-limited-token", "a token with limited uses reads a batch", "if (bearer.useLimited)", "if (false)"],
+  ]),
+  ...mutantsOf({ file: `${CORE}/pipeline/batch-writes.ts`, test: BATCH_WRITES }, [
+    [
+      "batch-writes-any-path",
+      "a batch writes to paths that do more than change rows",
+      "  if (target.match?.route.batchable !== true) throw notBatchable();\n",
+    ],
+    [
+      "batch-writes-without-policy",
+      "a write of a batch is not checked against the policies",
+      "authorize(attempt, resolved)",
+      "authorize({ ...attempt, bearer: undefined }, resolved)",
+    ],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/batch-write.ts`, test: BATCH_WRITES }, [
+    ["batch-write-with-limited-token", "one use of a token writes a batch", "if (bearer.useLimited)", "if (false)"],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/streams/watch.ts`, test: STREAMS }, [
     [

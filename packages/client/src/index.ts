@@ -44,6 +44,7 @@ export type {
   SecretMetadata,
   SecretResult,
   SecretVersion,
+  SecretWrite,
   TokenInfo,
   WatchEvent,
   WatchOptions,

@@ -112,6 +112,13 @@ export interface PutOptions extends WriteOptions {
   readonly cas?: number | undefined;
 }
 
+/** One write of `putMany`. */
+export interface SecretWrite extends Pick<PutOptions, "cas"> {
+  readonly path: string;
+  /** An object for `JSON.stringify`, or the bytes of one JSON object. */
+  readonly data: object | Uint8Array;
+}
+
 export interface DeleteOptions extends WriteOptions {
   /** Default: the newest. */
   readonly versions?: readonly number[] | undefined;

@@ -48,6 +48,8 @@ export type {
   GetResult,
   ListRequest,
   ListResponse,
+  PutManyRequest,
+  PutManyResponse,
   PutRequest,
   PutResponse,
   Version,
@@ -60,6 +62,7 @@ export {
   GetResponseSchema,
   KvService,
   ListResponseSchema,
+  PutManyResponseSchema,
   PutResponseSchema,
   VersionSchema,
 } from "./gen/strongroom/v1/kv_pb.ts";

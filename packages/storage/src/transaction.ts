@@ -36,6 +36,7 @@ export class Transaction {
   #epochs: Map<string, Guard> | undefined;
   #raftTerm: number | undefined;
   #appended = 0;
+  #putBytes = 0;
   #ended = false;
 
   /** Reads `snapshot`, which the caller releases. */
@@ -139,12 +140,20 @@ export class Transaction {
       throw new TooLargeError(`a row may hold ${LIMITS.rowBytes} bytes, this one has ${value.length}`);
     }
     const id = mapKey(key);
+    this.#putBytes += value.length;
     this.#writes.set(id, { kind: "put", key: this.#ownKey(id, key), term, value });
   }
 
   /** Writes a row like `put`, at the end of the feed. Requires cluster version 6. */
   append(term: number, value: Uint8Array): void {
+    if (this.#appended > 0xff) throw new TooLargeError("one request may add 256 rows to the change feed");
     this.put(feedPlaceholder(this.#appended++), term, value);
+  }
+
+  /** Throws `TooLargeError` once the writes exceed a command, for a transaction that could go on to fill the memory. */
+  requireRoom(): void {
+    if (this.#writes.size <= LIMITS.mutations && this.#putBytes <= LIMITS.commandBytes) return;
+    throw new TooLargeError(`one request may write ${LIMITS.mutations} rows with ${LIMITS.commandBytes} bytes`);
   }
 
   /** Deletes the row if it exists. */

@@ -48,7 +48,7 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
     follows: "token",
     run: "effect",
     reply: "envelope",
-    batch: true,
+    batch: "reads",
     omitsAuditedData: true,
     fields: {
       paths: {

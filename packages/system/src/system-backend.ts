@@ -13,6 +13,7 @@ import { auditStatusPath } from "./audit/audit-status.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
+import { batchWritePath } from "./batch-write.ts";
 import { bridgeOpenPaths } from "./bridge/open.ts";
 import { bridgeStatusPaths } from "./bridge/status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
@@ -214,6 +215,7 @@ const NAMESPACE_PATHS = [
   authMountsPath,
   authMountTunePath,
   batchReadPath,
+  batchWritePath,
   bridgeStatusPaths,
   hashByAlgorithmPath,
   hashPath,

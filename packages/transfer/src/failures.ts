@@ -4,6 +4,10 @@ import { checkPath, LocalError, RemoteError } from "@strongroom/client/commands"
 /** These refusals have the status of an unavailable server, but concern only one of its namespaces. */
 const CLOSED_NAMESPACE: ReadonlySet<string> = new Set(["namespace_locked", "namespace_sealed"]);
 
+export function isClosedNamespace({ refusal }: RemoteError): boolean {
+  return CLOSED_NAMESPACE.has(refusal?.code ?? "");
+}
+
 /** A server responded with an error. */
 export class RefusedError extends RemoteError {
   /** One line for a list of failures. */
@@ -39,7 +43,7 @@ export class Failures {
       return await work();
     } catch (error) {
       if (!(error instanceof RemoteError) || error.status === 0) throw error;
-      if (error.status >= this.#unavailable && !CLOSED_NAMESPACE.has(error.refusal?.code ?? "")) throw error;
+      if (error.status >= this.#unavailable && !isClosedNamespace(error)) throw error;
       this.reasons.set(path, error instanceof RefusedError ? error.reason : error.message);
       return undefined;
     }

@@ -1,3 +1,4 @@
+export { BATCH_WRITES, BatchWriter } from "./batch-writer.ts";
 export { ExportFileSource, ExportFileTarget, type FileKeys } from "./export-file.ts";
 export { Failures } from "./failures.ts";
 export type { Source, Target } from "./items.ts";

@@ -104,6 +104,8 @@ export interface Target {
    * newest versions.
    */
   putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]>;
+  /** Writes secrets that do not exist in one request. Returns the warnings of those that it has written, by name. */
+  putNewSecrets?(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>>;
   /** True if neither end has changed the secret since it was last verified. It is then not read. */
   isUnchanged?(mount: KvMount, name: string): Promise<boolean>;
   /** Is told of each secret that is equal at both ends, with the copy and the `stampOf` of the original. */

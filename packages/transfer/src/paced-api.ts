@@ -52,6 +52,12 @@ export class PacedApi implements Api {
     });
   }
 
+  /** Works like `call`, but does not repeat a request that the server refuses for its rate. Throws `RemoteError`. */
+  async callOnce(request: ApiRequest): Promise<ApiResponse> {
+    await this.#pace.awaitTurn();
+    return this.#api.call({ ...request, isPaced: true });
+  }
+
   /** Describes a refusal in one line. */
   reasonOf({ method, path }: ApiRequest, { status, refusal }: Pick<ApiResponse, "status" | "refusal">): string {
     // Vault begins a list of errors with their number.

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { LocalError, scan } from "@strongroom/client/commands";
 import { canonicalJson } from "@strongroom/runtime";
+import { BatchWriter } from "./batch-writer.ts";
 import { includes } from "./includes.ts";
 import {
   type Entry,
@@ -29,12 +30,15 @@ const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
 
 export class ServerTarget implements Target {
   readonly #api: PacedApi;
+  readonly #batches: BatchWriter;
   /** False once a server has turned out to have no `restore/`, as Vault and OpenBao. */
-  #restores = true;
+  #restores: boolean;
   #isStrongroom: Promise<boolean> | undefined;
 
-  constructor(api: PacedApi) {
+  constructor(api: PacedApi, { restores = true }: { readonly restores?: boolean } = {}) {
     this.#api = api;
+    this.#batches = new BatchWriter({ call: (request) => api.callOnce(request) });
+    this.#restores = restores;
   }
 
   async stateOf({ kind, path, body }: Entry): Promise<"absent" | "different" | "same"> {
@@ -101,6 +105,14 @@ export class ServerTarget implements Target {
     return current === undefined ? [] : this.#continue(mount, secret, current);
   }
 
+  async putNewSecrets(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {
+    const writes = secrets.map(
+      (secret) => [kvPath(mount, "restore", secret.name), "data" in secret ? secret.data : historyOf(secret)] as const,
+    );
+    const results = await this.#batches.write(new Map(writes));
+    return new Map(results && secrets.map(({ name }, index) => [name, results[index]?.warnings ?? []]));
+  }
+
   /** Makes the secret `found` equal to `secret`. Its versions stay if the source continues them. */
   protected async replaceSecret(mount: KvMount, secret: Secret, found: Secret): Promise<readonly string[]> {
     if ("data" in secret || "data" in found) {
@@ -127,8 +139,8 @@ export class ServerTarget implements Target {
   }
 
   async #create(mount: KvMount, secret: VersionedSecret): Promise<readonly string[]> {
-    const { name, lost: _, ...body } = secret;
-    const warnings = await this.#restore(kvPath(mount, "restore", name), body, []);
+    const { name } = secret;
+    const warnings = await this.#restore(kvPath(mount, "restore", name), historyOf(secret), []);
     if (warnings !== undefined) return warnings;
     await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
     await this.#writeVersions(mount, secret, 0);
@@ -190,6 +202,12 @@ export class ServerTarget implements Target {
   async #put(path: string, body: object): Promise<void> {
     await this.#api.call({ method: "PUT", path, body: JSON.stringify(body) });
   }
+}
+
+/** Returns the body for `restore/`. */
+function historyOf(secret: VersionedSecret): object {
+  const { name: _, lost: __, ...body } = secret;
+  return body;
 }
 
 function settingsOf({ max_versions, cas_required, delete_version_after, custom_metadata }: VersionedSecret): object {

@@ -13,6 +13,7 @@ import {
   stampOf,
   type Target,
 } from "./items.ts";
+import { NewSecrets } from "./new-secrets.ts";
 import type { Selection } from "./selection.ts";
 
 /** Checks are small, and should reach the rate also at a distant server. */
@@ -109,21 +110,31 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
   const writing = progress("Transferring", total - unchanged.size);
   for (const { mount, names, existing } of plan.mounts) {
     const changed = names.filter((name) => !unchanged.has(mount.path + name));
-    await forEachAtOnce(source.secrets(mount, changed), async ({ name, read }) => {
-      const path = mount.path + name;
+    const put = async (secret: Secret, written?: readonly string[]): Promise<void> => {
+      const path = mount.path + secret.name;
       await failures.attempt(path, async () => {
-        const secret = await read();
-        if (secret === undefined) {
-          failures.reasons.set(path, "the source listed it, but then did not find it");
-          return;
-        }
-        const changes = [...lossesOf(secret), ...(await target.putSecret(mount, secret, existing.has(name)))];
+        const own = written ?? (await target.putSecret(mount, secret, existing.has(secret.name)));
+        const changes = [...lossesOf(secret), ...own];
         if (changes.length > 0) warnings.set(path, changes.join(" "));
         const lost = "data" in secret ? undefined : secret.lost;
         originals.set(path, { digest: digestOf(secret), stamp: stampOf(secret), lost: lost ?? [] });
       });
       writing.add();
+    };
+    const fresh = new NewSecrets(async (secrets) => {
+      const written = await target.putNewSecrets?.(mount, secrets);
+      await forEachAtOnce(secrets, (secret) => put(secret, written?.get(secret.name)));
     });
+    await forEachAtOnce(source.secrets(mount, changed), async ({ name, read }) => {
+      const path = mount.path + name;
+      const secret = await failures.attempt(path, read);
+      if (secret === undefined) {
+        if (!failures.reasons.has(path)) failures.reasons.set(path, "the source listed it, but then did not find it");
+        writing.add();
+      } else if (existing.has(name) || target.putNewSecrets === undefined) await put(secret);
+      else await fresh.add(secret);
+    });
+    await fresh.flush();
   }
   writing.end();
   const failed = [...failures.reasons.keys()];

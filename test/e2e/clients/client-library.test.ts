@@ -66,6 +66,20 @@ threeNodes(async (up) => {
 afterAll(() => root.close());
 
 describe("calls", { timeout: 180_000 }, () => {
+  it("write many secrets at once, all or nothing", async () => {
+    const kv = root.kv("secret");
+    const writes = ["a", "b"].map((name) => ({ path: `app/both/${name}`, data: Buffer.from('{"n": 1.0}'), cas: 0 }));
+    expect(await kv.putMany(writes)).toMatchObject([{ number: 1 }, { number: 1 }]);
+    expect(Buffer.from((await kv.get("app/both/b"))?.bytes ?? []).toString()).toBe('{"n": 1.0}');
+    const again = kv.putMany([{ path: "app/both/c", data: {} }, ...writes]);
+    await expect(again).rejects.toMatchObject({
+      code: "check_and_set_mismatch",
+      message: expect.stringContaining("write 2"),
+    });
+    expect(await kv.get("app/both/c")).toBeUndefined();
+    await expect(kv.putMany([...writes, ...writes])).rejects.toThrow("twice");
+  });
+
   it("read many secrets at once, of which a denied one fails alone", async () => {
     await root.kv("secret").put("app/many", Buffer.from('{"n": 1.0}'));
     const kv = (await connect({ token: (await root.tokens.create({ policies: ["app"] })).token })).kv("secret");

@@ -394,3 +394,31 @@ describe("a source that refuses a part of the work", () => {
     expect((await ours.ask("LIST", "plain/many"))["keys"]).toHaveLength(20);
   });
 });
+
+describe("many secrets", () => {
+  const names = Array.from({ length: 120 }, (_, i) => `old/s${i}`);
+  const copy = ({ address }: DevServer, line: string) =>
+    run(["kv", "copy", ...line.split(" ")], { environment: { VAULT_ADDR: address, VAULT_TOKEN: "root" } });
+
+  it("are imported and copied in batches", async () => {
+    await there("sys/mounts/many", { type: "kv-v2" });
+    await vi.waitFor(() => there("many/data/old/s0", { data: { name: "first" } }), { timeout: 30_000 });
+    for (const name of names) await there(`many/data/${name}`, { data: { name } });
+    expect(await imported("-only=many")).toMatchObject({ code: 0 });
+    expect((await copy(ours, "-one-by-one many/old/ many/new/")).out).toBe("Success! 120 secrets were copied.\n");
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
+    for (const section of ["restore", "copy"]) {
+      const { out } = await run(["audit", "search", `-path=many/${section}/old/s0`], { environment });
+      expect(out).toContain("via sys/batch-write");
+    }
+  });
+
+  it("are copied version by version at OpenBao", async () => {
+    expect(await copy(bao, "many/old/s0 many/one")).toMatchObject({ code: 0 });
+    expect(await bao.ask("GET", "many/data/one?version=1")).toMatchObject({ data: { name: "first" } });
+    expect((await copy(bao, "many/old/s1 many/one")).err).toContain("many/one exists already");
+    expect((await copy(bao, "many/none many/two")).err).toContain("No secret found");
+    expect((await copy(bao, "many/old/ many/new/")).out).toContain("120 secrets were copied");
+    expect(await bao.ask("GET", "many/data/new/s119")).toMatchObject({ data: { name: "old/s119" } });
+  });
+});

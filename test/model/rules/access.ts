@@ -47,6 +47,14 @@ export function refusalOf(state: State, access: Access): Reason | undefined {
   }
 }
 
+/** True if the token may write a new version of a secret that exists. */
+export function mayUpdate(state: State, token: Token, path: string): boolean {
+  if ((closureOf(state, path) ?? endOfToken(state, token)) !== undefined || !path.startsWith(token.namespace))
+    return false;
+  const rules = policiesOf(state, token).flatMap((name) => state.policies.get(name) ?? []);
+  return token.policies.includes("root") || grants(rules, "update", path.slice(token.namespace.length));
+}
+
 /** A seal or a lock closes a namespace and all below it. */
 export function closureOf({ isServerSealed, sealed, locked }: State, path: string): Reason | undefined {
   const covers = (namespace: string): boolean => path.startsWith(namespace);

@@ -1,7 +1,8 @@
-/** Steps that write values, and that read them alone and in batches. */
+/** Steps that write and read values, alone and in batches. */
 
 import fc from "fast-check";
 import { markersIn } from "../markers.ts";
+import { mayUpdate } from "../rules/access.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
 import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, SLOT, type StepKind } from "./step.ts";
@@ -25,6 +26,25 @@ export const READ_STEPS: readonly StepKind[] = [
     args: { key: KEY },
     applies: placeIsOpen,
     run: (world, { key }) => writeSecret(world, key),
+  }),
+  defineStep("write batch", {
+    weight: 4,
+    args: { client: CLIENT, keys: fc.shuffledSubarray([...KEYS], { minLength: 1 }) },
+    applies: placeIsOpen,
+    async run(world, { client, keys }) {
+      const writer = tokenIn(world, client);
+      const values = new Map(keys.map((key) => [world.secret(key), world.newValue(world.secret(key))]));
+      const writes = [...values].map(([path, value]) => [path.slice(world.home.length), { data: { value } }]);
+      const body = { writes: Object.fromEntries(writes) };
+      const { result, text } = await world.ask("update", `${world.home}sys/batch-write`, { token: writer.id, body });
+      const isPermitted = [...values.keys()].every((path) => mayUpdate(world.state, writer, path));
+      if (isPermitted !== (result !== undefined)) throw new Violation(`the model disagrees with a batch: ${text}`);
+      for (const [path, value] of values) {
+        const { markers } = await world.cluster.send("read", path);
+        if (markers.includes(value) !== isPermitted) throw new Violation(`a batch was written in part: ${path}`);
+        if (!isPermitted) world.state.values.get(path)?.pop();
+      }
+    },
   }),
   defineStep("read", {
     weight: 14,

@@ -21,7 +21,7 @@ export interface LostWrite extends Task {
 
 /** Requests with the method of a write that change nothing, or nothing that outlasts a login. */
 const HARMLESS_OF_SYSTEM: readonly RegExp[] = [
-  /^sys\/(?:tools|wrapping|capabilities|audit-hash|audit-search|batch-read|decode-token|import-record$|mfa\/validate)/,
+  /^sys\/(?:tools|wrapping|capabilities|audit-hash|audit-search|batch-|decode-token|import-record$|mfa\/validate)/,
   /^sys\/(?:leases\/(?:lookup|renew|revoke|tidy)|renew|revoke|policies\/(?:explain|diff|validate|who-can))/,
   /^sys\/(?:seal$|unseal|step-down|loggers|config\/reload|plugins\/reload|bridge\/(?:policy|sync))/,
   /^sys\/(?:events|websocket-ticket|consumer-reports|rollouts\/(?:join|take|finish))/,

@@ -20,6 +20,9 @@ import {
   type ListRequest,
   type ListResponse,
   ListResponseSchema,
+  type PutManyRequest,
+  type PutManyResponse,
+  PutManyResponseSchema,
   type PutRequest,
   type PutResponse,
   PutResponseSchema,
@@ -88,6 +91,29 @@ export class KvHandlers {
     return create(PutResponseSchema, { version: versionOf(found(result)) });
   }
 
+  async putMany(request: PutManyRequest, call: Call): Promise<PutManyResponse> {
+    const { mount, writes, requestId: idempotencyKey } = request;
+    if (new Set(writes.map(({ path }) => path)).size < writes.length) {
+      throw new LogicalError("invalid_request", "a path occurs twice in writes");
+    }
+    const members = writes.flatMap((write, index) => [
+      utf8(`${index === 0 ? "" : ","}${JSON.stringify(secretPath(mount, "data", write.path))}:`),
+      putBody(write),
+    ]);
+    const body = concatBytes([utf8('{"writes":{'), ...members, utf8("}}")]);
+    const batch = await this.#call(call, request, {
+      operation: "update",
+      path: "sys/batch-write",
+      body,
+      idempotencyKey,
+    });
+    const versions = listMember(dataOf(batch), "results").map((result) => {
+      const written = objectMember(result, "data");
+      return version(numberMember(written, "version"), written, {});
+    });
+    return create(PutManyResponseSchema, { versions });
+  }
+
   async list(request: ListRequest, call: Call): Promise<ListResponse> {
     const directory = request.path === "" || request.path.endsWith("/") ? request.path : `${request.path}/`;
     const path = mountedPath(request.mount, "metadata", directory);
@@ -138,7 +164,7 @@ export class KvHandlers {
  * Builds the body. `data` must be a complete JSON object, because it is inserted between other members and must not be
  * able to close the body and open another.
  */
-function putBody({ data, cas }: PutRequest): Uint8Array {
+function putBody({ data, cas }: Pick<PutRequest, "data" | "cas">): Uint8Array {
   if (parseJson(data, DEFAULT_JSON_LIMITS).object() === undefined) {
     throw new LogicalError("invalid_request", "data must be a JSON object");
   }

@@ -13,8 +13,10 @@ import type {
   SecretMetadata,
   SecretResult,
   SecretVersion,
+  SecretWrite,
   WatchEvent,
   WatchOptions,
+  WriteOptions,
 } from "../types.ts";
 import { jsonBytes, wholeNumber } from "./arguments.ts";
 import type { Consumer } from "./consumer.ts";
@@ -99,8 +101,35 @@ export class Kv {
       requestId: this.#session.requestId(options),
       ...(options.cas === undefined ? {} : { cas: wholeNumber(options.cas, "cas") }),
     };
-    const { version } = await this.#writing(path, this.#session.write(KvService.method.put, request, options));
+    const { version } = await this.#writing([path], this.#session.write(KvService.method.put, request, options));
     return versionFrom(version);
+  }
+
+  /**
+   * Writes new versions of up to 500 secrets, all or nothing, and returns them in the same order. Throws the error that `put`
+   * would throw for the first write that is refused. The versions have no `customMetadata`.
+   *
+   * ```ts
+   * await kv.putMany([
+   *   { path: "billing/db", data: { host: "db2" }, cas: 1 },
+   *   { path: "billing/replica", data: { host: "db1" }, cas: 0 },
+   * ]);
+   * ```
+   */
+  async putMany(writes: readonly SecretWrite[], options: WriteOptions = {}): Promise<readonly SecretVersion[]> {
+    if (writes.length === 0) return [];
+    const request = {
+      mount: this.#mount,
+      writes: writes.map(({ path, data, cas }) => ({
+        path,
+        data: jsonBytes(data),
+        ...(cas === undefined ? {} : { cas: wholeNumber(cas, "cas") }),
+      })),
+      requestId: this.#session.requestId(options),
+    };
+    const paths = writes.map(({ path }) => path);
+    const { versions } = await this.#writing(paths, this.#session.write(KvService.method.putMany, request, options));
+    return versions.map(versionFrom);
   }
 
   /**
@@ -128,7 +157,7 @@ export class Kv {
       versions: (options.versions ?? []).map((version) => wholeNumber(version, "versions")),
       requestId: this.#session.requestId(options),
     };
-    await this.#writing(path, this.#session.write(KvService.method.delete, request, options));
+    await this.#writing([path], this.#session.write(KvService.method.delete, request, options));
   }
 
   /**
@@ -169,13 +198,13 @@ export class Kv {
   }
 
   /** Makes the next `get` see this write, which the watch reports only a moment later. */
-  async #writing<T>(path: string, write: Promise<T>): Promise<T> {
+  async #writing<T>(paths: readonly string[], write: Promise<T>): Promise<T> {
     try {
       const response = await write;
-      this.#cache?.reload(path, "discard");
+      for (const path of paths) this.#cache?.reload(path, "discard");
       return response;
     } catch (error) {
-      this.#cache?.reload(path, "keep");
+      for (const path of paths) this.#cache?.reload(path, "keep");
       throw error;
     }
   }

@@ -48,6 +48,7 @@ export interface IncomingRequest {
   readonly remotePort?: number;
   readonly header?: (name: string) => readonly string[];
   readonly batch?: { readonly path: string };
+  readonly via?: string;
 }
 
 export class AuditTrail {
@@ -199,7 +200,7 @@ export class AuditTrail {
       body: body?.bytes(),
       query,
       wrapTtlSeconds,
-      via: this.#incoming.batch?.path,
+      via: this.#incoming.via ?? this.#incoming.batch?.path,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };
   }

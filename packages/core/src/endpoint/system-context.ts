@@ -1,5 +1,5 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
-import type { LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
+import type { JsonObject, LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import { accountOfToken } from "../budgets/budgets.ts";
@@ -7,7 +7,14 @@ import type { Account } from "../budgets/pool.ts";
 import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
-import { type AuthInfo, type CoreRequest, type LeaseInfo, namespacePrefix, type WrapInfo } from "../request/request.ts";
+import {
+  type AuthInfo,
+  type CoreRequest,
+  type CoreResult,
+  type LeaseInfo,
+  namespacePrefix,
+  type WrapInfo,
+} from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
 import type { Commands } from "../token/token-revoker.ts";
@@ -29,6 +36,8 @@ export class SystemContext implements RequestContext {
   /** Audits that the request takes the value of another path, as a read of that path. */
   readonly recordRead: (path: string, namespace: Namespace) => void;
   readonly recordEnd: RequestContext["recordEnd"];
+  /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
+  writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;

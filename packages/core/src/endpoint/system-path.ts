@@ -58,8 +58,11 @@ interface SystemAccess {
    * that mount normalizes them.
    */
   readonly mountedPath?: string;
-  /** The handler makes a request for each part, and `CoreRequest.engine` applies to the parts. */
-  readonly batch?: true;
+  /**
+   * The handler makes a request for each part, and `CoreRequest.engine` applies to the parts. With `writes` it has
+   * `SystemContext.writeAll`, and the body is audited only with the parts.
+   */
+  readonly batch?: "reads" | "writes";
   /** The audit record of the response omits its data, which is large and has no secret without a record of its own. */
   readonly omitsAuditedData?: true;
 }

@@ -41,6 +41,7 @@ const CACHED_SUBJECTS = 4096;
 export class Recordings {
   readonly #barrier: Barrier;
   readonly #cache = new StateCache<{ readonly since: Position | undefined }>(CACHED_SUBJECTS);
+  readonly #gathered = new WeakMap<Transaction, Map<string, SecretChange[]>>();
 
   constructor(barrier: Barrier) {
     this.#barrier = barrier;
@@ -49,7 +50,19 @@ export class Recordings {
   /** Adds the changes of the mount with the UUID `mount` to the feed, if it is being recorded. */
   record(tx: Transaction, mount: string, changes: readonly SecretChange[], nowMs: number): void {
     if (this.since(tx, mount) === undefined && this.since(tx, ALL_MOUNTS) === undefined) return;
-    appendChanges(tx, this.#barrier, { mount, timeMs: Math.floor(nowMs), changes });
+    const gathered = this.#gathered.get(tx);
+    if (gathered === undefined) appendChanges(tx, this.#barrier, { mount, timeMs: Math.floor(nowMs), changes });
+    else gathered.set(mount, [...(gathered.get(mount) ?? []), ...changes]);
+  }
+
+  /** Lets the changes of many writes share rows, of which a command has few. Returns the function that adds them. */
+  gather(tx: Transaction, nowMs: number): () => void {
+    const gathered = new Map<string, SecretChange[]>();
+    this.#gathered.set(tx, gathered);
+    return () => {
+      this.#gathered.delete(tx);
+      for (const [mount, changes] of gathered) this.record(tx, mount, changes, nowMs);
+    };
   }
 
   /** The position after which all changes of `subject` entered the feed; undefined if it is not being recorded. */

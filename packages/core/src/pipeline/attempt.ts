@@ -17,6 +17,7 @@ import type { Bearer } from "../token/authenticator.ts";
 import { afterThisUse, spendUse } from "../token/token-use.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
+import { writeAll } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
@@ -66,6 +67,8 @@ async function serve(attempt: Attempt): Promise<Outcome> {
     if (admitted.showsKey !== undefined) throw unfilterable();
     return { kind: "effect", target, asked, context: SystemContext.of(context) };
   }
+  if (target.kind === "system" && target.declared?.batch === "writes")
+    SystemContext.of(context).writeAll = (writes) => writeAll(attempt, writes);
   if (attempt.preparing) return prepare(attempt, admitted);
   await NEXT_STAGE;
   return await handle(attempt, admitted);

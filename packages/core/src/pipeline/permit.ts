@@ -36,7 +36,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: R
   const showsKey =
     operation === "list" && target && authorization ? keyFilter(attempt, target, authorization) : undefined;
   if (!recovers) trail.operation = operation;
-  trail.body = body;
+  if (target?.kind !== "system" || target.declared?.batch !== "writes") trail.body = body;
   trail.grantedBy = authorization?.grantedBy ?? [];
   return { asked: { ...asked, operation, body }, sudo: authorization?.sudo ?? false, showsKey };
 }

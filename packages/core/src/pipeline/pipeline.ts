@@ -23,6 +23,7 @@ import type { Commands } from "../token/token-revoker.ts";
 import type { Mode } from "../token/token-store.ts";
 import { runAttempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
+import { auditParts } from "./batch-writes.ts";
 import { runEngineEffect } from "./engine-effect.ts";
 import { identify } from "./identify.ts";
 import { countFailedLogin } from "./login-metrics.ts";
@@ -63,8 +64,10 @@ export class Pipeline {
       const turn = state.meter?.startStage("response");
       if (turn !== undefined) await turn;
       state.request.batch?.accept(result);
-    } catch (error) {
+      if (state.parts !== undefined) await auditParts(state);
+    } catch (thrown) {
       await state.meter?.refuse();
+      const error = state.parts === undefined ? thrown : await auditParts(state, { error: thrown });
       if (error instanceof QuotaError) {
         quotaViolations(this.#services.dependencies.metrics, error.violation).add();
         if (!error.violation.isAudited) throw error;
@@ -176,7 +179,7 @@ export class Pipeline {
         if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
         if (end.kind !== "restart") {
           const result = await this.#settle(state, end);
-          if (state.system?.declared?.batch === true) state.meter?.noteResult(resultBytes(result));
+          if (state.system?.declared?.batch === "reads") state.meter?.noteResult(resultBytes(result));
           else state.meter?.holdResult(resultBytes(result), state.tookEffect);
           return result;
         }

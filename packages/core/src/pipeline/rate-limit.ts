@@ -18,7 +18,7 @@ type Services = Pick<CoreServices, "quotas" | "namespaces" | "limiter" | "mounts
 /** Counts a request against its rate limit. Throws `QuotaError` if the limit is exceeded. */
 export function checkRate(services: Services, state: RequestState): void {
   const limit = services.quotas.latest().rules.isEmpty ? undefined : limitOf(services, state);
-  if (limit !== undefined) charge(services, state, limit, { isAudited: false });
+  if (limit !== undefined) charge(services, state, limit, { isAudited: state.request.via !== undefined });
 }
 
 /**

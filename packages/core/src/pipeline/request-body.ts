@@ -12,6 +12,13 @@ export class RequestBody {
     this.#bytes = bytes;
   }
 
+  /** The body of one write of a batch. */
+  static of(object: JsonObject): RequestBody {
+    const body = new RequestBody(undefined);
+    body.#parsed = { object };
+    return body;
+  }
+
   /**
    * Undefined for an empty body and `null`; `limits` apply to the first call. Throws `LogicalError` and `JsonError`.
    */

@@ -29,6 +29,10 @@ export interface RequestState extends RoutedRequest {
   approvals?: Approvals;
   /** The last rate limit that has counted the request. */
   charged?: { readonly limitName: string; refusal?: Error };
+  /** The writes of a batch that any run has reached. */
+  parts?: RequestState[];
+  /** How the last run of such a write has ended. */
+  end?: { readonly result: CoreResult } | { readonly error: unknown } | undefined;
   /** The response before wrapping. */
   unwrapped: CoreResult | undefined;
   /** True if something was changed: in the replicated state, or by an effect that has started. */

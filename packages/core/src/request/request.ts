@@ -57,6 +57,8 @@ export interface CoreRequest {
   readonly holds?: ResponseHold[];
   /** Set by core if the request is one of the reads of a batch. */
   readonly batch?: Batch;
+  /** Set by core if the request is one of the writes of a batch: the path of the batch's own request. */
+  readonly via?: string;
 }
 
 /** What the reads of one batch share. */

@@ -48,6 +48,7 @@ function endpointOf<S extends typeof OPTIONS>(
   pathOf: (given: Fields<S>) => string,
 ): Omit<PathDefinition<S>, "pattern" | "fields"> {
   return {
+    batchable: true,
     operations: {
       update: {
         summary: kind === "copy" ? "Copy a secret or a folder." : "Move a secret or a folder.",
@@ -88,6 +89,7 @@ function destinationOf(
   if (given.get("recursive") !== true) {
     return { destination, names: new Map([[checkKey(path), checkKey(newPath.replace(/\/$/, ""))]]) };
   }
+  if (prepared === undefined) throw new LogicalError("invalid_request", "a batch takes single secrets, not folders");
   const folder = folderOf(path);
   if (`${destination}/`.startsWith(source.path + folder)) {
     throw new LogicalError("invalid_request", "the destination is inside of the folder");

@@ -52,6 +52,7 @@ export const pathData: PathDefinition = definePath({
     delete: { summary: "Delete the current version; it can be undeleted.", handler: (c, _r, f) => softDelete(c, f) },
   },
   snapshots: { recover },
+  batchable: true,
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "The value of a secret, by version.",
   description:

@@ -23,6 +23,7 @@ export const pathPlain: PathDefinition = definePath({
   pattern: "*path",
   fields: { path: PATH_FIELD },
   takesArbitraryInput: true,
+  batchable: true,
   operations: {
     read: { summary: "Read a secret.", handler: (context, _request, fields) => read(context, readableKey(fields)) },
     list: {

@@ -21,6 +21,7 @@ import { limitWarnings, type StoredVersion, storeVersions } from "./store-versio
 export const pathRestore: PathDefinition = definePath({
   pattern: "restore/*path",
   sudo: true,
+  batchable: true,
   fields: {
     path: PATH_FIELD,
     versions: {

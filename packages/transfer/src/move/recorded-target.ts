@@ -54,6 +54,12 @@ export class RecordedTarget extends ServerTarget {
     return super.putSecret(mount, secret, exists);
   }
 
+  override putNewSecrets(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {
+    const { record } = this.#ends;
+    const neverImported = secrets.filter(({ name }) => record.get(secretKey(mount.path + name))?.digest === undefined);
+    return super.putNewSecrets(mount, neverImported);
+  }
+
   verified(path: string, copy: Secret, original: Stamp): void {
     const { record } = this.#ends;
     const stamp = stampOf(copy);

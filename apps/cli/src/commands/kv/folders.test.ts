@@ -114,5 +114,10 @@ describe("kv copy and kv move", () => {
     const { out } = await run("copy", "-one-by-one", "-format=json", "secret/large/", "new/");
     expect(JSON.parse(out)).toEqual({ data: { secrets: 1, versions: 1, skipped: 1 } });
     expect(last().body).toEqual({ destination: "new/b", recursive: false, skip_existing: true });
+    const results = [{ data: { secrets: 1 } }, { data: { secrets: 1 }, warnings: ["Shortened."] }];
+    harness.routes = { ...harness.routes, "PUT /v1/sys/batch-write": [200, { data: { results } }] };
+    const batched = await run("copy", "-one-by-one", "-format=json", "secret/large/", "new/");
+    expect(JSON.parse(batched.out)).toMatchObject({ data: { secrets: 2 }, warnings: ["b: Shortened."] });
+    expect(last().body).toMatchObject({ writes: { "secret/copy/large/b": { destination: "new/b" } } });
   });
 });

@@ -1,6 +1,7 @@
 /** The commands `kv copy` and `kv move`. */
 
 import { scan } from "@strongroom/client/commands";
+import { BATCH_WRITES, BatchWriter } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -8,6 +9,8 @@ import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, namespaceOf } from
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
+import { transferApi } from "../common/transfer-api.ts";
+import { copyThroughClient, lacksCopies } from "./client-copy.ts";
 
 const TOO_LARGE = 413;
 const WORDS = { copy: ["Copies", "copied"], move: ["Moves", "moved"] } as const;
@@ -16,7 +19,7 @@ export function kvTransferCommand(kind: "copy" | "move"): Command {
   const [verb, done] = WORDS[kind];
   return defineCommand({
     usage: "[options] SOURCE DESTINATION",
-    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.
+    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : ""}
 
 The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ of the destination${kind === "move" ? ', and "delete" on metadata/ of the source' : ""}. A folder needs these for each secret, and "list". Deleted versions need "update" on undelete/ of the source. A token that may not read the source needs "sudo" on ${kind}/SOURCE; grant that only where you would grant "read".
 
@@ -28,7 +31,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       ...MOUNT_FLAG,
       "one-by-one": {
         kind: "switch",
-        help: `Use a request for each secret, for a folder that is too large for one. If the command is interrupted, repeat it to continue.`,
+        help: `Use a request for each ${BATCH_WRITES} secrets, for a folder that is too large for one. If the command is interrupted, repeat it to continue.`,
       },
       "skip-existing": { kind: "switch", help: "Leave out secrets that exist at the destination." },
     },
@@ -36,7 +39,8 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
     async run(context, { flags, positional }) {
       const [source = "", destination = ""] = positional;
       const format = formatFrom(context, flags.format);
-      const api = new ServerApi(connectionFrom(context, flags));
+      const connection = connectionFrom(context, flags);
+      const api = new ServerApi(connection);
       const found = await kvPath(api, source, flags.mount, "versions");
       const recursive = found.name === "" || source.endsWith("/");
       const from = recursive && found.name !== "" ? { ...found, name: found.name.replace(/\/?$/, "/") } : found;
@@ -46,10 +50,19 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const name = !recursive && destination.endsWith("/") ? (from.name.split("/").at(-1) ?? "") : "";
       const target = await inNamespaceOf(api, from, fullPath(destination + name, flags.mount));
       const options = { recursive, skip_existing: flags["skip-existing"] };
-      const body =
-        flags["one-by-one"] && recursive
-          ? await each(api, kind, from, target, flags["skip-existing"] || kind === "copy")
-          : await transfer(api, kind, from, { ...options, destination: target });
+      const inSteps = flags["one-by-one"] && recursive;
+      const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
+      const atServer = inSteps
+        ? each(api, kind, from, target, skipExisting)
+        : transfer(api, kind, from, { ...options, destination: target });
+      const body = await atServer.catch(async (error: unknown) => {
+        if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
+        const to = await kvPath(api, fullPath(destination + name, flags.mount), undefined, "versions");
+        const names = recursive ? await namesIn(api, from) : [""];
+        const copied = await copyThroughClient(transferApi(connection, 0), { from, to, names, skipExisting });
+        if (copied === undefined) throw nothingAt(from);
+        return copied;
+      });
       const { secrets = 0, skipped = 0 } = (body.data ?? {}) as Partial<Counts>;
       const left =
         skipped === 0 ? "" : ` ${skipped} existed at the destination and ${skipped === 1 ? "was" : "were"} left out.`;
@@ -92,7 +105,7 @@ async function transfer(
   const response = await api.call(request, [404, TOO_LARGE]);
   if (response.status === TOO_LARGE && body.recursive) {
     throw new RemoteError(
-      `${api.failure(request, response).message}\n\nTo use a request for each secret, give -one-by-one.`,
+      `${api.failure(request, response).message}\n\nTo use several requests, give -one-by-one.`,
       TOO_LARGE,
     );
   }
@@ -109,22 +122,30 @@ async function each(
   target: string,
   skipExisting: boolean,
 ): Promise<ApiBody> {
-  const { answer, body } = await scan(api, endpoint(from, "metadata"));
-  if (answer.status === 404) throw nothingAt(from);
+  const names = await namesIn(api, from);
+  const batches = new BatchWriter(api);
   const total = { secrets: 0, versions: 0, skipped: 0 };
   const warnings: string[] = [];
-  for (const name of (body.data?.["keys"] ?? []) as readonly string[]) {
-    const destination = `${target.replace(/\/?$/, "/")}${name}`;
-    const one = await transfer(
-      api,
-      kind,
-      { ...from, name: from.name + name },
-      { destination, recursive: false, skip_existing: skipExisting },
-    );
-    for (const [key, count] of Object.entries(one.data ?? {})) total[key as keyof Counts] += Number(count);
-    warnings.push(...(one.warnings ?? []).map((warning) => `${name}: ${warning}`));
+  for (let start = 0; start < names.length; start += BATCH_WRITES) {
+    const steps = names.slice(start, start + BATCH_WRITES).map((name) => ({
+      name,
+      source: { ...from, name: from.name + name },
+      body: { destination: `${target.replace(/\/?$/, "/")}${name}`, recursive: false, skip_existing: skipExisting },
+    }));
+    const results = await batches.write(new Map(steps.map(({ source, body }) => [endpoint(source, kind), body])));
+    for (const [index, { name, source, body }] of steps.entries()) {
+      const one = results?.[index] ?? (await transfer(api, kind, source, body));
+      for (const [key, count] of Object.entries(one.data ?? {})) total[key as keyof Counts] += Number(count);
+      warnings.push(...(one.warnings ?? []).map((warning) => `${name}: ${warning}`));
+    }
   }
   return { data: total, ...(warnings.length > 0 && { warnings }) };
+}
+
+async function namesIn(api: ServerApi, folder: KvPath): Promise<readonly string[]> {
+  const { answer, body } = await scan(api, endpoint(folder, "metadata"));
+  if (answer.status === 404) throw nothingAt(folder);
+  return (body.data?.["keys"] ?? []) as readonly string[];
 }
 
 function nothingAt({ mount, name }: KvPath): RemoteError {

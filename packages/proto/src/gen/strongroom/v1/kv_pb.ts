@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file strongroom/v1/kv.proto.
  */
 export const file_strongroom_v1_kv: GenFile = /*@__PURE__*/
-  fileDesc("ChZzdHJvbmdyb29tL3YxL2t2LnByb3RvEg1zdHJvbmdyb29tLnYxIksKCkdldFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIUCgd2ZXJzaW9uGAMgASgESACIAQFCCgoIX3ZlcnNpb24iUgoLR2V0UmVzcG9uc2USEQoEZGF0YRgBIAEoDEgAiAEBEicKB3ZlcnNpb24YAiABKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb25CBwoFX2RhdGEiLgoOR2V0TWFueVJlcXVlc3QSDQoFbW91bnQYASABKAkSDQoFcGF0aHMYAiADKAkiPAoPR2V0TWFueVJlc3BvbnNlEikKB3Jlc3VsdHMYASADKAsyGC5zdHJvbmdyb29tLnYxLkdldFJlc3VsdCJtCglHZXRSZXN1bHQSDAoEcGF0aBgBIAEoCRIqCgZzZWNyZXQYAiABKAsyGi5zdHJvbmdyb29tLnYxLkdldFJlc3BvbnNlEiYKBWVycm9yGAMgASgLMhcuc3Ryb25ncm9vbS52MS5HZXRFcnJvciI5CghHZXRFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDgoGc3RhdHVzGAMgASgNImUKClB1dFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIMCgRkYXRhGAMgASgMEhAKA2NhcxgEIAEoBEgAiAEBEhIKCnJlcXVlc3RfaWQYBSABKAlCBgoEX2NhcyI2CgtQdXRSZXNwb25zZRInCgd2ZXJzaW9uGAEgASgLMhYuc3Ryb25ncm9vbS52MS5WZXJzaW9uIioKC0xpc3RSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkiHAoMTGlzdFJlc3BvbnNlEgwKBGtleXMYASADKAkiUgoNRGVsZXRlUmVxdWVzdBINCgVtb3VudBgBIAEoCRIMCgRwYXRoGAIgASgJEhAKCHZlcnNpb25zGAMgAygEEhIKCnJlcXVlc3RfaWQYBCABKAkiEAoORGVsZXRlUmVzcG9uc2UiMQoSR2V0TWV0YWRhdGFSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkipgMKE0dldE1ldGFkYXRhUmVzcG9uc2USFwoPY3VycmVudF92ZXJzaW9uGAEgASgEEhYKDm9sZGVzdF92ZXJzaW9uGAIgASgEEjAKDGNyZWF0ZWRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMAoMdXBkYXRlZF90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIUCgxtYXhfdmVyc2lvbnMYBSABKAQSFAoMY2FzX3JlcXVpcmVkGAYgASgIEhwKFGRlbGV0ZV92ZXJzaW9uX2FmdGVyGAcgASgJEk8KD2N1c3RvbV9tZXRhZGF0YRgIIAMoCzI2LnN0cm9uZ3Jvb20udjEuR2V0TWV0YWRhdGFSZXNwb25zZS5DdXN0b21NZXRhZGF0YUVudHJ5EigKCHZlcnNpb25zGAkgAygLMhYuc3Ryb25ncm9vbS52MS5WZXJzaW9uGjUKE0N1c3RvbU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKNAgoHVmVyc2lvbhIOCgZudW1iZXIYASABKAQSMAoMY3JlYXRlZF90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIxCg1kZWxldGlvbl90aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglkZXN0cm95ZWQYBCABKAgSQwoPY3VzdG9tX21ldGFkYXRhGAUgAygLMiouc3Ryb25ncm9vbS52MS5WZXJzaW9uLkN1c3RvbU1ldGFkYXRhRW50cnkaNQoTQ3VzdG9tTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBMq8DCglLdlNlcnZpY2USPAoDR2V0Ehkuc3Ryb25ncm9vbS52MS5HZXRSZXF1ZXN0Ghouc3Ryb25ncm9vbS52MS5HZXRSZXNwb25zZRJICgdHZXRNYW55Eh0uc3Ryb25ncm9vbS52MS5HZXRNYW55UmVxdWVzdBoeLnN0cm9uZ3Jvb20udjEuR2V0TWFueVJlc3BvbnNlEjwKA1B1dBIZLnN0cm9uZ3Jvb20udjEuUHV0UmVxdWVzdBoaLnN0cm9uZ3Jvb20udjEuUHV0UmVzcG9uc2USPwoETGlzdBIaLnN0cm9uZ3Jvb20udjEuTGlzdFJlcXVlc3QaGy5zdHJvbmdyb29tLnYxLkxpc3RSZXNwb25zZRJFCgZEZWxldGUSHC5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlcXVlc3QaHS5zdHJvbmdyb29tLnYxLkRlbGV0ZVJlc3BvbnNlElQKC0dldE1ldGFkYXRhEiEuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlcXVlc3QaIi5zdHJvbmdyb29tLnYxLkdldE1ldGFkYXRhUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_timestamp]);
+  fileDesc("ChZzdHJvbmdyb29tL3YxL2t2LnByb3RvEg1zdHJvbmdyb29tLnYxIksKCkdldFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIUCgd2ZXJzaW9uGAMgASgESACIAQFCCgoIX3ZlcnNpb24iUgoLR2V0UmVzcG9uc2USEQoEZGF0YRgBIAEoDEgAiAEBEicKB3ZlcnNpb24YAiABKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb25CBwoFX2RhdGEiLgoOR2V0TWFueVJlcXVlc3QSDQoFbW91bnQYASABKAkSDQoFcGF0aHMYAiADKAkiPAoPR2V0TWFueVJlc3BvbnNlEikKB3Jlc3VsdHMYASADKAsyGC5zdHJvbmdyb29tLnYxLkdldFJlc3VsdCJtCglHZXRSZXN1bHQSDAoEcGF0aBgBIAEoCRIqCgZzZWNyZXQYAiABKAsyGi5zdHJvbmdyb29tLnYxLkdldFJlc3BvbnNlEiYKBWVycm9yGAMgASgLMhcuc3Ryb25ncm9vbS52MS5HZXRFcnJvciI5CghHZXRFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDgoGc3RhdHVzGAMgASgNImUKClB1dFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCRIMCgRkYXRhGAMgASgMEhAKA2NhcxgEIAEoBEgAiAEBEhIKCnJlcXVlc3RfaWQYBSABKAlCBgoEX2NhcyI2CgtQdXRSZXNwb25zZRInCgd2ZXJzaW9uGAEgASgLMhYuc3Ryb25ncm9vbS52MS5WZXJzaW9uIl8KDlB1dE1hbnlSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEioKBndyaXRlcxgCIAMoCzIaLnN0cm9uZ3Jvb20udjEuU2VjcmV0V3JpdGUSEgoKcmVxdWVzdF9pZBgDIAEoCSJDCgtTZWNyZXRXcml0ZRIMCgRwYXRoGAEgASgJEgwKBGRhdGEYAiABKAwSEAoDY2FzGAMgASgESACIAQFCBgoEX2NhcyI7Cg9QdXRNYW55UmVzcG9uc2USKAoIdmVyc2lvbnMYASADKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb24iKgoLTGlzdFJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCSIcCgxMaXN0UmVzcG9uc2USDAoEa2V5cxgBIAMoCSJSCg1EZWxldGVSZXF1ZXN0Eg0KBW1vdW50GAEgASgJEgwKBHBhdGgYAiABKAkSEAoIdmVyc2lvbnMYAyADKAQSEgoKcmVxdWVzdF9pZBgEIAEoCSIQCg5EZWxldGVSZXNwb25zZSIxChJHZXRNZXRhZGF0YVJlcXVlc3QSDQoFbW91bnQYASABKAkSDAoEcGF0aBgCIAEoCSKmAwoTR2V0TWV0YWRhdGFSZXNwb25zZRIXCg9jdXJyZW50X3ZlcnNpb24YASABKAQSFgoOb2xkZXN0X3ZlcnNpb24YAiABKAQSMAoMY3JlYXRlZF90aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIwCgx1cGRhdGVkX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhQKDG1heF92ZXJzaW9ucxgFIAEoBBIUCgxjYXNfcmVxdWlyZWQYBiABKAgSHAoUZGVsZXRlX3ZlcnNpb25fYWZ0ZXIYByABKAkSTwoPY3VzdG9tX21ldGFkYXRhGAggAygLMjYuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlc3BvbnNlLkN1c3RvbU1ldGFkYXRhRW50cnkSKAoIdmVyc2lvbnMYCSADKAsyFi5zdHJvbmdyb29tLnYxLlZlcnNpb24aNQoTQ3VzdG9tTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIo0CCgdWZXJzaW9uEg4KBm51bWJlchgBIAEoBBIwCgxjcmVhdGVkX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjEKDWRlbGV0aW9uX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWRlc3Ryb3llZBgEIAEoCBJDCg9jdXN0b21fbWV0YWRhdGEYBSADKAsyKi5zdHJvbmdyb29tLnYxLlZlcnNpb24uQ3VzdG9tTWV0YWRhdGFFbnRyeRo1ChNDdXN0b21NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEy+QMKCUt2U2VydmljZRI8CgNHZXQSGS5zdHJvbmdyb29tLnYxLkdldFJlcXVlc3QaGi5zdHJvbmdyb29tLnYxLkdldFJlc3BvbnNlEkgKB0dldE1hbnkSHS5zdHJvbmdyb29tLnYxLkdldE1hbnlSZXF1ZXN0Gh4uc3Ryb25ncm9vbS52MS5HZXRNYW55UmVzcG9uc2USPAoDUHV0Ehkuc3Ryb25ncm9vbS52MS5QdXRSZXF1ZXN0Ghouc3Ryb25ncm9vbS52MS5QdXRSZXNwb25zZRJICgdQdXRNYW55Eh0uc3Ryb25ncm9vbS52MS5QdXRNYW55UmVxdWVzdBoeLnN0cm9uZ3Jvb20udjEuUHV0TWFueVJlc3BvbnNlEj8KBExpc3QSGi5zdHJvbmdyb29tLnYxLkxpc3RSZXF1ZXN0Ghsuc3Ryb25ncm9vbS52MS5MaXN0UmVzcG9uc2USRQoGRGVsZXRlEhwuc3Ryb25ncm9vbS52MS5EZWxldGVSZXF1ZXN0Gh0uc3Ryb25ncm9vbS52MS5EZWxldGVSZXNwb25zZRJUCgtHZXRNZXRhZGF0YRIhLnN0cm9uZ3Jvb20udjEuR2V0TWV0YWRhdGFSZXF1ZXN0GiIuc3Ryb25ncm9vbS52MS5HZXRNZXRhZGF0YVJlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_timestamp]);
 
 /**
  * @generated from message strongroom.v1.GetRequest
@@ -236,6 +236,89 @@ export const PutResponseSchema: GenMessage<PutResponse> = /*@__PURE__*/
   messageDesc(file_strongroom_v1_kv, 7);
 
 /**
+ * @generated from message strongroom.v1.PutManyRequest
+ */
+export type PutManyRequest = Message<"strongroom.v1.PutManyRequest"> & {
+  /**
+   * @generated from field: string mount = 1;
+   */
+  mount: string;
+
+  /**
+   * No path may occur twice.
+   *
+   * @generated from field: repeated strongroom.v1.SecretWrite writes = 2;
+   */
+  writes: SecretWrite[];
+
+  /**
+   * As in PutRequest, for the whole call.
+   *
+   * @generated from field: string request_id = 3;
+   */
+  requestId: string;
+};
+
+/**
+ * Describes the message strongroom.v1.PutManyRequest.
+ * Use `create(PutManyRequestSchema)` to create a new message.
+ */
+export const PutManyRequestSchema: GenMessage<PutManyRequest> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 8);
+
+/**
+ * One write of a PutManyRequest.
+ *
+ * @generated from message strongroom.v1.SecretWrite
+ */
+export type SecretWrite = Message<"strongroom.v1.SecretWrite"> & {
+  /**
+   * @generated from field: string path = 1;
+   */
+  path: string;
+
+  /**
+   * One JSON object in UTF-8.
+   *
+   * @generated from field: bytes data = 2;
+   */
+  data: Uint8Array;
+
+  /**
+   * As in PutRequest.
+   *
+   * @generated from field: optional uint64 cas = 3;
+   */
+  cas?: bigint | undefined;
+};
+
+/**
+ * Describes the message strongroom.v1.SecretWrite.
+ * Use `create(SecretWriteSchema)` to create a new message.
+ */
+export const SecretWriteSchema: GenMessage<SecretWrite> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 9);
+
+/**
+ * @generated from message strongroom.v1.PutManyResponse
+ */
+export type PutManyResponse = Message<"strongroom.v1.PutManyResponse"> & {
+  /**
+   * One for each write, in the same order. Their custom_metadata is empty.
+   *
+   * @generated from field: repeated strongroom.v1.Version versions = 1;
+   */
+  versions: Version[];
+};
+
+/**
+ * Describes the message strongroom.v1.PutManyResponse.
+ * Use `create(PutManyResponseSchema)` to create a new message.
+ */
+export const PutManyResponseSchema: GenMessage<PutManyResponse> = /*@__PURE__*/
+  messageDesc(file_strongroom_v1_kv, 10);
+
+/**
  * @generated from message strongroom.v1.ListRequest
  */
 export type ListRequest = Message<"strongroom.v1.ListRequest"> & {
@@ -257,7 +340,7 @@ export type ListRequest = Message<"strongroom.v1.ListRequest"> & {
  * Use `create(ListRequestSchema)` to create a new message.
  */
 export const ListRequestSchema: GenMessage<ListRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 8);
+  messageDesc(file_strongroom_v1_kv, 11);
 
 /**
  * @generated from message strongroom.v1.ListResponse
@@ -274,7 +357,7 @@ export type ListResponse = Message<"strongroom.v1.ListResponse"> & {
  * Use `create(ListResponseSchema)` to create a new message.
  */
 export const ListResponseSchema: GenMessage<ListResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 9);
+  messageDesc(file_strongroom_v1_kv, 12);
 
 /**
  * @generated from message strongroom.v1.DeleteRequest
@@ -310,7 +393,7 @@ export type DeleteRequest = Message<"strongroom.v1.DeleteRequest"> & {
  * Use `create(DeleteRequestSchema)` to create a new message.
  */
 export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 10);
+  messageDesc(file_strongroom_v1_kv, 13);
 
 /**
  * @generated from message strongroom.v1.DeleteResponse
@@ -323,7 +406,7 @@ export type DeleteResponse = Message<"strongroom.v1.DeleteResponse"> & {
  * Use `create(DeleteResponseSchema)` to create a new message.
  */
 export const DeleteResponseSchema: GenMessage<DeleteResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 11);
+  messageDesc(file_strongroom_v1_kv, 14);
 
 /**
  * @generated from message strongroom.v1.GetMetadataRequest
@@ -345,7 +428,7 @@ export type GetMetadataRequest = Message<"strongroom.v1.GetMetadataRequest"> & {
  * Use `create(GetMetadataRequestSchema)` to create a new message.
  */
 export const GetMetadataRequestSchema: GenMessage<GetMetadataRequest> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 12);
+  messageDesc(file_strongroom_v1_kv, 15);
 
 /**
  * @generated from message strongroom.v1.GetMetadataResponse
@@ -408,7 +491,7 @@ export type GetMetadataResponse = Message<"strongroom.v1.GetMetadataResponse"> &
  * Use `create(GetMetadataResponseSchema)` to create a new message.
  */
 export const GetMetadataResponseSchema: GenMessage<GetMetadataResponse> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 13);
+  messageDesc(file_strongroom_v1_kv, 16);
 
 /**
  * What is known of a version besides its data.
@@ -453,7 +536,7 @@ export type Version = Message<"strongroom.v1.Version"> & {
  * Use `create(VersionSchema)` to create a new message.
  */
 export const VersionSchema: GenMessage<Version> = /*@__PURE__*/
-  messageDesc(file_strongroom_v1_kv, 14);
+  messageDesc(file_strongroom_v1_kv, 17);
 
 /**
  * Secrets with versions: the KV engine, version 2.
@@ -491,6 +574,17 @@ export const KvService: GenService<{
     methodKind: "unary";
     input: typeof PutRequestSchema;
     output: typeof PutResponseSchema;
+  },
+  /**
+   * Writes new versions of up to 500 secrets, all or nothing. Each is authorized, limited and audited like a Put. The call
+   * fails like the first write that is refused, and its message names that write.
+   *
+   * @generated from rpc strongroom.v1.KvService.PutMany
+   */
+  putMany: {
+    methodKind: "unary";
+    input: typeof PutManyRequestSchema;
+    output: typeof PutManyResponseSchema;
   },
   /**
    * The names directly below a path; those of directories end in "/". Nothing there is an empty list.
