@@ -9,27 +9,39 @@ import { SimulatedHistory, sharedRow } from "./simulated-history.ts";
 
 const EVENTS = 8_000;
 
-function historyOf(seed: number) {
+function simulate(seed: number) {
   const options = { choices: Choices.seeded(seed), events: EVENTS, liveness: false, transcribed: false };
   const simulation = new ReplicaSimulation(options);
   const observer = new SimulatedHistory();
   simulation.history.observer = observer;
   simulation.run();
-  return byKey(observer.operations(), ({ key }) => key);
+  const leaseReads = simulation.tally.marks.get("read by a lease") ?? 0;
+  return { histories: byKey(observer.operations(), ({ key }) => key), leaseReads };
+}
+
+/** Checks the history of a seed, and returns the number of its reads that a lease answered. */
+function expectLinearizable(seed: number): number {
+  const { histories, leaseReads } = simulate(seed);
+  let operations = 0;
+  for (const [key, history] of histories) {
+    operations += history.length;
+    expect([key, checkHistory(sharedRow, history).verdict]).toEqual([key, "linearizable"]);
+  }
+  expect(operations).toBeGreaterThan(50);
+  return leaseReads;
 }
 
 describe("simulated replicas", () => {
-  it.each([103, 107, 111])("give their clients a linearizable history (seed %i)", (seed) => {
-    let operations = 0;
-    for (const [key, history] of historyOf(seed)) {
-      operations += history.length;
-      expect([key, checkHistory(sharedRow, history).verdict]).toEqual([key, "linearizable"]);
-    }
-    expect(operations).toBeGreaterThan(50);
+  it.each([109, 113, 117])("give their clients a linearizable history (seed %i)", (seed) => {
+    expect(expectLinearizable(seed)).toBe(0);
+  });
+
+  it.each([107, 115])("give their clients a linearizable history with read leases (seed %i)", (seed) => {
+    expect(expectLinearizable(seed)).toBeGreaterThan(20);
   });
 
   it("are detected with one stale read", () => {
-    const history = historyOf(107).get(COUNTER) ?? [];
+    const history = simulate(109).histories.get(COUNTER) ?? [];
     const reads = history.filter(({ input, output }) => input.written === undefined && output !== undefined);
     const last = reads.reduce((latest, read) => (read.callAt > latest.callAt ? read : latest));
     const older = reads.find(({ output }) => output?.value !== last.output?.value);

@@ -9,6 +9,7 @@ import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
 import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
@@ -17,6 +18,7 @@ import { STANDING_MUTANTS } from "./standing-mutants.ts";
 export const MUTANTS: readonly Mutant[] = [
   ...CORE_MUTANTS,
   ...READ_MUTANTS,
+  ...READ_LEASE_MUTANTS,
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,

@@ -62,6 +62,7 @@ export const MARKS: Readonly<Record<World, readonly string[]>> = {
     "proposal abandoned",
     "read answered",
     "read at a follower",
+    "read by a lease",
     "rot in the last group passed for a torn end",
     "rotten state quarantined",
     "scrub abandoned",

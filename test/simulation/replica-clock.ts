@@ -25,6 +25,12 @@ export class MachineClock {
     return WALL_START_MS + this.#time.now + this.wallOffsetMs;
   }
 
+  /** Changes the speed of the monotonic clock from now on, without a jump. */
+  setRate(rate: number): void {
+    this.#frozenMs = this.#time.now - this.monotonicMs() / rate;
+    this.rate = rate;
+  }
+
   /** The machine was suspended for this long: its monotonic clock did not advance. */
   suspended(ms: number): void {
     this.#frozenMs += ms;

@@ -20,6 +20,8 @@ function fieldsOf(message: Exclude<PeerMessage, Message>): string {
       return `batch:${message.batch}`;
     case "proposal-dropped":
       return `batch:${message.batch} ${message.reason}`;
+    case "lease-request":
+      return `term:${message.leaderTerm} context:${message.context}`;
     case "node-status":
       return `applied:${message.appliedIndex}${message.sealed ? " sealed" : ""}`;
   }

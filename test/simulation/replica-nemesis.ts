@@ -90,11 +90,12 @@ export class ReplicaNemesis {
     if (choices.chance(50)) node.disk.arm("full disk", choices.below(8));
   }
 
+  /** Returns the time by which the node's pause has grown. */
   #pause(node: SimulatedNode): number {
     const { choices, time } = this.#world;
-    const ms = choices.below(PAUSE_MS);
-    node.pausedUntil = Math.max(node.pausedUntil, time.now + ms);
-    return ms;
+    const before = Math.max(node.pausedUntil, time.now);
+    node.pausedUntil = Math.max(before, time.now + choices.below(PAUSE_MS));
+    return node.pausedUntil - before;
   }
 
   #isolate(node: SimulatedNode): boolean {

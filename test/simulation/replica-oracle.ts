@@ -100,6 +100,12 @@ export class ReplicaOracle {
     } else if (type === "proposal-dropped") this.#parts.tally.mark(`proposal dropped: ${message.reason}`);
   }
 
+  /** A node answers a read from its state at `index`, without asking another node. */
+  readByLease(node: NodeId, index: number): void {
+    this.#parts.tally.mark("read by a lease");
+    if (index < this.commit) violated("leases show all commits", `node ${node} reads at ${index} of ${this.commit}`);
+  }
+
   /** A node orders `group` to be written: equal terms at equal indices mean equal logs up to there (log matching). */
   appended(node: NodeId, group: WalGroup): void {
     const [first] = group.entries;

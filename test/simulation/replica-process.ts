@@ -12,6 +12,8 @@ import {
   type PeerMessage,
   Replica,
   StateMachine,
+  SUPPORTED_VERSION,
+  Ticker,
   type WalBatch,
   type WalContents,
   type WalExecutorEvents,
@@ -54,6 +56,8 @@ export class ReplicaProcess implements Plug {
   readonly #node: SimulatedNode;
   readonly #wal: WalHandle;
   readonly #snapshots: SnapshotPort;
+  readonly #ticker: Ticker;
+  #alarmMs = Number.POSITIVE_INFINITY;
   #turnPlanned = false;
   #lastWorker = 0;
   /** When the last of the ordered effects is due. */
@@ -79,7 +83,7 @@ export class ReplicaProcess implements Plug {
         tailLimits: { maxBytes: swarm.tailBytes, maxEntries: swarm.tailEntries },
         flushEveryBytes: swarm.flushEveryBytes,
         seeds: others.map((id) => ({ id, address: `memory:${id}` })),
-        supportedVersion: 1,
+        supportedVersion: SUPPORTED_VERSION,
       },
       {
         log: logStart(wal, this.state),
@@ -91,6 +95,7 @@ export class ReplicaProcess implements Plug {
       },
       node.clock.instant(),
     );
+    this.#ticker = new Ticker(this.replica, { tickMs: TICK_MS, nowMs: node.clock.monotonicMs() });
     this.#wal = new HostedWal(
       wal,
       {
@@ -114,7 +119,7 @@ export class ReplicaProcess implements Plug {
 
   start(): void {
     for (let i = 0; i < this.#world.swarm.workers; i++) this.attachWorker();
-    this.#tick();
+    this.tell(() => {});
     keepScrubbing(this.#world, this);
   }
 
@@ -200,19 +205,24 @@ export class ReplicaProcess implements Plug {
     else time.at(pausedUntil, () => this.soon(run));
   }
 
-  #tick(): void {
-    this.later((TICK_MS + this.#world.choices.below(30) / 10) / this.#node.clock.rate, () => {
-      this.tell(() => this.replica.tick());
-      this.#tick();
+  /** A turn that is planned for an earlier time stays: it does no harm. */
+  #wakeAt(deadlineMs: number, nowMs: number): void {
+    if (this.#alarmMs <= deadlineMs) return;
+    this.#alarmMs = deadlineMs;
+    const lateMs = this.#world.choices.below(30) / 10;
+    this.later((Math.max(1, Math.ceil(deadlineMs - nowMs)) + lateMs) / this.#node.clock.rate, () => {
+      if (this.#alarmMs !== deadlineMs) return;
+      this.#alarmMs = Number.POSITIVE_INFINITY;
+      this.tell(() => {});
     });
   }
 
   #turn(): void {
     this.#turnPlanned = false;
     const now = this.#node.clock.instant();
+    this.#ticker.advance(now.monotonicMs);
     const effects = this.replica.turn(now);
-    const { deadlineMs } = this.replica;
-    if (deadlineMs !== undefined) this.later(Math.ceil(deadlineMs - now.monotonicMs), () => this.tell(() => {}));
+    this.#wakeAt(this.#ticker.plan(), now.monotonicMs);
     for (const effect of effects) {
       if (!this.#node.survivesEffect()) return;
       this.#perform(effect);

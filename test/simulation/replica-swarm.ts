@@ -29,6 +29,8 @@ const NEMESIS_ACTS = [
   "rot in the state",
 ] as const;
 
+const SETTINGS = ["old version", "no leases", "leases", "leases", "leases on and off"] as const;
+
 export type NemesisAct = (typeof NEMESIS_ACTS)[number];
 
 export interface ReplicaSwarm {
@@ -59,6 +61,9 @@ export interface ReplicaSwarm {
   /** The shares of client actions that concern policies, and that change rows which are seldom used. */
   readonly policyPercent: number;
   readonly coldPercent: number;
+  /** The share of client actions that are reads, in addition to the usual ones. */
+  readonly readPercent: number;
+  readonly settings: (typeof SETTINGS)[number];
   /** The longest time between two scrubs of a table; 0 for no scrubs. */
   readonly maxScrubPauseMs: number;
   /** The rows that a state machine remembers. It asks its key filter only for the others. */
@@ -80,6 +85,7 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
   );
   const membershipPercent = choices.some(45, 8);
   const tight = choices.chance(50);
+  const settings = choices.pick(SETTINGS);
   return {
     voters: choices.pick(VOTERS),
     spares: membershipPercent > 0 ? 1 + choices.below(3) : 0,
@@ -97,7 +103,7 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
     maxSnapshotMs: choices.pick([50, 200, 2_000]),
     snapshotLossPercent: choices.some(50, 60),
     maxSkewMs: choices.some(40, 4_000),
-    maxDriftPercent: choices.some(40, 5),
+    maxDriftPercent: choices.some(40, 10),
     membershipPercent,
     keyringPercent: choices.some(30, 3),
     maxValueBytes: choices.pick([40, 400, 4_000]),
@@ -109,5 +115,8 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
     coldPercent: choices.pick([0, 5, 20]),
     maxScrubPauseMs: choices.pick([0, 300, 1_000, 3_000]),
     cacheRows: choices.pick([10_000, 8, 64]),
+    settings,
+    // A lease answers only between writes.
+    readPercent: choices.pick(settings.startsWith("leases") ? [0, 80, 95, 95] : [0, 0, 50]),
   };
 }

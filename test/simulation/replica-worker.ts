@@ -10,6 +10,7 @@ import {
   REPLICA_STATE_KEY,
   type ReplicaToWorker,
   registrationMutation,
+  SharedReadLease,
   type WorkerToReplica,
 } from "@strongroom/cluster";
 import { unpackKeys } from "@strongroom/cluster/testing";
@@ -32,6 +33,7 @@ import { drawMembershipChange } from "./replica-membership.ts";
 import type { SimulatedNode } from "./replica-node.ts";
 import { PolicyClient } from "./replica-policies.ts";
 import type { ReplicaProcess } from "./replica-process.ts";
+import { drawSettings } from "./replica-settings.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 
 export interface WorkerParts {
@@ -93,8 +95,9 @@ export class SimulatedWorker {
   act(): void {
     const { choices, swarm } = this.#parts.world;
     if (!this.#isOpen || this.#registration !== "done" || this.#open.size >= MAX_OPEN) return;
-    if (this.#writeCheckpoint()) return;
-    if (choices.chance(swarm.membershipPercent)) this.#changeMembership();
+    if (this.#writeCheckpoint() || this.#changeSetting()) return;
+    if (choices.chance(swarm.readPercent)) this.#read();
+    else if (choices.chance(swarm.membershipPercent)) this.#changeMembership();
     else if (choices.chance(swarm.keyringPercent)) this.#changeKeyring();
     else if (choices.chance(swarm.policyPercent)) this.#usePolicies();
     else if (choices.chance(swarm.coldPercent)) this.#changeColdRow();
@@ -147,9 +150,28 @@ export class SimulatedWorker {
 
   /** Requests a linearizable read of the state. */
   #read(): void {
+    const { world, node } = this.#parts;
+    const read = world.history.beginRead();
+    const lease = new SharedReadLease(present(this.#attached, "a worker reads once it is attached").readLease);
+    if (lease.admits(this.#applied, node.clock)) {
+      world.oracle.readByLease(node.id, this.#applied);
+      this.#look(read);
+      return;
+    }
     const id = this.#nextId++;
-    this.#reads.set(id, this.#parts.world.history.beginRead());
+    this.#reads.set(id, read);
     this.#parts.send([{ type: "read", id }]);
+  }
+
+  #changeSetting(): boolean {
+    const settings = drawSettings(this.#parts.world, this.#parts.process);
+    if (settings.length === 0) return false;
+    const name = this.#fresh("k");
+    const own = { kind: "put", key: rowKey(name), term: 1, value: utf8(name) } as const;
+    this.#propose([
+      { operation: this.#begin("unique", name, name), draft: { guards: [], mutations: [...settings, own] } },
+    ]);
+    return true;
   }
 
   #writeUnique(count: number): void {

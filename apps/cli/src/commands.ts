@@ -6,6 +6,7 @@ import type { Commands } from "./command.ts";
 import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
+import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
 
 export const COMMANDS: Commands = {
   agent: {
@@ -269,90 +270,7 @@ export const COMMANDS: Commands = {
     summary: "Show each node's version, disk and load",
     load: async () => (await import("./commands/operator/overview.ts")).operatorOverview,
   },
-  "operator raft autopilot get-config": {
-    summary: "Show the autopilot configuration",
-    load: async () => (await import("./commands/operator/raft/autopilot-get-config.ts")).operatorRaftAutopilotGetConfig,
-  },
-  "operator raft autopilot set-config": {
-    summary: "Change the autopilot configuration",
-    load: async () => (await import("./commands/operator/raft/autopilot-set-config.ts")).operatorRaftAutopilotSetConfig,
-  },
-  "operator raft autopilot state": {
-    summary: "Show the members' health",
-    load: async () => (await import("./commands/operator/raft/autopilot-state.ts")).operatorRaftAutopilotState,
-  },
-  "operator raft demote": {
-    summary: "Make a voter a learner",
-    load: async () => (await import("./commands/operator/raft/demote.ts")).operatorRaftDemote,
-  },
-  "operator raft hold done": {
-    summary: "Take tasks off the list of a restore",
-    load: async () => (await import("./commands/operator/raft/hold-done.ts")).operatorRaftHoldDone,
-  },
-  "operator raft hold reconcile": {
-    summary: "Repeat the revocations since the backup",
-    load: async () => (await import("./commands/operator/raft/hold-reconcile.ts")).operatorRaftHoldReconcile,
-  },
-  "operator raft hold release": {
-    summary: "Let a restored cluster revoke and rotate",
-    load: async () => (await import("./commands/operator/raft/hold-release.ts")).operatorRaftHoldRelease,
-  },
-  "operator raft hold status": {
-    summary: "Show what a restored cluster holds back",
-    load: async () => (await import("./commands/operator/raft/hold-status.ts")).operatorRaftHoldStatus,
-  },
-  "operator raft join-token": {
-    summary: "Create a token for a new node",
-    load: async () => (await import("./commands/operator/raft/join-token.ts")).operatorRaftJoinToken,
-  },
-  "operator raft list-peers": {
-    summary: "List the cluster's members",
-    load: async () => (await import("./commands/operator/raft/list-peers.ts")).operatorRaftListPeers,
-  },
-  "operator raft promote": {
-    summary: "Make a learner a voter",
-    load: async () => (await import("./commands/operator/raft/promote.ts")).operatorRaftPromote,
-  },
-  "operator raft recover": {
-    summary: "Make a new cluster of the best survivor",
-    load: async () => (await import("./commands/operator/raft/recover.ts")).operatorRaftRecover,
-  },
-  "operator raft remove-peer": {
-    summary: "Remove a member from the cluster",
-    load: async () => (await import("./commands/operator/raft/remove-peer.ts")).operatorRaftRemovePeer,
-  },
-  "operator raft snapshot drill": {
-    summary: "Prove that a backup decrypts",
-    load: async () => (await import("./commands/operator/raft/snapshot-drill.ts")).operatorRaftSnapshotDrill,
-  },
-  "operator raft snapshot inspect": {
-    summary: "Verify a snapshot and show its metadata",
-    load: async () => (await import("./commands/operator/raft/snapshot-inspect.ts")).operatorRaftSnapshotInspect,
-  },
-  "operator raft snapshot list": {
-    summary: "List the backups in a folder or bucket",
-    load: async () => (await import("./commands/operator/raft/snapshot-list.ts")).operatorRaftSnapshotList,
-  },
-  "operator raft snapshot load": {
-    summary: "Load a backup to recover secrets from it",
-    load: async () => (await import("./commands/operator/raft/snapshot-load.ts")).operatorRaftSnapshotLoad,
-  },
-  "operator raft snapshot restore": {
-    summary: "Start a new cluster from a snapshot",
-    load: async () => (await import("./commands/operator/raft/snapshot-restore.ts")).operatorRaftSnapshotRestore,
-  },
-  "operator raft snapshot save": {
-    summary: "Save a snapshot of the cluster",
-    load: async () => (await import("./commands/operator/raft/snapshot-save.ts")).operatorRaftSnapshotSave,
-  },
-  "operator raft snapshot unload": {
-    summary: "Remove a loaded backup",
-    load: async () => (await import("./commands/operator/raft/snapshot-unload.ts")).operatorRaftSnapshotUnload,
-  },
-  "operator raft transfer-leader": {
-    summary: "Transfer leadership to another node",
-    load: async () => (await import("./commands/operator/raft/transfer-leader.ts")).operatorRaftTransferLeader,
-  },
+  ...RAFT_COMMANDS,
   "operator rekey": {
     summary: "Replace the key shares and the root key",
     load: async () => (await import("./commands/operator/rekey.ts")).operatorRekey,

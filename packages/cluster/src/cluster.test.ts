@@ -134,7 +134,8 @@ describe("a cluster of three", () => {
   it("restores a node with a snapshot if the log does not reach back far enough, while its worker serves", async () => {
     cluster = new TestCluster();
     const tailLimits = { maxBytes: 64 * 1024, maxEntries: 40 };
-    await cluster.startVoters(3, { tailLimits });
+    // The node must not give up on its leader, however long the writes take.
+    await cluster.startVoters(3, { tailLimits, timings: { patienceTicks: Number.POSITIVE_INFINITY } });
     const leader = await cluster.leader();
     const lagging = cluster.nodes.find((node) => node !== leader) as TestNode;
     await put(leader, "a", "1");

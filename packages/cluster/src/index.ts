@@ -89,6 +89,7 @@ export type { ClusterClientParts, ServedCaller, ServedMethod } from "./port/clus
 export { ClusterClient, ClusterRequestError } from "./port/cluster-client.ts";
 export type { ClusterMember, ClusterStatus } from "./port/cluster-status.ts";
 export type { CallOutcome, CallTarget, ReplicaToWorker, WorkerToReplica } from "./port/messages.ts";
+export { READ_LEASE_MS, SharedReadLease } from "./port/shared-read-lease.ts";
 export type { ReplicaChannel, WorkerChannel } from "./port/worker-port.ts";
 export { WorkerPort } from "./port/worker-port.ts";
 export type { WorkerStoreParts } from "./port/worker-store.ts";
@@ -124,6 +125,7 @@ export {
 export { Replica } from "./replica/replica.ts";
 export { ReplicaShell } from "./replica/shell.ts";
 export type { ReplicaShellOptions, ReplicaShellParts } from "./replica/shell-options.ts";
+export { Ticker } from "./replica/ticker.ts";
 export type { ScrubResult } from "./scrub/scrub-pass.ts";
 export { scrubPass } from "./scrub/scrub-pass.ts";
 export type { ScrubberOptions } from "./scrub/scrubber.ts";

@@ -66,6 +66,8 @@ export class Raft {
   postponedReads: MsgReadIndex[] = [];
   /** A read arrived since the last heartbeats: the next `Ready` carries new ones, once for all reads of a batch. */
   readHeartbeatDue = false;
+  /** Nodes that must have an entry, in addition to a quorum, before this leader commits it. */
+  requiredForCommit: readonly NodeId[] = [];
 
   electionElapsed = 0;
   heartbeatElapsed = 0;
@@ -202,6 +204,7 @@ export class Raft {
     this.readOnly.reset();
     this.postponedReads = [];
     this.readHeartbeatDue = false;
+    this.requiredForCommit = [];
     trace.roleEntered(this);
   }
 }

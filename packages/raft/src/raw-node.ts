@@ -43,10 +43,10 @@ import type { ProposeResult, StepRefusal } from "./proposal.ts";
 import { Raft } from "./raft.ts";
 import { hasCommittedInTerm } from "./reads.ts";
 import type { Ready, SoftState } from "./ready.ts";
-import { broadcastHeartbeat } from "./replicate.ts";
+import { advanceCommit, broadcastHeartbeat } from "./replicate.ts";
 import type { BasicStatus, Status } from "./status.ts";
 import { step } from "./step.ts";
-import { tick } from "./tick.ts";
+import { tick, ticksUntilDue } from "./tick.ts";
 
 const NO_TERM = 0 as Term;
 const NO_INDEX = 0 as Index;
@@ -82,6 +82,11 @@ export class RawNode {
    */
   tick(): void {
     tick(this.#raft);
+  }
+
+  /** The number of ticks up to the first that does more than count, unless a message comes first; at least 1. */
+  get ticksUntilDue(): number {
+    return ticksUntilDue(this.#raft);
   }
 
   /** Starts an election now, with a pre-vote if configured. */
@@ -148,6 +153,16 @@ export class RawNode {
     const raft = this.#raft;
     const term = raft.config.confirmByRequest ? raft.term : NO_TERM;
     step(raft, { type: "MsgReadIndex", from: raft.id, to: raft.id, term, context });
+  }
+
+  /**
+   * Makes this leader commit only entries that all of `nodes` have acknowledged, in addition to a quorum. A node that is
+   * no member stops all commits. The list replaces the previous one, and is emptied when the role or the term changes.
+   */
+  requireForCommit(nodes: readonly NodeId[]): void {
+    if (!this.#raft.leads) return;
+    this.#raft.requiredForCommit = nodes;
+    advanceCommit(this.#raft);
   }
 
   /** Transfers leadership to `to` within an election timeout, or not at all. Until then proposals are refused. */
@@ -289,6 +304,12 @@ export class RawNode {
   /** The term of the entry at `index`. Undefined if it was compacted away or does not exist yet. */
   termAt(index: Index): Term | undefined {
     return this.#raft.log.term(index);
+  }
+
+  /** The entries above `index`, durable or not. None of them may be compacted away. */
+  entriesAfter(index: Index): readonly Entry[] {
+    const { log } = this.#raft;
+    return log.read((index + 1) as Index, log.lastIndex(), Number.POSITIVE_INFINITY);
   }
 
   /** The first index still in the log, durable or not. */

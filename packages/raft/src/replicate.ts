@@ -54,11 +54,12 @@ export function broadcastHeartbeat(raft: Raft, regular: boolean): void {
 }
 
 /**
- * Commits what a quorum has, and tells the members. Returns false if that is nothing new. Counting copies is safe only
+ * Commits what a quorum and all required nodes have, and tells the members. Returns false if that is nothing new. Counting copies is safe only
  * for an entry of the leader's own term, which then commits the earlier ones (Raft thesis §3.6.2).
  */
 export function advanceCommit(raft: Raft): boolean {
-  const index = raft.tracker.committed();
+  let index = raft.tracker.committed();
+  for (const id of raft.requiredForCommit) index = Math.min(index, raft.tracker.progress.get(id)?.match ?? 0) as Index;
   if (index <= raft.log.committed || raft.log.term(index) !== raft.term) return false;
   raft.log.commitTo(index);
   resumePostponedReads(raft);

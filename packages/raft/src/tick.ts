@@ -22,6 +22,13 @@ export function tick(raft: Raft): void {
   }
 }
 
+/** The number of ticks up to the first that does more than count; at least 1. */
+export function ticksUntilDue(raft: Raft): number {
+  const { electionTicks, heartbeatTicks } = raft.config;
+  if (!raft.leads) return Math.max(1, raft.randomizedElectionTicks - raft.electionElapsed);
+  return Math.min(electionTicks - raft.electionElapsed, heartbeatTicks - raft.heartbeatElapsed);
+}
+
 /** A leader without responses from a quorum steps down, so that its clients look for another (Raft thesis §6.2). */
 export function checkQuorum(raft: Raft): void {
   if (raft.tracker.quorumActive()) {

@@ -100,11 +100,14 @@ export class Claims {
     return new Promise((resolve) => {
       const done = (): void => {
         cancel();
+        unsubscribe();
         this.#waiting.delete(done);
         signal?.removeEventListener("abort", done);
         resolve();
       };
       const cancel = this.#store.timers.after(limitMs, done);
+      // The constructor's listener does the work. This one only makes the release of a claim arrive at once.
+      const unsubscribe = this.#store.onInvalidation(() => {}, "awaited");
       signal?.addEventListener("abort", done);
       this.#waiting.add(done);
     });

@@ -64,6 +64,7 @@ export { LIMITS } from "./limits.ts";
 export { localRow } from "./local-row.ts";
 export { MemoryTable } from "./memory-table.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
+export { READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "./read-leases-row.ts";
 export type { Revision } from "./revision.ts";
 export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts";
 export type { Row } from "./row.ts";

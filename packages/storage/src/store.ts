@@ -55,8 +55,8 @@ export interface ReplicatedStore {
   /** The newest state whose invalidations were delivered. The caller releases it. */
   localSnapshot(): SnapshotReader;
   /**
-   * A state at or above a ReadIndex requested after this call; calls in one turn share one. The caller releases it.
-   * Throws `UnavailableError` at the deadline, or the signal's reason when it is aborted.
+   * A state with everything that was committed before this call, by a read lease or by a ReadIndex that the calls of one
+   * turn share. The caller releases it. Throws `UnavailableError` at the deadline, or the signal's reason when it is aborted.
    */
   linearizableSnapshot(options: WaitOptions): Promise<SnapshotReader>;
   /** An image of this node's own table, however old. See `Table.image`. */
@@ -77,6 +77,9 @@ export interface ReplicatedStore {
   presentMs(): number;
   isLeaderNode(): boolean;
   raftTerm(): number;
-  /** Returns a function that ends the subscription. Events arrive in the order of `index`. */
-  onInvalidation(listener: (event: Invalidation) => void): () => void;
+  /**
+   * Returns a function that ends the subscription. Events arrive in the order of `index`. A node without requests learns
+   * of other nodes' writes up to a heartbeat late, unless it has a listener that is `awaited` by a client.
+   */
+  onInvalidation(listener: (event: Invalidation) => void, urgency?: "awaited"): () => void;
 }

@@ -89,6 +89,7 @@ import { raftHoldPath } from "./raft/raft-hold.ts";
 import { raftJoinPath } from "./raft/raft-join.ts";
 import { raftJoinTokenPath } from "./raft/raft-join-token.ts";
 import { raftDemotePath, raftPromotePath, raftTransferLeaderPath } from "./raft/raft-members.ts";
+import { raftReadLeasesPath } from "./raft/raft-read-leases.ts";
 import { raftRemovePeerPath } from "./raft/raft-remove-peer.ts";
 import { raftSnapshotForcePath, raftSnapshotPath } from "./raft/raft-snapshot.ts";
 import { rekeyBackupPaths } from "./rekey/rekey-backup.ts";
@@ -176,6 +177,7 @@ const SYSTEM_PATHS = [
   rateLimitsPath,
   raftAutopilotConfigurationPath,
   raftAutopilotStatePath,
+  raftReadLeasesPath,
   raftBootstrapPaths,
   raftConfigurationPath,
   raftDemotePath,

@@ -7,6 +7,7 @@ import {
   type ReplicaToWorker,
   registrationMutation,
   removedNodeKey,
+  SharedReadLease,
   type WorkerToReplica,
 } from "@strongroom/cluster";
 import { type ConfChangeType, toNodeId } from "@strongroom/raft";
@@ -45,6 +46,8 @@ export class Client {
   #attached: Extract<ReplicaToWorker, { type: "attached" }> | undefined;
   #next = 1;
   #nextId = 1;
+  /** The index up to which this worker has the state. */
+  applied = 0;
   isRegistered = false;
   /** Every log time that it received, with the time of its arrival. */
   readonly times: { readonly logTimeMs: number; readonly at: number }[] = [];
@@ -77,8 +80,28 @@ export class Client {
     this.#control({ type: "authenticator", state: "sealed" });
   }
 
+  /** Stops the node's state machine where it is, as during a proof of its state. */
+  pauseApplying(): void {
+    this.#control({ type: "authenticator", state: "proving", upTo: 0 });
+  }
+
   transfer(to: number): void {
     this.#control({ type: "transfer-leadership", to });
+  }
+
+  /** True if a read would be answered now without a message, from the state at `applied`. */
+  readsAlone(): boolean {
+    const lease = new SharedReadLease(present(this.#attached, "the worker is attached").readLease);
+    return lease.admits(this.applied, this.#stage.node(this.#process.id).clock);
+  }
+
+  /** Requests a read index. */
+  read(): void {
+    this.#post({ type: "read", id: this.#nextId++ });
+  }
+
+  watch(isWatching: boolean): void {
+    this.#post({ type: "watching", isWatching });
   }
 
   /** Waits until the state machine knows this worker. */
@@ -180,6 +203,7 @@ export class Client {
         for (const sequence of message.sequences) this.#end(sequence, "abandoned");
         return;
       case "generation":
+        this.applied = message.index;
         // It already has its keys.
         if (this.#opens) this.open();
         return;
@@ -187,6 +211,8 @@ export class Client {
         if (message.logTimeMs > 0) this.times.push({ logTimeMs: message.logTimeMs, at: this.#stage.time.now });
         return;
       case "applied":
+        this.applied = message.index;
+        return;
       case "read-index":
       case "leader":
       case "control-reply":

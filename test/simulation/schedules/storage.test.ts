@@ -163,7 +163,8 @@ describe("a snapshot that is installed while workers read", () => {
     const tailLimits = { maxBytes: 64 * 1024, maxEntries: 30 };
     await cluster.start(1, { bootstrap: true, tailLimits });
     await cluster.leader();
-    const lagging = await cluster.start(2, { tailLimits });
+    // The node must not give up on its leader, however long the writes take.
+    const lagging = await cluster.start(2, { tailLimits, timings: { patienceTicks: Number.POSITIVE_INFINITY } });
     await cluster.join(2);
     const leader = cluster.node(1);
     await put(leader, "old", 1);

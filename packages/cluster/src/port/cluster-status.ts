@@ -41,6 +41,16 @@ export interface StateDigest {
  */
 export type LeaderContact = "ok" | "lost" | "removed" | "damaged";
 
+export interface ReadLeaseStatus {
+  readonly enabled: boolean;
+  /** The nodes that hold a lease, ascending. Only the leader knows of others than itself. */
+  readonly holders: readonly number[];
+  /** Reads that this node has answered by its lease since its start. */
+  readonly reads: number;
+  /** Times that this node, as the leader, could commit only after a lease had ended. */
+  readonly waitedOut: number;
+}
+
 export interface ClusterStatus {
   readonly nodeId: number;
   readonly clusterId?: string;
@@ -64,5 +74,7 @@ export interface ClusterStatus {
   readonly diskLow: boolean;
   /** True if this node, as the leader, would reject commands that grow the store. */
   readonly refusesGrowth: boolean;
+  /** Absent from the status of a leader before version 9. */
+  readonly readLeases?: ReadLeaseStatus;
   readonly members: readonly ClusterMember[];
 }

@@ -12,7 +12,6 @@ import type { ClusterStatus, LeaderContact, StateDigest } from "./cluster-status
 /** Byte strings in one buffer, each with a u32 length before it. */
 type Packed = Uint8Array;
 
-/** Durations, never deadlines, pass between threads: each thread's monotonic clock has its own origin. */
 export type WorkerToReplica =
   /** `sizes[i]` bytes of `packed` are the command of `sequences[i]`, which times out after `timeoutsMs[i]`. */
   | {
@@ -30,6 +29,8 @@ export type WorkerToReplica =
     }
   /** Requests a read index, once a turn. */
   | { readonly type: "read"; readonly id: number }
+  /** Tells whether clients of the worker wait for the writes of other nodes. */
+  | { readonly type: "watching"; readonly isWatching: boolean }
   /** The worker has closed every table older than this generation. */
   | { readonly type: "generation-opened"; readonly generation: string }
   /** A stored row could not be read or has wrong contents. */
@@ -58,6 +59,8 @@ export type ReplicaToWorker =
       readonly alive: readonly number[];
       readonly generation: string;
       readonly index: number;
+      /** The memory of the node's `SharedReadLease`. */
+      readonly readLease: SharedArrayBuffer;
     }
   /** The groups up to `index` are in the table; `keys` are the keys that they changed. */
   | { readonly type: "applied"; readonly index: number; readonly keys: Packed }

@@ -16,6 +16,7 @@ import { REGISTRATION_SEQUENCE } from "../state/registration.ts";
 import { TestKeys } from "../testing/nodes.ts";
 import { localChannelPair } from "./channel.ts";
 import type { ReplicaToWorker, WorkerToReplica } from "./messages.ts";
+import { SharedReadLease } from "./shared-read-lease.ts";
 import { WorkerPort } from "./worker-port.ts";
 import { WorkerStore } from "./worker-store.ts";
 
@@ -35,7 +36,8 @@ async function worker(replica: (command: Command) => ReplicaToWorker): Promise<W
       }
     }
   });
-  replicaEnd.post([{ type: "attached", nodeId: 1, incarnation: 1, alive: [1], generation: "g", index: 1 }]);
+  const readLease = new SharedReadLease().buffer;
+  replicaEnd.post([{ type: "attached", nodeId: 1, incarnation: 1, alive: [1], generation: "g", index: 1, readLease }]);
   return WorkerStore.open({
     port: new WorkerPort(workerEnd, { timers: nodeTimers }),
     signer: new TestKeys(),

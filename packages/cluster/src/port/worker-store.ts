@@ -33,6 +33,7 @@ import { unpackKeys } from "./packed.ts";
 import { passFloor } from "./pass-floor.ts";
 import { PendingCommits } from "./pending-commits.ts";
 import { PendingReads } from "./pending-reads.ts";
+import { SharedReadLease } from "./shared-read-lease.ts";
 import { readAppliedIndex, SnapshotShelf } from "./snapshot-shelf.ts";
 import type { WorkerPort } from "./worker-port.ts";
 import { WorkerRegistration } from "./worker-registration.ts";
@@ -64,6 +65,9 @@ export class WorkerStore implements ReplicatedStore {
   readonly #commits = new PendingCommits();
   readonly #time: WorkerTime;
   readonly #listeners = new Set<(event: Invalidation) => void>();
+  /** The listeners that clients wait for. */
+  readonly #awaited = new Set<(event: Invalidation) => void>();
+  readonly #lease: SharedReadLease;
   readonly #reads = new PendingReads();
   readonly #roomWaiters: (() => void)[] = [];
   #outgoing: Outgoing[] = [];
@@ -81,6 +85,7 @@ export class WorkerStore implements ReplicatedStore {
     this.timers = parts.timers;
     this.#time = new WorkerTime(parts.clock);
     this.#attached = attached;
+    this.#lease = new SharedReadLease(attached.readLease);
     this.#shelf = new SnapshotShelf(table, readAppliedIndex);
     this.#registration = new WorkerRegistration({
       worker: attached,
@@ -135,6 +140,8 @@ export class WorkerStore implements ReplicatedStore {
     const known = this.whenTimeKnown(options);
     if (known !== undefined) return known.then(() => this.linearizableSnapshot(options));
     return new Promise((resolve, reject) => {
+      const leased = this.#lease.isSet ? this.#leasedSnapshot(options) : undefined;
+      if (leased !== undefined) return resolve(leased);
       let cancelShelf: (() => void) | undefined;
       const end = this.#limit(options, reject, () => {
         cancelShelf?.();
@@ -232,9 +239,16 @@ export class WorkerStore implements ReplicatedStore {
     return this.#term;
   }
 
-  onInvalidation(listener: (event: Invalidation) => void): () => void {
+  onInvalidation(listener: (event: Invalidation) => void, urgency?: "awaited"): () => void {
+    const { port } = this.#parts;
     this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    if (urgency === "awaited" && this.#awaited.add(listener).size === 1)
+      port.post({ type: "watching", isWatching: true });
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#awaited.delete(listener) && this.#awaited.size === 0)
+        port.post({ type: "watching", isWatching: false });
+    };
   }
 
   /** Ends open commits with an unknown outcome and closes the table once its readers are done. Idempotent. */
@@ -244,6 +258,15 @@ export class WorkerStore implements ReplicatedStore {
     this.#commits.endAll();
     this.#parts.port.close();
     await this.#shelf.close();
+  }
+
+  /** The newest snapshot, if the node's read lease proves that it is current. */
+  #leasedSnapshot({ signal }: WaitOptions): SnapshotReader | undefined {
+    if (this.#contact !== "ok" || this.#parts.port.isClosed || signal?.aborted === true) return undefined;
+    const snapshot = this.#shelf.take();
+    if (this.#lease.admits(snapshot.appliedIndex, this.clock)) return snapshot;
+    snapshot.release();
+    return undefined;
   }
 
   async #commit(

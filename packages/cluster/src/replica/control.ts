@@ -3,6 +3,7 @@ import { type NodeId, type RawNode, toNodeId } from "@strongroom/raft";
 import { decodeRow, KEYRING_KEY } from "@strongroom/storage";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { ControlReply, ControlRequest } from "../port/messages.ts";
+import { VERSION_OF } from "../state/cluster-version.ts";
 import type { Instant, LogClock } from "../state/log-clock.ts";
 import { ORIGIN_KEY } from "../state/origin.ts";
 import type { NodeStatusMessage } from "../transport/message.ts";
@@ -15,6 +16,7 @@ import type { Effect } from "./effects.ts";
 import type { Leadership } from "./leadership.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
+import type { Reads } from "./reads.ts";
 import type { StateAgreement } from "./state-agreement.ts";
 import type { StorageDriver } from "./storage-driver.ts";
 import { successor } from "./succession.ts";
@@ -29,6 +31,7 @@ export interface ControlParts {
   readonly clocks: ClockWatch;
   readonly storage: StorageDriver;
   readonly leadership: Leadership;
+  readonly reads: Reads;
   readonly agreement: () => StateAgreement;
   readonly emit: (effect: Effect) => void;
 }
@@ -60,6 +63,9 @@ export class Control {
   readonly #parts: ControlParts;
   /** The worker that paused applying while it proves the state. */
   #prover: number | undefined;
+  /** The workers whose clients wait for the writes of other nodes. */
+  readonly #watching = new Set<number>();
+  #isReportedWatched = false;
 
   constructor(parts: ControlParts) {
     this.#parts = parts;
@@ -87,8 +93,16 @@ export class Control {
     }
   }
 
+  /** Notes whether a worker has watches. Returns true if the peers do not know yet that this node has one. */
+  watching(worker: number, isWatching: boolean): boolean {
+    if (isWatching) this.#watching.add(worker);
+    else this.#watching.delete(worker);
+    return isWatching && !this.#isReportedWatched;
+  }
+
   /** Ends what the worker had requested. */
   workerGone(worker: number): void {
+    this.#watching.delete(worker);
     if (this.#prover === worker) this.#endProof();
   }
 
@@ -114,8 +128,9 @@ export class Control {
       dataDamaged: this.#parts.agreement().isDoubted,
       diskLow: disk.isLow,
       refusesGrowth: disk.refusesGrowth,
+      readLeases: this.#parts.reads.status(),
       members: peers
-        .members({ ...status, lead: toNodeId(leaderId) }, view.now.monotonicMs, this.nodeStatus())
+        .members({ ...status, lead: toNodeId(leaderId) }, view.now.monotonicMs, this.#nodeStatus())
         .map((member) => {
           const clockOffsetMs = clock.offsetMs(member.nodeId, view.now);
           return clockOffsetMs === undefined ? member : { ...member, clockOffsetMs };
@@ -123,8 +138,14 @@ export class Control {
     };
   }
 
-  /** This node's status report to its peers. */
-  nodeStatus(): NodeStatusMessage {
+  /** This node's status, for a report that is sent to its peers now. */
+  report(): NodeStatusMessage {
+    const status = this.#nodeStatus();
+    this.#isReportedWatched = status.watched;
+    return status;
+  }
+
+  #nodeStatus(): NodeStatusMessage {
     const { options, gate, storage } = this.#parts;
     const { newest } = this.#parts.agreement();
     return {
@@ -132,6 +153,7 @@ export class Control {
       clusterAddress: options.clusterAddress,
       sealed: !gate.isOpen,
       diskLow: this.#parts.disk.isLow,
+      watched: this.#watching.size > 0 && storage.state.clusterVersion >= VERSION_OF.lateCommitNotices,
       appliedIndex: storage.written.index,
       supportedVersion: options.supportedVersion,
       digestIndex: newest.index,

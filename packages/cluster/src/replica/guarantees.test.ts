@@ -341,6 +341,7 @@ describe("applying", () => {
 describe("PeerRegistry", () => {
   const status = {
     type: "node-status",
+    watched: false,
     clusterAddress: "memory:3",
     sealed: false,
     diskLow: false,

@@ -52,6 +52,11 @@ export class Leadership {
     return this.#contact;
   }
 
+  /** The ticks since the last message of a leader that this node can reply to. */
+  get silentTicks(): number {
+    return this.#silentTicks;
+  }
+
   /** The leader as reported to clients and operators; 0 if there is none or it cannot be reached. */
   get leaderId(): number {
     const { lead, id } = this.#seen;

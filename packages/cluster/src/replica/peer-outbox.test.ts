@@ -73,7 +73,13 @@ describe("a heartbeat for reads", () => {
       },
       answer: (readPosition: number, ...peers: number[]) => {
         for (const from of peers)
-          outbox.heard({ type: "MsgHeartbeatResp", from: toNodeId(from), to: SELF, term, readPosition });
+          outbox.heard(toNodeId(from), {
+            type: "MsgHeartbeatResp",
+            from: toNodeId(from),
+            to: SELF,
+            term,
+            readPosition,
+          });
       },
     };
   }

@@ -37,6 +37,7 @@ describe("a removed node", () => {
 describe("a member's address", () => {
   const told = (clusterAddress: string) => ({
     type: "node-status" as const,
+    watched: false,
     clusterAddress,
     sealed: false,
     diskLow: false,

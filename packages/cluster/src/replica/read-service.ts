@@ -40,10 +40,15 @@ export class ReadService {
     this.#waiting.push(request);
   }
 
+  /** A number that no other request of this node has. */
+  newContext(): number {
+    return this.#nextContext++;
+  }
+
   /** The number to request now, if requests wait and no round is running. */
   next(nowMs: number): number | undefined {
     if (this.#waiting.length === 0 || this.#round !== undefined) return undefined;
-    this.#round = { context: this.#nextContext++, requests: this.#waiting, askedAtMs: nowMs };
+    this.#round = { context: this.newContext(), requests: this.#waiting, askedAtMs: nowMs };
     this.#waiting = [];
     return this.#round.context;
   }

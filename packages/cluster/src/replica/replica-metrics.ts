@@ -9,6 +9,7 @@ import type { ScrubResult } from "../scrub/scrub-pass.ts";
 import type { PeerMessage } from "../transport/message.ts";
 import type { Effect } from "./effects.ts";
 import { MemberMetrics } from "./member-metrics.ts";
+import { ReadLeaseMetrics } from "./read-lease-metrics.ts";
 
 /** Upper bounds in milliseconds. */
 const TIME_BOUNDS = [0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 500, 1000];
@@ -35,6 +36,7 @@ export class ReplicaMetrics {
   readonly #diskLow: Gauge;
   readonly #scrubs: Counter;
   readonly #scrubFailed: Gauge;
+  readonly #readLeases: ReadLeaseMetrics;
   readonly #groupsAtMs = new Map<number, number>();
   readonly #heartbeatsAtMs = new Map<NodeId, number>();
   readonly #roundTrips = new Map<NodeId, Histogram>();
@@ -45,6 +47,7 @@ export class ReplicaMetrics {
   constructor(metrics: Metrics) {
     this.#metrics = metrics;
     this.#members = new MemberMetrics(metrics);
+    this.#readLeases = new ReadLeaseMetrics(metrics);
     this.#unsealed = metrics.gauge("vault_core_unsealed", "1 while this node is unsealed, else 0.");
     this.#active = metrics.gauge("vault_core_active", "1 while this node leads the cluster, else 0.");
     this.#term = metrics.gauge("strongroom_raft_term", "Raft's term.");
@@ -172,5 +175,6 @@ export class ReplicaMetrics {
     this.#active.set(leaderId === nodeId ? 1 : 0);
     this.#unsealed.set(members.find((member) => member.nodeId === nodeId)?.sealed === false ? 1 : 0);
     this.#members.look(status);
+    this.#readLeases.look(status);
   }
 }

@@ -10,20 +10,21 @@ import {
   NO_NODE,
   type NodeId,
   RawNode,
-  type ReadState,
   toNodeId,
 } from "@strongroom/raft";
-import { assert, type LogFields, present } from "@strongroom/runtime";
+import { assert, type LogFields } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
 import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { WorkerToReplica } from "../port/messages.ts";
 import { packKeys } from "../port/packed.ts";
 import type { ScrubResult } from "../scrub/scrub-pass.ts";
+import { VERSION_OF } from "../state/cluster-version.ts";
 import { type Instant, LogClock } from "../state/log-clock.ts";
 import type { ApplyResult } from "../state/types.ts";
 import { isDriverMessage, type PeerMessage } from "../transport/message.ts";
 import type { ReceivedGeneration } from "./applied-state.ts";
 import { ClockWatch } from "./clock-watch.ts";
+import { CommitNotices } from "./commit-notices.ts";
 import { Control, type ControlView } from "./control.ts";
 import { DiskGuard } from "./disk-guard.ts";
 import type { Effect } from "./effects.ts";
@@ -33,18 +34,20 @@ import { type ReplicaOptions, type ReplicaParts, raftConfig } from "./options.ts
 import { PeerOutbox } from "./peer-outbox.ts";
 import { PeerRegistry } from "./peer-registry.ts";
 import { Proposals } from "./proposals.ts";
-import { ReadService } from "./read-service.ts";
 import { ReadWitnesses } from "./read-witnesses.ts";
+import { Reads } from "./reads.ts";
 import { StateAgreement } from "./state-agreement.ts";
 import { StorageDriver } from "./storage-driver.ts";
 import { TimeKeeper } from "./time-keeper.ts";
 import { believedAppend, isFromPeer, type VerificationRules } from "./verification.ts";
 import { VerifiedEntries } from "./verified-entries.ts";
+import { WorkerInput } from "./worker-input.ts";
 import { WorkerRegistry } from "./worker-registry.ts";
 
 /** A turn that does not finish is a bug. */
 const MAX_ROUNDS = 10_000;
-const NO_BYTES = new Uint8Array(0);
+/** A follower sleeps for this much longer than a heartbeat takes. After that it counts each tick of silence. */
+const LATE_HEARTBEAT_TICKS = 2;
 
 export class Replica {
   readonly #options: ReplicaOptions;
@@ -54,7 +57,8 @@ export class Replica {
   readonly #proposals: Proposals;
   readonly #control: Control;
   readonly #agreement: StateAgreement;
-  readonly #reads: ReadService;
+  readonly #reads: Reads;
+  readonly #workerInput: WorkerInput;
   readonly #clock: LogClock;
   readonly #time: TimeKeeper;
   readonly #clocks: ClockWatch;
@@ -65,10 +69,14 @@ export class Replica {
   readonly #rules: VerificationRules;
   readonly #verified = new VerifiedEntries();
   readonly #inbox: (() => void)[] = [];
-  readonly #outbox = new PeerOutbox(new ReadWitnesses(() => this.#storage.state.confState));
+  readonly #outbox = new PeerOutbox(
+    new ReadWitnesses(() => this.#storage.state.confState),
+    new CommitNotices({ nowMs: () => this.#now.monotonicMs, isWatched: (peer) => this.#isWatched(peer) }),
+  );
   #effects: Effect[] = [];
   #now: Instant;
   #ticks = 0;
+  #sleptTicks = 0;
   #tickDue = false;
   #statusDue = true;
 
@@ -91,12 +99,10 @@ export class Replica {
       verified: this.#verified,
       emit: (effect) => this.#effects.push(effect),
       deliver: (responses) => this.#deliver(responses),
+      onApplied: (result) => this.#reads.applied(result),
       onWritten: (result) => this.#batchWritten(result),
       onSwitched: (received) => this.#switched(received),
     });
-    // Read contexts are unique across a node's restarts: 20 random bits above a 32-bit counter.
-    const firstContext = (1 + parts.random.below(2 ** 20 - 1)) * 2 ** 32;
-    this.#reads = new ReadService({ firstContext, retryMs: timings.readRetryMs });
     this.#clock = new LogClock({ self: id, voters: () => this.#storage.state.confState, logTimeMs }, now);
     this.#time = new TimeKeeper({ clock: this.#clock, workers: this.#workers });
     this.#clocks = new ClockWatch({ clock: this.#clock, log: this.#log.bind(this) });
@@ -128,6 +134,15 @@ export class Replica {
       post: (to, message) => this.#outbox.post(to, message),
       refusesGrowth: () => this.#disk.refusesGrowth,
     });
+    this.#reads = new Reads(timings, {
+      id,
+      raft: this.#raft,
+      leadership: this.#leadership,
+      workers: this.#workers,
+      random: parts.random,
+      state: () => this.#storage.state,
+      post: (to, message) => this.#outbox.post(to, message),
+    });
     this.#control = new Control({
       options,
       raft: this.#raft,
@@ -138,8 +153,21 @@ export class Replica {
       clocks: this.#clocks,
       storage: this.#storage,
       leadership: this.#leadership,
+      reads: this.#reads,
       agreement: () => this.#agreement,
       emit: (effect) => this.#effects.push(effect),
+    });
+    this.#workerInput = new WorkerInput({
+      id,
+      workers: this.#workers,
+      proposals: this.#proposals,
+      reads: this.#reads,
+      control: this.#control,
+      storage: this.#storage,
+      time: this.#time,
+      leadership: this.#leadership,
+      view: () => this.#view(),
+      onStatusChange: () => (this.#statusDue = true),
     });
     this.#agreement = new StateAgreement(
       { patienceTicks: timings.electionTicks },
@@ -159,21 +187,16 @@ export class Replica {
   // comes after peer messages: a heartbeat that has arrived must count before time does.
 
   attachWorker(worker: number, incarnation: number): void {
-    this.#inbox.push(() => this.#attach(worker, incarnation));
+    this.#inbox.push(() => this.#workerInput.attach(worker, incarnation, this.#now));
   }
 
   detachWorker(worker: number): void {
-    this.#inbox.push(() => {
-      this.#workers.remove(worker);
-      this.#proposals.tracker.removeWorker(worker);
-      this.#reads.removeWorker(worker);
-      this.#control.workerGone(worker);
-    });
+    this.#inbox.push(() => this.#workerInput.detach(worker));
   }
 
   fromWorker(worker: number, messages: readonly WorkerToReplica[]): void {
     this.#inbox.push(() => {
-      if (this.#workers.has(worker)) for (const message of messages) this.#fromWorker(worker, message);
+      for (const message of messages) this.#workerInput.handle(worker, message, this.#now.monotonicMs);
     });
   }
 
@@ -251,24 +274,45 @@ export class Replica {
     this.#tickDue = true;
   }
 
+  /** Reports ticks at which nothing was due. They come before the events of the next turn. */
+  sleptFor(ticks: number): void {
+    this.#sleptTicks += ticks;
+  }
+
   /** Processes all events and returns the effects to perform. Throws only errors that must end the process. */
   turn(now: Instant): readonly Effect[] {
     this.#now = now;
     this.#effects = [];
+    for (; this.#sleptTicks > 0; this.#sleptTicks--) this.#tick();
     // Events that are added meanwhile belong to the next turn.
     for (const event of this.#inbox.splice(0)) event();
     if (this.#tickDue) this.#tick();
+    this.#tickDue = false;
     // Before the workers are notified of the leader: background work then starts, and needs the time.
     this.#time.tellIfDue(now);
     this.#work();
     if (this.#statusDue) this.#sendStatus();
     this.#maintain();
+    this.#reads.publish(now.monotonicMs);
     return this.#drain();
   }
 
-  /** The monotonic time at which a turn is due even without an event. Each turn may change it. */
+  /** The monotonic time at which a turn is due even without an event or a tick. Each turn may change it. */
   get deadlineMs(): number | undefined {
-    return this.#proposals.deadlineMs(this.#now.monotonicMs);
+    const proposalsMs = this.#proposals.deadlineMs(this.#now.monotonicMs) ?? Number.POSITIVE_INFINITY;
+    const deadlineMs = Math.min(proposalsMs, this.#reads.deadlineMs);
+    return deadlineMs === Number.POSITIVE_INFINITY ? undefined : deadlineMs;
+  }
+
+  /** The number of ticks up to the first that needs a turn; at least 1. Each turn may change it. */
+  get ticksUntilDue(): number {
+    const sleep = this.#options.timings.heartbeatTicks + LATE_HEARTBEAT_TICKS - this.#leadership.silentTicks;
+    return Math.min(this.#raft.ticksUntilDue, Math.max(1, sleep));
+  }
+
+  /** Ends the read lease of a replica that gets no more turns: its successor acknowledges entries without it. */
+  stop(): void {
+    this.#reads.holder.drop();
   }
 
   status(): ClusterStatus {
@@ -287,6 +331,7 @@ export class Replica {
       if (isFromPeer(from, message)) this.#step(from, message);
       return;
     }
+    this.#outbox.heard(from, message);
     switch (message.type) {
       case "propose":
       case "propose-membership":
@@ -294,6 +339,9 @@ export class Replica {
         return;
       case "proposal-dropped":
         this.#proposals.dropped(message);
+        return;
+      case "lease-request":
+        this.#reads.fromPeer(from, message, this.#now.monotonicMs);
         return;
       case "node-status":
         this.#peers.status(from, message);
@@ -306,7 +354,7 @@ export class Replica {
     const checks = message.type === "MsgApp" && this.#parts.gate.isOpen;
     const believed = checks ? believedAppend(message, this.#rules, this.#verified) : message;
     if (believed.type !== "forged") {
-      this.#outbox.heard(believed);
+      this.#outbox.heard(from, believed);
       this.#raft.step(believed);
       this.#leadership.heard(from, believed.type);
       return;
@@ -316,15 +364,20 @@ export class Replica {
     this.#effects.push({ type: "disconnect", peer: from });
   }
 
+  /** Older members cannot report their watches. */
+  #isWatched(peer: NodeId): boolean {
+    const isReported = this.#storage.state.clusterVersion >= VERSION_OF.lateCommitNotices;
+    return !isReported || this.#peers.statusOf(peer)?.watched !== false;
+  }
+
   #tick(): void {
-    this.#tickDue = false;
     this.#ticks++;
     const { timings } = this.#options;
     this.#raft.tick();
     this.#outbox.tick();
-    this.#leadership.tick(this.#reads.isWaiting);
+    this.#leadership.tick(this.#reads.rounds.isWaiting);
     this.#proposals.tick(this.#now.monotonicMs, this.#leadership.contact === "ok");
-    this.#reads.retryOld(this.#now.monotonicMs);
+    this.#reads.rounds.retryOld(this.#now.monotonicMs);
     this.#agreement.tick(this.#leadership.seen.state === "StateLeader");
     this.#control.watchDisk();
     if (this.#ticks % timings.statusTicks === 0) this.#statusDue = true;
@@ -333,61 +386,8 @@ export class Replica {
     this.#control.handOverIfUnfit(this.#now);
   }
 
-  // Workers
-
-  #attach(worker: number, incarnation: number): void {
-    const alive = [...this.#proposals.tracker.incarnations(), incarnation];
-    this.#proposals.tracker.addWorker(worker, incarnation);
-    const { generation, written } = this.#storage;
-    const index = written.index;
-    const attached = { type: "attached", incarnation, alive, nodeId: this.#options.id, generation, index } as const;
-    const applied = { type: "applied", index, keys: NO_BYTES } as const;
-    const time = this.#time.message(this.#now);
-    this.#workers.add(worker, incarnation, [attached, time, this.#leadership.message(), applied]);
-  }
-
-  #fromWorker(worker: number, message: WorkerToReplica): void {
-    const incarnation = present(this.#workers.incarnationOf(worker), "the worker is attached");
-    switch (message.type) {
-      case "propose":
-      case "propose-membership":
-        this.#proposals.fromWorker(incarnation, message, this.#now.monotonicMs);
-        return;
-      case "read":
-        this.#reads.request({ worker, id: message.id });
-        return;
-      case "control": {
-        const reply = this.#control.answer(worker, message.request, this.#view());
-        this.#workers.post(worker, { type: "control-reply", id: message.id, reply });
-        this.#statusDue ||= message.request.type === "authenticator";
-        return;
-      }
-      case "generation-opened":
-      case "damage-met":
-      case "call":
-      case "serve":
-      case "served":
-        // Handled by the shell: files and the control plane.
-        return;
-    }
-  }
-
   #view(): ControlView {
     return { state: this.#storage.state, writtenIndex: this.#storage.written.index, now: this.#now };
-  }
-
-  // Reads
-
-  #askReads(): void {
-    if (this.#leadership.seen.lead === 0) return;
-    const context = this.#reads.next(this.#now.monotonicMs);
-    if (context !== undefined) this.#raft.readIndex(context);
-  }
-
-  #answerRead(state: ReadState): void {
-    const requests = this.#reads.resolve(state.context);
-    if (requests.length > 0) this.#leadership.answered();
-    for (const { worker, id } of requests) this.#workers.post(worker, { type: "read-index", id, index: state.index });
   }
 
   // Raft's work
@@ -396,12 +396,12 @@ export class Replica {
   #work(): void {
     for (let rounds = 0; ; rounds++) {
       assert(rounds < MAX_ROUNDS, "a turn finishes");
-      if (this.#leadership.notice(this.#now.wallMs)) this.#reads.retryAll();
+      if (this.#leadership.notice(this.#now.wallMs)) this.#reads.roleChanged(this.#now.monotonicMs);
       const { lead, term } = this.#leadership.seen;
       const reachable = lead === this.#options.id || this.#peers.isUp(lead);
       this.#proposals.send(reachable ? lead : NO_NODE, term, this.#now.monotonicMs);
       this.#proposals.append(this.#storage.state, this.#now);
-      this.#askReads();
+      this.#reads.advance(this.#now);
       if (!this.#settle()) break;
     }
   }
@@ -412,7 +412,7 @@ export class Replica {
     while (this.#raft.hasReady()) {
       moved = true;
       const ready = this.#raft.ready();
-      for (const state of ready.readStates) this.#answerRead(state);
+      for (const state of ready.readStates) this.#reads.answer(state);
       for (const message of ready.messages) this.#dispatch(message);
     }
     return this.#storage.advance() || moved;
@@ -463,6 +463,7 @@ export class Replica {
     this.#clock.applied(state.logTimeMs);
     for (const id of removed) this.#peers.remove(id);
     this.#readMembers();
+    this.#reads.stateReplaced();
     const { index } = metadata;
     this.#workers.broadcast({ type: "generation", generation, index });
     this.#proposals.lookUp(state);
@@ -474,7 +475,7 @@ export class Replica {
   #sendStatus(): void {
     this.#statusDue = false;
     this.#storage.trimShared(this.#peers.appliedByOthers());
-    const status = this.#control.nodeStatus();
+    const status = this.#control.report();
     for (const id of this.#peers.up()) this.#outbox.post(id, status);
   }
 

@@ -6,7 +6,7 @@
  */
 import type { Readable } from "node:stream";
 import type { NodeId, Term } from "@strongroom/raft";
-import { Alarm, asError, assert, type Cancel, sleep } from "@strongroom/runtime";
+import { Alarm, asError, assert, sleep } from "@strongroom/runtime";
 import { type Table, TableReadError } from "@strongroom/storage";
 import { withDiskAdvice } from "../disk/disk-failure.ts";
 import { DiskKeeper } from "../disk/disk-keeper.ts";
@@ -34,6 +34,7 @@ import { ReplicaMetrics } from "./replica-metrics.ts";
 import type { ReplicaShellOptions, ReplicaShellParts } from "./shell-options.ts";
 import { SignedSnapshots } from "./signed-snapshots.ts";
 import { StallWarning } from "./stall-warning.ts";
+import { Ticker } from "./ticker.ts";
 
 interface Worker {
   readonly channel: ReplicaChannel;
@@ -59,6 +60,7 @@ export class ReplicaShell {
   readonly #metrics: ReplicaMetrics;
   readonly #stallWarning: StallWarning;
   readonly #alarm: Alarm;
+  readonly #ticker: Ticker;
   readonly #gate: AuthenticatorGate;
   readonly #snapshots: SignedSnapshots;
   readonly #wal: WalHandle;
@@ -76,9 +78,7 @@ export class ReplicaShell {
   #receiving = false;
   #nextWorker = 1;
   #scheduled = false;
-  #stopTicks: Cancel = () => {};
-  #ticks = 0;
-  #lastTickMs: number;
+  #lookAtMs = Number.NEGATIVE_INFINITY;
   /** Running operations that use the table; closing waits for them. */
   #underWay = 0;
   #onQuiet: (() => void) | undefined;
@@ -98,13 +98,13 @@ export class ReplicaShell {
     this.#gate = new AuthenticatorGate(parts.authenticator);
     this.#snapshots = new SignedSnapshots(options, parts, this.#gate);
     const now = this.#now();
-    this.#lastTickMs = now.monotonicMs;
     const state = StateMachine.open(open.table, this.#stateOptions());
     this.#keyScan = state.keyScan;
     const log = logStart(parts.wal, state);
     const { random } = parts;
     const { generation, removed } = open;
     this.#replica = new Replica(options, { log, state, generation, removed, gate: this.#gate, random }, now);
+    this.#ticker = new Ticker(this.#replica, { tickMs: options.tickMs, nowMs: now.monotonicMs });
     this.#metrics = new ReplicaMetrics(parts.metrics);
     this.#wal = parts.openWal(parts.wal, {
       onSynced: (token) => {
@@ -190,7 +190,7 @@ export class ReplicaShell {
   }
 
   #start(): void {
-    const { transport, timers } = this.#parts;
+    const { transport } = this.#parts;
     transport.listen({
       onMessages: (from, senderWallMs, messages) => {
         this.#metrics.received(from, messages, this.#parts.clock.monotonicMs());
@@ -207,7 +207,6 @@ export class ReplicaShell {
     const sendSnapshot = (to: NodeId, term: number): void => void this.#sendSnapshot(to, term);
     serveStateRequests(transport, { status: () => this.status(), sendSnapshot });
     if (this.#options.damage !== undefined) this.damageMet(this.#options.damage);
-    this.#stopTicks = timers.every(this.#options.tickMs, () => this.#tick());
     this.#scrubber.start();
     this.#disk.start();
     this.#event(() => {});
@@ -224,16 +223,16 @@ export class ReplicaShell {
     return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
   }
 
-  #tick(): void {
-    const nowMs = this.#parts.clock.monotonicMs();
-    const gapMs = Math.round(nowMs - this.#lastTickMs);
-    this.#lastTickMs = nowMs;
-    if (this.#ticks++ % METRICS_TICKS === 0) this.#metrics.look(this.#replica.status());
-    if (gapMs > STALL_TICKS * this.#options.tickMs) {
-      this.#metrics.stalled(gapMs);
-      this.#stallWarning.blocked(gapMs, nowMs);
+  #tick(nowMs: number): void {
+    const { tickMs } = this.#options;
+    const gapMs = Math.round(tickMs + this.#ticker.advance(nowMs));
+    if (nowMs >= this.#lookAtMs) {
+      this.#lookAtMs = nowMs + METRICS_TICKS * tickMs;
+      this.#metrics.look(this.#replica.status());
     }
-    this.#event(() => this.#replica.tick());
+    if (gapMs <= STALL_TICKS * tickMs) return;
+    this.#metrics.stalled(gapMs);
+    this.#stallWarning.blocked(gapMs, nowMs);
   }
 
   /** Passes an event to the replica and schedules a turn. */
@@ -249,8 +248,12 @@ export class ReplicaShell {
     this.#scheduled = false;
     if (this.#ended) return;
     try {
-      for (const effect of this.#replica.turn(this.#now())) this.#perform(effect);
-      this.#alarm.set(this.#replica.deadlineMs);
+      const now = this.#now();
+      this.#tick(now.monotonicMs);
+      const effects = this.#replica.turn(now);
+      // Before the effects, one of which may end the replica.
+      this.#alarm.set(this.#ticker.plan());
+      for (const effect of effects) this.#perform(effect);
     } catch (thrown) {
       this.#fatal(asQuarantine(asError(thrown), () => this.status().appliedIndex));
     }
@@ -487,7 +490,7 @@ export class ReplicaShell {
     if (this.#ended) return;
     this.#ended = true;
     this.#disk.stop();
-    this.#stopTicks();
+    this.#replica.stop();
     this.#alarm.set(undefined);
     for (const { channel } of this.#workers.values()) channel.close();
     this.#workers.clear();

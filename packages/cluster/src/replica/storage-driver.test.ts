@@ -86,6 +86,7 @@ function driver(
       gate: new AuthenticatorGate(KEYS),
       emit: (effect) => effects.push(effect),
       deliver: () => {},
+      onApplied: () => {},
       onWritten: () => {},
       onSwitched: () => {},
     },

@@ -39,6 +39,8 @@ export interface StorageDriverParts {
   readonly emit: (effect: Effect) => void;
   /** Sends or steps Raft's responses. */
   readonly deliver: (responses: readonly Message[]) => void;
+  /** The state machine has applied this batch, and the table is about to get it. */
+  readonly onApplied: (result: ApplyResult) => void;
   /** The table has this batch. */
   readonly onWritten: (result: ApplyResult) => void;
   /** The state was replaced. */
@@ -234,6 +236,7 @@ export class StorageDriver {
   #startBatch(): boolean {
     const started = this.#applies.start(this.#parts.gate.isOpen);
     if (started === undefined) return false;
+    this.#parts.onApplied(started.result);
     this.#parts.emit({ type: "write", token: started.token, ops: started.result.writes });
     return true;
   }

@@ -21,10 +21,6 @@ export class WorkerRegistry {
     this.#workers.delete(worker);
   }
 
-  has(worker: number): boolean {
-    return this.#workers.has(worker);
-  }
-
   incarnationOf(worker: number): number | undefined {
     return this.#workers.get(worker)?.incarnation;
   }

@@ -14,7 +14,7 @@ export { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion } from 
 export const SUPPORTED_VERSION = 9;
 
 /** The cluster version that each feature needs. */
-export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8 } as const;
+export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8, lateCommitNotices: 9 } as const;
 
 /** The cluster's version is newer than this software supports. */
 export class NewerClusterError extends ReplicaFatalError {}

@@ -78,6 +78,7 @@ export interface TestNodeOptions {
   readonly diskSpace?: DiskSpace;
   readonly tailLimits?: LogTailLimits;
   readonly sealed?: boolean;
+  readonly timings?: Partial<ReplicaShellOptions["timings"]>;
   /** Offset of this node's wall clock. */
   readonly wallOffsetMs?: number;
 }
@@ -370,7 +371,7 @@ export class TestCluster {
       id,
       clusterId: () => "test",
       clusterAddress: `memory:${id}`,
-      timings: { ...DEFAULT_TIMINGS, resendMs: 200, readRetryMs: 100 },
+      timings: { ...DEFAULT_TIMINGS, resendMs: 200, readRetryMs: 100, ...options.timings },
       tailLimits: options.tailLimits ?? DEFAULT_TAIL_LIMITS,
       flushEveryBytes: options.flushEveryBytes ?? DEFAULT_FLUSH_EVERY_BYTES,
       seeds: [],

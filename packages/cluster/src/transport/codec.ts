@@ -60,6 +60,7 @@ const CODE = {
   "propose-membership": 33,
   "proposal-dropped": 34,
   "node-status": 35,
+  "lease-request": 36,
 } as const;
 
 type WireType = keyof typeof CODE;
@@ -86,6 +87,7 @@ const REASON_OF_CODE: ReadonlyMap<number, DropReason> = new Map(
 /** Flags in a node's status. */
 const SEALED = 1;
 const DISK_LOW = 2;
+const WATCHED = 4;
 
 /** Code and all fields of the largest message without a variable part. */
 const FIXED_BYTES = 64;
@@ -165,10 +167,13 @@ function encodeDriverMessage(writer: ByteWriter, message: DriverMessage): void {
     case "node-status":
       writer
         .bytes(utf8(message.clusterAddress))
-        .u8((message.sealed ? SEALED : 0) | (message.diskLow ? DISK_LOW : 0))
+        .u8((message.sealed ? SEALED : 0) | (message.diskLow ? DISK_LOW : 0) | (message.watched ? WATCHED : 0))
         .u48(message.appliedIndex)
         .u32(message.supportedVersion);
       writer.u48(message.digestIndex).bytes(message.digest);
+      return;
+    case "lease-request":
+      writer.u48(message.leaderTerm).u64(message.context);
       return;
   }
 }
@@ -254,6 +259,8 @@ function decodeFields(reader: ByteReader, type: WireType, route: Route): PeerMes
       return { type, batch: reader.u48(), reason: reason(reader), proposals: proposals(reader) };
     case "node-status":
       return nodeStatus(reader);
+    case "lease-request":
+      return { type, leaderTerm: reader.u48(), context: reader.u64() };
     case "MsgApp":
     case "MsgAppResp":
     case "MsgVote":
@@ -351,14 +358,18 @@ function decodeSnapshot(reader: ByteReader, envelope: Envelope): MsgSnap {
 function nodeStatus(reader: ByteReader): NodeStatusMessage {
   const clusterAddress = addressText(reader);
   const flags = reader.u8();
-  if (flags > (SEALED | DISK_LOW)) throw new PeerCodecError("a node's status has unknown flags");
+  if (flags > (SEALED | DISK_LOW | WATCHED)) throw new PeerCodecError("a node's status has unknown flags");
   const appliedIndex = reader.u48();
   const supportedVersion = reader.u32();
   const digestIndex = reader.u48();
   const digest = reader.bytes();
   if (digest.length !== 0 && digest.length !== 32) throw new PeerCodecError("a digest of a wrong length");
-  const [sealed, diskLow] = [(flags & SEALED) !== 0, (flags & DISK_LOW) !== 0];
-  return { type: "node-status", clusterAddress, sealed, diskLow, appliedIndex, supportedVersion, digestIndex, digest };
+  const flagged = {
+    sealed: (flags & SEALED) !== 0,
+    diskLow: (flags & DISK_LOW) !== 0,
+    watched: (flags & WATCHED) !== 0,
+  };
+  return { type: "node-status", clusterAddress, ...flagged, appliedIndex, supportedVersion, digestIndex, digest };
 }
 
 function addressText(reader: ByteReader): string {

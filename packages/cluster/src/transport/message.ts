@@ -53,6 +53,8 @@ export interface NodeStatusMessage {
   readonly sealed: boolean;
   /** Its disk is nearly full. */
   readonly diskLow: boolean;
+  /** Its clients wait for the writes of other nodes. Always false before cluster version 9. */
+  readonly watched: boolean;
   readonly appliedIndex: number;
   /** The highest cluster version whose formats this node's software can read. */
   readonly supportedVersion: number;
@@ -61,7 +63,19 @@ export interface NodeStatusMessage {
   readonly digest: Uint8Array;
 }
 
-export type DriverMessage = ProposeMessage | ProposeMembershipMessage | ProposalDroppedMessage | NodeStatusMessage;
+/** Asks the leader of `leaderTerm` for a read lease. The grant is the `MsgReadIndexResp` with the same context. */
+export interface LeaseRequestMessage {
+  readonly type: "lease-request";
+  readonly leaderTerm: number;
+  readonly context: number;
+}
+
+export type DriverMessage =
+  | LeaseRequestMessage
+  | ProposeMessage
+  | ProposeMembershipMessage
+  | ProposalDroppedMessage
+  | NodeStatusMessage;
 
 export type PeerMessage = Message | DriverMessage;
 

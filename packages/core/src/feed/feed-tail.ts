@@ -51,7 +51,7 @@ export class FeedTail {
     this.#end = now;
     this.#wanted = endOfEntry(changedIndex);
     this.#cancels = [
-      store.onInvalidation((event) => this.#notice(event)),
+      store.onInvalidation((event) => this.#notice(event), "awaited"),
       store.timers.every(IDLE_MS, () => this.#wakeAll()),
     ];
     void this.#catchUp();

@@ -94,6 +94,8 @@ export interface ClusterSummary {
   readonly clusterVersion?: number;
   /** This node's disk is nearly full. */
   readonly diskLow?: boolean;
+  /** The nodes that hold a read lease. Only the leader knows of others than itself. */
+  readonly readLeases?: { readonly holders: readonly number[] };
   /** The index of the active configuration, 0 if unknown. */
   readonly configurationIndex?: number;
   readonly members: readonly ClusterMember[];

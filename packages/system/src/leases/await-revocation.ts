@@ -81,7 +81,7 @@ class Changes {
       () => signal?.removeEventListener("abort", stop),
       store.onInvalidation((event) => {
         if (event.type === "all" || event.keys.some((key) => key[0] === KEY_KIND.index)) this.#wake?.("change");
-      }),
+      }, "awaited"),
       store.timers.after(afterMs, () => {
         this.#late = true;
         this.#wake?.("deadline");

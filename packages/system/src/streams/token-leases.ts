@@ -102,7 +102,7 @@ export class TokenLeases {
     const followers = this.#byToken.get(prefix) ?? new Set();
     this.#byToken.set(prefix, followers.add(follower));
     this.#prefixLength = prefix.length;
-    this.#unlisten ??= this.#parts.store.onInvalidation((event) => this.#notice(event));
+    this.#unlisten ??= this.#parts.store.onInvalidation((event) => this.#notice(event), "awaited");
     return () => {
       followers.delete(follower);
       for (const key of follower.known.keys()) this.#forget(follower, key);

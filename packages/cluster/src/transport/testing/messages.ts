@@ -64,11 +64,13 @@ export function arbitraryMessage(from: NodeId, to: NodeId): fc.Arbitrary<PeerMes
       ),
       proposals: fc.array(fc.record({ incarnation: number, sequence: number }), { maxLength: 4 }),
     }),
+    fc.record({ type: fc.constant("lease-request" as const), leaderTerm: term, context: number }),
     fc.record({
       type: fc.constant("node-status" as const),
       clusterAddress: fc.constantFrom("10.0.0.1:8201", "[::1]:8201", "knoten.ö:1"),
       sealed: fc.boolean(),
       diskLow: fc.boolean(),
+      watched: fc.boolean(),
       appliedIndex: index,
       supportedVersion: index,
       digestIndex: index,

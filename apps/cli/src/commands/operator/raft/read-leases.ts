@@ -1,0 +1,53 @@
+import { type Command, defineCommand } from "../../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { ServerApi } from "../../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
+import { keyValueTable, print, printDone } from "../../../output/output.ts";
+
+const PATH = "sys/storage/raft/read-leases";
+
+export const operatorRaftReadLeasesEnable: Command = setter(
+  true,
+  `Lets voters answer reads without asking other nodes. Writes then wait for every voter that has had reads lately, and pause for about a second when one of them fails.
+
+Reads stay linearizable while the rates of the nodes' clocks differ by at most 10 %. A virtual machine that is paused with its clocks can return old data for 600 ms after it resumes.
+
+  strongroom operator raft read-leases enable`,
+);
+
+export const operatorRaftReadLeasesDisable: Command = setter(
+  false,
+  `Makes every read ask a majority of the voters, which is the default.
+
+  strongroom operator raft read-leases disable`,
+);
+
+export const operatorRaftReadLeasesStatus: Command = defineCommand({
+  usage: "[options]",
+  description: `Shows whether read leases are on, and which nodes hold one. A voter holds a lease only while it has reads.
+
+  strongroom operator raft read-leases status`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const data = (await api.call({ method: "GET", path: PATH })).json?.data ?? {};
+    return print(context, format, { body: data, fields: data, table: () => keyValueTable(data) });
+  },
+});
+
+function setter(enabled: boolean, description: string): Command {
+  return defineCommand({
+    usage: "[options]",
+    description,
+    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+    positional: { min: 0, max: 0 },
+    async run(context, { flags }) {
+      const format = formatFrom(context, flags.format);
+      const api = new ServerApi(connectionFrom(context, flags));
+      await api.call({ method: "POST", path: PATH, body: JSON.stringify({ enabled }) });
+      return printDone(context, format, `Success! Read leases are ${enabled ? "on" : "off"}.`);
+    },
+  });
+}

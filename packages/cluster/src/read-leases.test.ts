@@ -1,0 +1,101 @@
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import { KEY_KIND, type Mutation, makeKey, READ_LEASES_KEY, READ_LEASES_VALUE } from "@strongroom/storage";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { WorkerPort } from "./port/worker-port.ts";
+import { TestCluster, type TestNode } from "./testing/nodes.ts";
+
+const KEY = makeKey(KEY_KIND.barrier, utf8("row"));
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Three nodes on virtual time with read leases on, and a follower that holds one. */
+async function leasedCluster() {
+  const time = new VirtualTime();
+  const cluster = new TestCluster({ clock: time, timers: time });
+  const run = <T>(work: Promise<T>) => time.advanceUntil(work);
+  await run(cluster.startVoters(3));
+  const leader = await run(cluster.leader());
+  const follower = cluster.nodes.find((node) => node !== leader) as TestNode;
+  const commit = (mutation: Mutation) =>
+    run(leader.store.commit({ guards: [], mutations: [mutation] }, cluster.within(5_000)));
+  const read = async (): Promise<string> => {
+    const snapshot = await follower.store.linearizableSnapshot(cluster.within(5_000));
+    const value = snapshot.get(KEY)?.value;
+    const text = value === undefined ? "" : fromUtf8(value);
+    snapshot.release();
+    return text;
+  };
+  const leaseReads = () => follower.shell.status().readLeases?.reads ?? 0;
+  await commit({ kind: "put", key: READ_LEASES_KEY, term: 0, value: READ_LEASES_VALUE });
+  await run(cluster.until(() => read().then(() => leaseReads() > 0)));
+  const write = (text: string) => commit({ kind: "put", key: KEY, term: 1, value: utf8(text) });
+  return { time, cluster, run, leader, follower, read, write };
+}
+
+describe("a worker of a node with a read lease", () => {
+  it("reads without a message to its replica, and counts that", async () => {
+    const { time, cluster, run, leader, follower, read } = await leasedCluster();
+    const scheduled = vi.spyOn(WorkerPort.prototype, "schedule");
+    // Time stands still, so no message could be answered.
+    expect(await read()).toBe("");
+    expect(scheduled).not.toHaveBeenCalled();
+    expect(leader.shell.status().readLeases?.holders).toEqual([follower.id]);
+    time.advance(200);
+    const values = Object.fromEntries(
+      follower.metrics.snapshot().families.map(({ name, series }) => [name, series[0]?.value]),
+    );
+    expect(values).toMatchObject({
+      strongroom_read_leases_enabled: 1,
+      strongroom_read_lease_held: 1,
+      strongroom_read_lease_reads: 2,
+    });
+    await run(cluster.close());
+  });
+
+  it("sees each acknowledged write, and its invalidation before it", async () => {
+    const { cluster, run, follower, read, write } = await leasedCluster();
+    let invalidations = 0;
+    follower.store.onInvalidation(() => invalidations++);
+    for (let i = 1; i <= 10; i++) {
+      await write(`value ${i}`);
+      expect([await run(read()), invalidations]).toEqual([`value ${i}`, i]);
+    }
+    await run(cluster.close());
+  });
+
+  it("loses the lease in the moment in which its replica stops", async () => {
+    const { cluster, run, follower } = await leasedCluster();
+    const closed = follower.shell.close();
+    expect(follower.shell.status().readLeases?.holders).toEqual([]);
+    await run(closed);
+    await run(cluster.close());
+  });
+});
+
+describe("a worker with a listener that a client awaits", () => {
+  it("tells its replica of the first one, and when the last has ended", async () => {
+    const { cluster, run, follower } = await leasedCluster();
+    const posted = vi.spyOn(WorkerPort.prototype, "post");
+    const ends = [1, 2].map(() => follower.store.onInvalidation(() => {}, "awaited"));
+    follower.store.onInvalidation(() => {});
+    for (const end of ends) end();
+    expect(posted.mock.calls).toEqual([true, false].map((isWatching) => [{ type: "watching", isWatching }]));
+    await run(cluster.close());
+  });
+});
+
+describe("the monotonic clock", () => {
+  it("has one origin in all threads, so that a worker can tell the age of a lease", async () => {
+    const beforeMs = nodeClock.monotonicMs();
+    const worker = new Worker("require('node:worker_threads').parentPort.postMessage(performance.now())", {
+      eval: true,
+    });
+    const [threadMs] = await once(worker, "message");
+    expect(threadMs).toBeGreaterThan(beforeMs);
+    expect(threadMs).toBeLessThan(nodeClock.monotonicMs());
+  });
+});
