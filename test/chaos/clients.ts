@@ -20,7 +20,8 @@ export interface KeyedInput {
 const LIVE_KEYS = 8;
 /** Then a new key replaces it: short histories are checked fast. */
 const OPERATIONS_A_KEY = 300;
-const CLIENTS_A_NODE = 2;
+/** The share of reads of each client of a node. */
+const READ_PERCENTS = [40, 40];
 const PAUSE_MS = 20;
 const REFUSED_PAUSE_MS = 150;
 const AGAIN_FOR_MS = 8_000;
@@ -46,9 +47,15 @@ export class Load {
   constructor(cluster: ChaosCluster, seed: number) {
     this.#cluster = cluster;
     this.#keys = Array.from({ length: LIVE_KEYS }, () => this.#newKey());
+    // The others soon wait for a write when their node is cut off, which is when a lease could return old data.
+    const readPercents = [...READ_PERCENTS, ...(cluster.hasReadLeases ? [100] : [])];
     this.#running = cluster.places.flatMap((place) =>
-      Array.from({ length: CLIENTS_A_NODE }, (_, n) =>
-        this.#client(place, `${place.place}.${n}`, new SeededRandom(seed + 100 * place.place + n)),
+      readPercents.map((readPercent, n) =>
+        this.#client(
+          place,
+          { name: `${place.place}.${n}`, readPercent },
+          new SeededRandom(seed + 100 * place.place + n),
+        ),
       ),
     );
   }
@@ -82,7 +89,11 @@ export class Load {
     return key.name;
   }
 
-  async #client(place: NodePlace, name: string, random: SeededRandom): Promise<void> {
+  async #client(
+    place: NodePlace,
+    { name, readPercent }: { readonly name: string; readonly readPercent: number },
+    random: SeededRandom,
+  ): Promise<void> {
     /** The last version of each key that this client knows. */
     const versions = new Map<string, number>();
     for (let n = 0; !this.#stopped; n++) {
@@ -93,7 +104,7 @@ export class Load {
         if (output !== undefined && output.type !== "mismatch") versions.set(key, output.version);
       };
       const callAt = performance.now();
-      if (random.chance(40)) {
+      if (random.chance(readPercent)) {
         const output = readOutput(await this.#cluster.call(place, { method: "GET", path: `secret/data/${key}` }));
         if (output !== undefined) {
           this.reads++;

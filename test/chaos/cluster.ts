@@ -14,10 +14,13 @@ export interface Member {
 export class Violation extends Error {}
 
 const POLL_MS = 50;
+const READ_LEASES = "sys/storage/raft/read-leases";
 
 export class ChaosCluster {
   readonly places: readonly NodePlace[];
   readonly network: Network;
+  /** Nodes may answer reads alone, because read leases were turned on at some time. */
+  hasReadLeases = false;
   #rootToken = "";
   #share = "";
   /** Places reserved by one fault. */
@@ -63,6 +66,24 @@ export class ChaosCluster {
     for (const place of others) place.start(await this.joinToken(60_000));
     for (const place of others) await this.open(place, 180_000);
     await this.#until("every node votes", 180_000, async () => (await this.voters()).length === members);
+  }
+
+  /** Turns read leases on or off, through any node that can. */
+  async setReadLeases(enabled: boolean, timeoutMs: number): Promise<void> {
+    this.hasReadLeases = true;
+    const call = { method: "POST", path: READ_LEASES, body: { enabled }, timeoutMs: 2_000 } as const;
+    await this.#until(`read leases are ${enabled ? "on" : "off"}`, timeoutMs, async () => {
+      for (const place of this.places) if ((await this.call(place, call)).status === 204) return true;
+      return false;
+    });
+  }
+
+  /** The number of nodes with a read lease, according to the first node; 0 if it does not respond. */
+  async leaseHolders(): Promise<number> {
+    const [place] = this.places;
+    const answer = place && (await this.call(place, { method: "GET", path: READ_LEASES }));
+    const holders = answer?.json.data?.["holders"];
+    return Array.isArray(holders) ? holders.length : 0;
   }
 
   /** Reserves places until `release`; fewer than requested if others have them. */

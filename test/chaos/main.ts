@@ -50,6 +50,7 @@ function report(options: ChaosOptions, result: RunResult): void {
   row("writes refused, by cas mismatch", `${load.refused.size}, ${load.mismatches}`);
   row("writes of unknown outcome", load.unknown);
   row("reads", load.reads);
+  if (options.readLeases !== "off") row("holders of read leases, at most", result.leaseHolders);
   const recoveries = [...result.recoveriesMs].sort((a, b) => a - b);
   const at = (part: number): string =>
     `${((recoveries[Math.min(recoveries.length - 1, Math.floor(recoveries.length * part))] ?? 0) / 1000).toFixed(2)} s`;

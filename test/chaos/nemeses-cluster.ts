@@ -3,6 +3,7 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { READ_LEASE_MS } from "@strongroom/cluster";
 import type { SeededRandom } from "@strongroom/runtime/testing";
 import { type ChaosCluster, Violation } from "./cluster.ts";
 import { between, claimPlaces, type Fault, type NemesisKind } from "./nemesis.ts";
@@ -56,12 +57,17 @@ async function isolate(fault: Fault): Promise<string> {
   return `node ${alone}${leader === undefined ? "" : ", the leader,"} ${told} for ${cutMs} ms`;
 }
 
-/** An isolated node can neither write nor read, though it may still lead for a moment. Takes `cutMs`. */
+/**
+ * An isolated node can neither write nor read, though it may still lead for a moment, and read until its lease has ended.
+ * Takes `cutMs`.
+ */
 async function expectSilence(cluster: ChaosCluster, alone: number, cutMs: number): Promise<void> {
   const place = cluster.places[alone];
   const heals = sleep(cutMs);
-  const timeoutMs = cutMs - 200;
-  if (place !== undefined && cluster.places.length > 2) {
+  const leaseMs = cluster.hasReadLeases ? READ_LEASE_MS : 0;
+  const timeoutMs = cutMs - leaseMs - 200;
+  if (place !== undefined && cluster.places.length > 2 && timeoutMs > 0) {
+    if (leaseMs > 0) await sleep(leaseMs);
     const calls = [
       { method: "PUT", path: `secret/data/probe-${alone}`, body: { data: {} }, timeoutMs },
       { method: "GET", path: `secret/data/probe-${alone}`, timeoutMs },

@@ -9,6 +9,7 @@ export interface ChaosOptions {
   readonly nemeses: readonly NemesisName[];
   readonly network: "proxy" | "netns";
   readonly seed: number;
+  readonly readLeases: "off" | "on" | "switching";
   /** Disks lie about syncs: the run must end in violations, or it could not find any. */
   readonly lyingDisks: boolean;
   /** The parent of the data directories. */
@@ -16,7 +17,7 @@ export interface ChaosOptions {
 }
 
 export const USAGE = `Usage: npm run chaos -- [--minutes M] [--nemesis LIST] [--nodes 3|5] [--network proxy|netns] [--seed N]
-                       [--directory DIR] [--lying-disks]
+                       [--read-leases off|on|switching] [--directory DIR] [--lying-disks]
 
 Real server processes under faults of every kind; ends with what became of what clients were told.
   --minutes M        how long faults go on (default 2)
@@ -24,6 +25,7 @@ Real server processes under faults of every kind; ends with what became of what 
   --nodes N          1 to 9, usually 3 (default) or 5
   --network KIND     proxy (default): a TCP proxy before each node's cluster port; netns: a network namespace for each node
   --seed N           the choice of faults; what the processes make of them is theirs
+  --read-leases MODE off (default), on, or switching: on at first, and changed during each later round of faults
   --directory DIR    where to put the nodes' data (default: a new directory in the system's temporary one)
   --lying-disks      all disks forget what they said was synced: this run must end in violations
 `;
@@ -38,6 +40,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
       nodes: { type: "string", default: "3" },
       network: { type: "string", default: "proxy" },
       seed: { type: "string" },
+      "read-leases": { type: "string", default: "off" },
       directory: { type: "string" },
       "lying-disks": { type: "boolean", default: false },
     },
@@ -57,5 +60,17 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
   if (network !== "proxy" && network !== "netns") throw new Error(`--network must be proxy or netns, not ${network}`);
   const seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed);
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed must be a whole number, not ${values.seed}`);
-  return { minutes, nodes, nemeses, network, seed, lyingDisks: values["lying-disks"], directory: values.directory };
+  const readLeases = values["read-leases"];
+  if (readLeases !== "off" && readLeases !== "on" && readLeases !== "switching")
+    throw new Error(`--read-leases must be off, on or switching, not ${readLeases}`);
+  return {
+    minutes,
+    nodes,
+    nemeses,
+    network,
+    seed,
+    readLeases,
+    lyingDisks: values["lying-disks"],
+    directory: values.directory,
+  };
 }

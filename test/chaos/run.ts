@@ -30,6 +30,8 @@ const EARLY_PERCENT = 25;
 /** The number of simultaneous faults in a lane. Two that each cost a node its log could leave no majority of logs. */
 const LANE_WIDTH: Readonly<Record<NemesisKind["lane"], number>> = { process: 2, surgery: 1, network: 1, control: 1 };
 const CALM_MS = 2_000;
+/** The faults of the round can keep every node from writing. */
+const SWITCH_MAX_MS = 300_000;
 /** A run without work proves nothing: the minimum of acknowledged writes a second, faults included. */
 const WRITES_A_SECOND_MIN = 1;
 
@@ -38,6 +40,8 @@ export interface RunResult {
   readonly struck: ReadonlyMap<NemesisName, number>;
   readonly recoveriesMs: readonly number[];
   readonly load: Load;
+  /** The most nodes that were seen to hold a read lease at one time. */
+  readonly leaseHolders: number;
   readonly findings: Findings | undefined;
   readonly violations: readonly string[];
   readonly skipped: readonly string[];
@@ -74,6 +78,8 @@ class Run {
   readonly #struck = new Map<NemesisName, number>();
   readonly #recoveriesMs: number[] = [];
   #faults = 0;
+  #rounds = 0;
+  #leaseHolders = 0;
   #deck: NemesisKind[] = [];
 
   private constructor(
@@ -145,6 +151,8 @@ class Run {
     const violations: string[] = [];
     let findings: Findings | undefined;
     await this.#cluster.up();
+    const hasLeases = this.#options.readLeases !== "off";
+    if (hasLeases) await this.#cluster.setReadLeases(true, RECOVERY_MAX_MS);
     if (this.#options.lyingDisks) for (const { control } of this.#cluster.places) control?.setLie(true);
     this.#say(
       `${this.#options.nodes} nodes serve, on a ${this.#cluster.network.kind} network; data in ${this.#directory}`,
@@ -171,6 +179,8 @@ class Run {
         if (!(error instanceof Violation)) throw error;
         violations.push(error.message);
       }
+      if (hasLeases && this.#leaseHolders === 0)
+        violations.push("no node held a read lease: the run proves nothing about them");
       if (load.acknowledged < WRITES_A_SECOND_MIN * seconds)
         violations.push(
           `only ${load.acknowledged} writes were acknowledged in ${seconds.toFixed(0)} s: the run is too short to prove anything`,
@@ -182,6 +192,7 @@ class Run {
       struck: this.#struck,
       recoveriesMs: this.#recoveriesMs,
       load,
+      leaseHolders: this.#leaseHolders,
       findings,
       violations,
       skipped: this.#skipped,
@@ -203,11 +214,20 @@ class Run {
   async #round(): Promise<void> {
     const count = 1 + Number(this.#random.chance(60)) + Number(this.#random.chance(40));
     const faults = this.#deal(count);
-    const ends = await Promise.allSettled(faults.map((kind) => this.#strike(kind)));
+    const ends = await Promise.allSettled([...faults.map((kind) => this.#strike(kind)), this.#switchLeases()]);
     for (const end of ends) if (end.status === "rejected") throw end.reason;
     this.#cluster.network.heal();
     await this.#recovered();
     await sleep(CALM_MS);
+    if (this.#cluster.hasReadLeases)
+      this.#leaseHolders = Math.max(this.#leaseHolders, await this.#cluster.leaseHolders());
+  }
+
+  async #switchLeases(): Promise<void> {
+    const round = this.#rounds++;
+    if (this.#options.readLeases !== "switching" || round === 0) return;
+    await sleep(this.#random.below(CALM_MS));
+    await this.#cluster.setReadLeases(round % 2 === 0, SWITCH_MAX_MS);
   }
 
   /** Uses each kind once before any repeats. */
