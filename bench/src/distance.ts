@@ -2,6 +2,7 @@
  * `npm run bench -- distance`: the latency of audited KV writes and reads with a delay between the nodes, beside OpenBao,
  * under a load that arrives at a fixed rate. A second, heavier load compares Strongroom with and without the wait of
  * group commit (ADR 22). The contestants take turns, so that a slow minute of the machine affects both.
+ * `--compare leases` measures Strongroom alone, with and without read leases.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,6 +10,7 @@ import { dirname, join } from "node:path";
 import { startBao } from "./bao.ts";
 import { DistantCluster, type Load, type Probe, type Sample } from "./distance/distant-cluster.ts";
 import { GroupCommitSwitch } from "./distance/group-commit-switch.ts";
+import { compareLeases } from "./distance/read-leases.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
@@ -17,6 +19,7 @@ import { startStrongroom } from "./strongroom.ts";
 import { startTable } from "./table.ts";
 
 const OPTIONS = {
+  compare: ["openbao", "openbao, or leases: read leases off and on, with three nodes at the last of the delays"],
   nodes: ["3,5", "sizes of the clusters"],
   delays: ["1,10,30", "milliseconds between two nodes, in each direction"],
   rate: [100, "writes a second, and as many reads"],
@@ -25,7 +28,7 @@ const OPTIONS = {
   "group-seconds": [1.5, "of that load in each of four rounds"],
   "warm-up": [15, "seconds of load on Strongroom before, while V8 compiles"],
   "base-port": [25_600, "first of the nodes' ports"],
-  json: ["bench/results/distance.json", "where the figures are written"],
+  json: ["", "where the figures are written (bench/results/distance.json, or distance-leases.json)"],
 } as const;
 
 type Options = ReturnType<typeof benchOptions<typeof OPTIONS>>;
@@ -65,13 +68,38 @@ const BAO_PORT_OFFSET = 100;
 export async function distanceBench(args: readonly string[]): Promise<void> {
   const options = benchOptions(args, OPTIONS);
   const [sizes, delaysMs] = [listOf("nodes", options.nodes, 2), listOf("delays", options.delays, 1)];
+  const { compare, json, rate, "group-rate": groupRate } = options;
+  if (compare === "leases") {
+    save(json || "bench/results/distance-leases.json", await measureLeases(Number(delaysMs.at(-1)), options));
+    return;
+  }
+  if (compare !== "openbao") throw new UsageError(`--compare is openbao or leases, not "${compare}"`);
   const settings: Setting[] = [];
   for (const nodes of sizes) settings.push(...(await measureSize(nodes, delaysMs, options)));
   printPeers(settings, options);
   printGroupCommit(settings, options);
-  const { json, rate, "group-rate": groupRate } = options;
-  mkdirSync(dirname(json), { recursive: true });
-  writeFileSync(json, `${JSON.stringify({ machine, rate, groupRate, settings }, undefined, 2)}\n`);
+  save(json || "bench/results/distance.json", { rate, groupRate, settings });
+}
+
+function save(file: string, figures: object): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, `${JSON.stringify({ machine, ...figures }, undefined, 2)}\n`);
+}
+
+async function measureLeases(delayMs: number, options: Options): Promise<object> {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-distance-"));
+  let cluster: DistantCluster | undefined;
+  try {
+    cluster = await DistantCluster.start(startStrongroom, { directory, basePort: options["base-port"], nodes: 3 });
+    await cluster.fill();
+    await cluster.warmUp(options["warm-up"]);
+    cluster.network.delayAll(delayMs);
+    process.stdout.write(`3 nodes, ${delayMs} ms apart; reads at the followers, writes at the leader; times in ms\n`);
+    return { delayMs, ...(await compareLeases(cluster, options.seconds)) };
+  } finally {
+    await cluster?.close();
+    rmSync(directory, { recursive: true, force: true });
+  }
 }
 
 function listOf(name: string, text: string, least: number): readonly number[] {

@@ -83,11 +83,25 @@ export class DistantCluster {
     }
   }
 
+  nodes(): readonly { readonly target: string; readonly pid: number }[] {
+    const pids = this.#subject.pids();
+    return this.#subject.targets.map((target, node) => ({ target, pid: Number(pids[node]) }));
+  }
+
+  /** Sends one request, as `HttpsPool.send` does. */
+  send(target: string, path: string, body?: string): Promise<string> {
+    return this.#pool.send(target, path, body);
+  }
+
+  async setReadLeases(enabled: boolean): Promise<void> {
+    await this.#subject.asRoot("POST", "sys/storage/raft/read-leases", { enabled });
+  }
+
   async leader(): Promise<{ readonly target: string; readonly pid: number }> {
     for (const endMs = performance.now() + ELECTION_MS; performance.now() < endMs; await sleep(100)) {
-      for (const [node, target] of this.#subject.targets.entries()) {
+      for (const { target, pid } of this.nodes()) {
         const { is_self: leads } = JSON.parse(await this.#pool.send(target, "sys/leader")) as { is_self?: boolean };
-        if (leads === true) return { target, pid: Number(this.#subject.pids()[node]) };
+        if (leads === true) return { target, pid };
       }
     }
     throw new Error(`${this.name} has no leader`);
