@@ -28,6 +28,21 @@ function started(): { readonly time: VirtualTime; readonly duty: TestDuty } {
 }
 
 describe("PeriodicDuty", () => {
+  it("adds one pass for all requests to look soon, and none after it is closed", async () => {
+    const { time, duty } = started();
+    duty.lookIn(10);
+    duty.lookIn(20);
+    for (const _ of [1, 2, 3]) {
+      time.advance(10);
+      await settle();
+      expect(duty.passes).toBe(1);
+    }
+    duty.lookIn(10);
+    await duty.close();
+    time.advance(1000);
+    expect(duty.passes).toBe(1);
+  });
+
   it("runs at its interval, also after a failure, until it is closed", async () => {
     const { time, duty } = started();
     duty.work = () => Promise.reject(new Error("no leader"));

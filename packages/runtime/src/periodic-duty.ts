@@ -3,7 +3,7 @@ import type { Cancel, Timers } from "./timers.ts";
 
 export interface PeriodicDutyOptions {
   readonly intervalMs: number;
-  readonly timers: Pick<Timers, "every">;
+  readonly timers: Pick<Timers, "every" | "after">;
 }
 
 /**
@@ -14,6 +14,7 @@ export abstract class PeriodicDuty {
   readonly #options: PeriodicDutyOptions;
   readonly #abort = new AbortController();
   #cancel: Cancel | undefined;
+  #cancelSoon: Cancel | undefined;
   #looking: Promise<void> | undefined;
   /** True if another pass was requested during the running one. */
   #again = false;
@@ -35,9 +36,19 @@ export abstract class PeriodicDuty {
     return this.#looking;
   }
 
+  /** Adds a pass after `delayMs`, unless one was added already or the duty was not started. */
+  lookIn(delayMs: number): void {
+    if (this.#cancel === undefined || this.signal.aborted) return;
+    this.#cancelSoon ??= this.#options.timers.after(delayMs, () => {
+      this.#cancelSoon = undefined;
+      void this.look();
+    });
+  }
+
   /** Starts no further pass, aborts the running one and waits for it. Idempotent. */
   async close(): Promise<void> {
     this.#cancel?.();
+    this.#cancelSoon?.();
     this.#abort.abort();
     await this.#looking;
   }

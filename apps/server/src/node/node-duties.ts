@@ -107,6 +107,13 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
   const certifier = { ...common, cluster, barrier, nodes, entropy };
   serveCertificates(certifier);
   const { certificateHosts, dataDirectory: directory } = parts.settings;
+  const autopilot = new Autopilot(DEFAULT_AUTOPILOT, {
+    ...common,
+    manager,
+    mayLead: () => store.isLeaderNode(),
+    config: () => currentAutopilotSettings(store, barrier),
+    isDemoted: (nodeId) => isDemoted(store, nodeId),
+  });
   const duties: readonly PeriodicDuty[] = [
     ...(certificateHosts === undefined
       ? []
@@ -122,12 +129,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     new VersionKeeper(DEFAULT_VERSION_KEEPING, common),
     new AddressKeeper({ ...common, addresses: { clusterAddress, apiAddress, grpcAddress } }),
     new LogTrimmer(DEFAULT_LOG_TRIMMING, common),
-    new Autopilot(DEFAULT_AUTOPILOT, {
-      ...common,
-      manager,
-      config: () => currentAutopilotSettings(store, barrier),
-      isDemoted: (nodeId) => isDemoted(store, nodeId),
-    }),
+    autopilot,
     new KeyServiceDuty({
       ...common,
       barrier,
@@ -141,7 +143,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     entropy,
     logger,
   });
-  cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller));
+  cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller).finally(() => autopilot.lookIn(0)));
   const opening = new JoinOpening({
     store,
     cluster,

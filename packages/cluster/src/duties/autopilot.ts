@@ -27,10 +27,12 @@ export interface AutopilotConfig {
   readonly stabilizationMs: number;
 }
 
-export const DEFAULT_AUTOPILOT: AutopilotOptions = { intervalMs: 200 };
+export const DEFAULT_AUTOPILOT: AutopilotOptions = { intervalMs: 1_000 };
 
 export interface AutopilotParts {
   readonly client: Pick<ClusterClient, "status">;
+  /** False spares the request for the status. */
+  readonly mayLead?: () => boolean;
   readonly manager: Pick<MembershipManager, "promote" | "removePeer">;
   /** The settings in this node's state, read at each check on a leader. */
   readonly config: () => AutopilotConfig;
@@ -42,6 +44,8 @@ export interface AutopilotParts {
 }
 
 const CHANGE_TIMEOUT_MS = 5_000;
+/** The interval of the checks while a learner waits for its promotion. */
+const LEARNER_MS = 200;
 
 export class Autopilot extends PeriodicDuty {
   readonly #parts: AutopilotParts;
@@ -54,8 +58,8 @@ export class Autopilot extends PeriodicDuty {
   }
 
   protected override async pass(): Promise<void> {
-    const status = await this.#parts.client.status();
-    if (status.state === "leader") await this.#tend(status);
+    const status = this.#parts.mayLead?.() === false ? undefined : await this.#parts.client.status();
+    if (status?.state === "leader") await this.#tend(status);
     else this.#healthySince.clear();
   }
 
@@ -73,11 +77,10 @@ export class Autopilot extends PeriodicDuty {
       else if (!this.#healthySince.has(member.nodeId)) this.#healthySince.set(member.nodeId, nowMs);
     }
     const options = { deadlineMs: nowMs + CHANGE_TIMEOUT_MS, signal: this.signal };
-    const ready = status.members.find(
-      ({ voter, nodeId }) =>
-        !voter &&
-        nowMs - (this.#healthySince.get(nodeId) ?? nowMs) >= config.stabilizationMs &&
-        !this.#parts.isDemoted(nodeId),
+    const learners = status.members.filter(({ voter, nodeId }) => !voter && !this.#parts.isDemoted(nodeId));
+    if (learners.length > 0) this.lookIn(LEARNER_MS);
+    const ready = learners.find(
+      ({ nodeId }) => nowMs - (this.#healthySince.get(nodeId) ?? nowMs) >= config.stabilizationMs,
     );
     if (ready !== undefined) {
       this.#healthySince.delete(ready.nodeId);

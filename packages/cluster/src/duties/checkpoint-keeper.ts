@@ -5,7 +5,7 @@
  * previous one, and the state machine rejects one that is not later. If a node dies half-way, another finishes at its
  * next check.
  */
-import { type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
+import { type Cancel, type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
 import {
   LeadershipLostError,
   localRow,
@@ -18,13 +18,16 @@ import type { ClusterStatus } from "../port/cluster-status.ts";
 import type { CommandSigner } from "../state/authenticator.ts";
 import { CHECKPOINT_KEY, checkpointMacInput, decodeCheckpoint, encodeCheckpoint } from "../state/checkpoint.ts";
 import { CLUSTER_VERSION_KEY, decodeClusterVersion, VERSION_OF } from "../state/cluster-version.ts";
+import { MILESTONE_EVERY } from "../state/milestones.ts";
 import type { Milestone } from "../state/types.ts";
 
 export interface CheckpointKeeperOptions {
   readonly intervalMs: number;
+  /** The replica's distance between milestones, if it is not the default. */
+  readonly milestoneEvery?: number;
 }
 
-export const DEFAULT_CHECKPOINTS: CheckpointKeeperOptions = { intervalMs: 100 };
+export const DEFAULT_CHECKPOINTS: CheckpointKeeperOptions = { intervalMs: 1_000 };
 
 export interface CheckpointKeeperParts {
   readonly store: ReplicatedStore;
@@ -37,20 +40,38 @@ export interface CheckpointKeeperParts {
 }
 
 const COMMAND_TIMEOUT_MS = 5_000;
+/** The interval of the checks while a milestone has no checkpoint. */
+const UNSIGNED_MS = 100;
 
 export class CheckpointKeeper extends PeriodicDuty {
   readonly #parts: CheckpointKeeperParts;
+  readonly #milestoneEvery: number;
   #signedIndex = 0;
+  #unsubscribe: Cancel | undefined;
 
   constructor(options: CheckpointKeeperOptions, parts: CheckpointKeeperParts) {
     super({ ...options, timers: parts.timers });
     this.#parts = parts;
+    this.#milestoneEvery = options.milestoneEvery ?? MILESTONE_EVERY;
+  }
+
+  override start(): void {
+    super.start();
+    this.#unsubscribe ??= this.#parts.store.onInvalidation(({ index }) => {
+      if (index >= this.#signedIndex + this.#milestoneEvery) this.lookIn(UNSIGNED_MS);
+    });
+  }
+
+  override close(): Promise<void> {
+    this.#unsubscribe?.();
+    return super.close();
   }
 
   /** Signs the newest milestone if it is due and this node's turn. */
   protected override async pass(): Promise<void> {
     const { client, isOpen } = this.#parts;
-    if (!isOpen() || this.#clusterVersion() < VERSION_OF.checkpoints) return;
+    if (!isOpen() || !this.#hasUnsigned() || this.#clusterVersion() < VERSION_OF.checkpoints) return;
+    this.lookIn(UNSIGNED_MS);
     const milestone = await client.agreedMilestone();
     if (milestone === undefined || milestone.index <= this.#signedIndex) return;
     if (!isElected(await client.status())) return;
@@ -63,6 +84,19 @@ export class CheckpointKeeper extends PeriodicDuty {
     const usual = error instanceof LeadershipLostError || error instanceof NotCommittedError;
     if (usual || !this.#parts.isOpen()) return;
     this.#parts.logger.warn("a checkpoint could not be signed; retrying", { error });
+  }
+
+  /** True if this node's state has passed a milestone after its newest checkpoint. */
+  #hasUnsigned(): boolean {
+    const snapshot = this.#parts.store.localSnapshot();
+    try {
+      const isAhead = (): boolean => snapshot.appliedIndex >= this.#signedIndex + this.#milestoneEvery;
+      const row = isAhead() ? snapshot.get(CHECKPOINT_KEY) : undefined;
+      if (row !== undefined) this.#signedIndex = Math.max(this.#signedIndex, decodeCheckpoint(row.value)?.index ?? 0);
+      return isAhead();
+    } finally {
+      snapshot.release();
+    }
   }
 
   /** Members of an older version would treat the row as an ordinary one. */

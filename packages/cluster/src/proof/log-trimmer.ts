@@ -40,8 +40,8 @@ export class LogTrimmer extends PeriodicDuty {
   }
 
   protected override async pass(): Promise<void> {
-    const { client, isOpen } = this.#parts;
-    if (!isOpen()) return;
+    const { store, client, isOpen } = this.#parts;
+    if (!isOpen() || !(this.#isDone || store.isLeaderNode())) return;
     const status = await client.status();
     if (!needsRoom(status)) this.#isDone = false;
     else if (!this.#isDone && status.leaderId === status.nodeId) {

@@ -40,7 +40,7 @@ async function passMilestones(node: TestNode, count: number): Promise<void> {
 
 function keeper(node: TestNode, isOpen = () => true): CheckpointKeeper {
   return new CheckpointKeeper(
-    { intervalMs: 1_000_000 },
+    { intervalMs: 1_000_000, milestoneEvery: 64 },
     { ...cluster.world, store: node.store, client: node.client, signer: cluster.keys, isOpen },
   );
 }
@@ -289,6 +289,19 @@ describe("checkpoints", () => {
     expect(leader.shell.status().commitIndex).toBe(before);
   });
 
+  it("are signed soon after a milestone, whatever the keeper's interval", async () => {
+    cluster = new TestCluster();
+    await cluster.startVoters(3);
+    const leader = await cluster.leader();
+    await raiseVersion(leader);
+    const started = keeper(leader);
+    started.start();
+    await passMilestones(leader, 1);
+    await cluster.until(() => checkpointOf(leader) > 0);
+    await started.close();
+    expect(checkpointOf(leader)).toBe(64);
+  });
+
   it("are not signed while most voters have another state, or none yet", async () => {
     cluster = new TestCluster();
     await cluster.startVoters(3);
@@ -297,7 +310,7 @@ describe("checkpoints", () => {
     await passMilestones(leader, 1);
     const idle = (agreedMilestone: () => Promise<undefined>) =>
       new CheckpointKeeper(
-        { intervalMs: 1_000_000 },
+        { intervalMs: 1_000_000, milestoneEvery: 64 },
         {
           ...cluster.world,
           store: leader.store,
