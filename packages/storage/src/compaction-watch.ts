@@ -5,8 +5,9 @@
  */
 import { type FileHandle, open } from "node:fs/promises";
 import { crc32 } from "node:zlib";
-import { PeriodicDuty, type Timers } from "@strongroom/runtime";
+import { type Cancel, PeriodicDuty, type Timers } from "@strongroom/runtime";
 import { LevelManifest } from "./level-manifest.ts";
+import { onNextChange } from "./watch-path.ts";
 
 interface Watched {
   readonly path: string;
@@ -14,7 +15,10 @@ interface Watched {
   readonly sum: number;
 }
 
-const INTERVAL_MS = 50;
+/** Catches a change of the manifest that the system has not reported. */
+const INTERVAL_MS = 1_000;
+/** The interval on a system that reports no changes. */
+const POLL_MS = 50;
 /** Small enough not to delay the thread's other work. */
 const CHUNK_BYTES = 256 * 1024;
 
@@ -24,6 +28,7 @@ export class CompactionWatch extends PeriodicDuty {
   readonly #watched = new Map<number, Watched>();
   readonly #chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   #manifest: LevelManifest | undefined;
+  #stopWaiting: Cancel | undefined;
 
   constructor(directory: string, onDamage: (reason: string) => void, timers: Timers) {
     super({ intervalMs: INTERVAL_MS, timers });
@@ -31,15 +36,23 @@ export class CompactionWatch extends PeriodicDuty {
     this.#onDamage = onDamage;
   }
 
+  override start(): void {
+    super.start();
+    this.lookIn(0);
+  }
+
   override async close(): Promise<void> {
     await super.close();
+    this.#stopWaiting?.();
     for (const { file } of this.#watched.values()) await file.close();
     this.#watched.clear();
   }
 
   protected override async pass(): Promise<void> {
-    if (this.#manifest?.refresh() === false) return;
+    const isFirst = this.#manifest === undefined;
     this.#manifest ??= new LevelManifest(this.#directory);
+    this.#awaitChange(this.#manifest);
+    if (!this.#manifest.refresh() && !isFirst) return;
     for (const [number, { path, file, sum }] of this.#watched) {
       if (this.#manifest.has(number)) continue;
       this.#watched.delete(number);
@@ -55,6 +68,14 @@ export class CompactionWatch extends PeriodicDuty {
 
   protected override failed(): void {
     // Reads report a damaged manifest, and the scrub finds what this class misses.
+  }
+
+  #awaitChange({ path }: LevelManifest): void {
+    this.#stopWaiting ??= onNextChange(path, () => {
+      this.#stopWaiting = undefined;
+      void this.look();
+    });
+    if (this.#stopWaiting === undefined) this.lookIn(POLL_MS);
   }
 
   async #watch(number: number, path: string): Promise<void> {

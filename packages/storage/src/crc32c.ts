@@ -5,11 +5,10 @@
  */
 const POLYNOMIAL = 0x82f63b78;
 
-const TABLES: readonly Int32Array[] = makeTables();
+const [t0, t1, t2, t3, t4, t5, t6, t7] = makeTables() as EightTables;
 
 /** The CRC of `bytes[start, end)`. `seed` is the CRC of the preceding bytes, 0 if there are none. Unsigned. */
 export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length, seed = 0): number {
-  const [t0, t1, t2, t3, t4, t5, t6, t7] = TABLES as unknown as EightTables;
   let crc = ~seed;
   let i = start;
   for (const last = end - 8; i <= last; i += 8) {

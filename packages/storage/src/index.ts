@@ -76,3 +76,4 @@ export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotRead
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 export { PAGE_BYTES } from "./table.ts";
 export { Transaction } from "./transaction.ts";
+export { onNextChange } from "./watch-path.ts";

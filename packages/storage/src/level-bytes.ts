@@ -34,6 +34,21 @@ export function readAt(
   }
 }
 
+/** True if the file has `expected` at `offset`. Reads in pieces of the size of `scratch`, whose content it replaces. */
+export function hasAt(path: string, offset: number, expected: Buffer, scratch: Buffer): boolean {
+  const file = openSync(path, "r");
+  try {
+    for (let at = 0; at < expected.length; at += scratch.length) {
+      const length = Math.min(scratch.length, expected.length - at);
+      if (readSync(file, scratch, 0, length, offset + at) < length) throw new FileDamage(`${path} is too short`);
+      if (scratch.compare(expected, at, at + length, 0, length) !== 0) return false;
+    }
+    return true;
+  } finally {
+    closeSync(file);
+  }
+}
+
 /** Throws `FileDamage` where the bytes end too early. */
 export class LevelReader {
   offset: number;

@@ -4,7 +4,7 @@
  * checksums on request. All methods throw `FileDamage` and the disk's errors.
  */
 import { crc32 } from "node:zlib";
-import { FileDamage, KEY_SUFFIX_BYTES, LevelReader, maskedCrc, readAt } from "./level-bytes.ts";
+import { FileDamage, hasAt, KEY_SUFFIX_BYTES, LevelReader, maskedCrc, readAt } from "./level-bytes.ts";
 import type { ListedFile } from "./level-manifest.ts";
 
 interface Extent {
@@ -19,7 +19,7 @@ const TRAILER_BYTES = 5;
 const MEMORY_BYTES_PER_BLOCK = 24;
 const SCRATCH_BYTES = 128 * 1024;
 
-let scratch: Buffer<ArrayBuffer> | undefined;
+let scratchBuffer: Buffer<ArrayBuffer> | undefined;
 
 export class LevelFile {
   readonly listed: ListedFile;
@@ -120,7 +120,7 @@ export class LevelFile {
   checkTail(nowMs: number, sinceMs: number): void {
     if ((this.#checkedMs[this.blocks] as number) > sinceMs) return;
     const { path, bytes } = this.listed;
-    if (!this.#read(bytes - this.#tail.length, this.#tail.length).equals(this.#tail))
+    if (!hasAt(path, bytes - this.#tail.length, this.#tail, scratch()))
       throw new FileDamage(`the index of ${path} has changed`);
     this.#checkedMs[this.blocks] = nowMs;
   }
@@ -148,8 +148,7 @@ export class LevelFile {
 
   /** The result is valid until the next call. */
   #read(offset: number, length: number): Buffer {
-    scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES);
-    return readAt(this.listed.path, offset, length, length <= SCRATCH_BYTES ? scratch : undefined);
+    return readAt(this.listed.path, offset, length, length <= SCRATCH_BYTES ? scratch() : undefined);
   }
 
   /** Returns the block without its trailer. */
@@ -170,6 +169,11 @@ export function filterHash(key: Uint8Array): number {
     hash ^= hash >>> (count === 4 ? 16 : 24);
   }
   return hash >>> 0;
+}
+
+function scratch(): Buffer {
+  scratchBuffer ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES);
+  return scratchBuffer;
 }
 
 function hasItsChecksum(block: Buffer): boolean {

@@ -22,8 +22,8 @@ const FRAGMENT = { unwritten: 0, whole: 1, last: 4 } as const;
 const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 } as const;
 
 export class LevelManifest {
+  readonly path: string;
   readonly #directory: string;
-  readonly #path: string;
   readonly #files = new Map<number, ListedFile>();
   /** Files of level 0 may overlap, so each is a run of its own. The other levels are one sorted run each. */
   #runs: readonly (readonly ListedFile[])[] = [];
@@ -33,7 +33,7 @@ export class LevelManifest {
   /** Throws `FileDamage` and the disk's errors, like `refresh`. */
   constructor(directory: string) {
     this.#directory = directory;
-    this.#path = join(directory, readFileSync(join(directory, "CURRENT"), "utf8").trim());
+    this.path = join(directory, readFileSync(join(directory, "CURRENT"), "utf8").trim());
     this.refresh();
   }
 
@@ -65,9 +65,9 @@ export class LevelManifest {
   /** Reads what LevelDB has appended since the last call. True if there was anything. */
   refresh(): boolean {
     const start = this.#offset;
-    const { size } = statSync(this.#path);
+    const { size } = statSync(this.path);
     if (size <= start) return false;
-    const bytes = readAt(this.#path, start, size - start);
+    const bytes = readAt(this.path, start, size - start);
     for (;;) {
       const room = BLOCK_BYTES - (this.#offset % BLOCK_BYTES);
       const at = this.#offset - start + (room < HEADER_BYTES ? room : 0);
@@ -76,7 +76,7 @@ export class LevelManifest {
       // LevelDB is still writing the record, or a crash has cut it off.
       if (end > bytes.length || bytes[at + 6] === FRAGMENT.unwritten) break;
       if (maskedCrc(bytes.subarray(at + 6, end)) !== bytes.readUInt32LE(at))
-        throw new FileDamage(`a record of ${this.#path} has a wrong checksum`);
+        throw new FileDamage(`a record of ${this.path} has a wrong checksum`);
       this.#fragments.push(bytes.subarray(at + HEADER_BYTES, end));
       const type = bytes[at + 6];
       if (type === FRAGMENT.whole || type === FRAGMENT.last) this.#apply(concatBytes(this.#fragments.splice(0)));

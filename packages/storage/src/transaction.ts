@@ -63,11 +63,7 @@ export class Transaction {
   }
 
   /** Reads and guards the row. A row that this transaction itself wrote has `ABSENT_REVISION` and needs no guard. */
-  get(key: Uint8Array): Row | undefined {
-    return this.#get(mapKey(key), key);
-  }
-
-  #get(id: string, key: Uint8Array): Row | undefined {
+  get(key: Uint8Array, id: string = mapKey(key)): Row | undefined {
     this.#assertRunning();
     const written = this.#writes.get(id);
     if (written !== undefined) return rowOf(written);
@@ -85,7 +81,7 @@ export class Transaction {
   /** Guards a row like `get`, for a caller that already knows it: `row` is what the snapshot has at `key`. */
   know(key: Uint8Array, row: Row | undefined, id: string = mapKey(key)): void {
     if (!this.#rows.has(id)) this.#rows.set(id, row);
-    this.#get(id, key);
+    this.get(key, id);
   }
 
   /** Reads a row like `get`, without a guard. */

@@ -51,7 +51,10 @@ interface Round {
 
 type RoundMark = RecordMark & { readonly round: Round };
 
-const POLL_MS = 50;
+/** The pause between two rounds, in which records gather for the next batch. */
+const PAUSE_MS = 50;
+/** The longest wait for the system to report a write. */
+const QUIET_MS = 2_000;
 const BACKOFF = { minMs: 200, maxMs: 10_000 } as const;
 const SAVE_MS = 500;
 const CLOSE_MS = 1_000;
@@ -87,6 +90,9 @@ export class DeviceConsumer {
   #delivered = 0;
   #wake: Cancel = () => {};
   #wakeNow: () => void = () => {};
+  /** Set if the streams were not written since before the current round began. */
+  #stopWatching: Cancel | undefined;
+  #isQuiet = false;
   #running: Promise<void> | undefined;
 
   constructor(parts: DeviceConsumerParts) {
@@ -124,6 +130,7 @@ export class DeviceConsumer {
     this.#abandon(reason);
     this.#wakeNow();
     await this.#running;
+    this.#stopWatching?.();
     await this.#saving;
     await this.#save();
     await this.#closeDevice();
@@ -169,17 +176,30 @@ export class DeviceConsumer {
   async #run(): Promise<void> {
     const { signal } = this.#abort;
     let failures = 0;
+    let wasEmpty = true;
     while (!signal.aborted) {
       try {
         const more = await this.#step();
         if (more) failures = 0;
-        else await this.#sleep(POLL_MS);
+        else await (wasEmpty ? this.#awaitRecords() : this.#sleep(PAUSE_MS));
+        wasEmpty = !more;
       } catch (error) {
         if (signal.aborted) break;
         this.#failed(asError(error));
         await this.#sleep(backoffMs(this.#parts, { ...BACKOFF, failures: failures++ }));
       }
     }
+  }
+
+  /** Waits after a round without records. One more round follows the start of a watch, so that no write escapes both. */
+  async #awaitRecords(): Promise<void> {
+    this.#isQuiet = this.#stopWatching !== undefined && this.#unsettled.length === 0 && !this.#dirty;
+    this.#stopWatching ??= this.#parts.disk.onNextChange(() => {
+      this.#stopWatching = undefined;
+      if (this.#isQuiet) this.#wakeNow();
+    });
+    await this.#sleep(this.#isQuiet ? QUIET_MS : PAUSE_MS);
+    this.#isQuiet = false;
   }
 
   /** False if there was nothing to deliver. */
@@ -192,7 +212,9 @@ export class DeviceConsumer {
       this.#forgetGone();
       return false;
     }
-    const { lines, seq } = this.#linesFor(batch);
+    const lines = this.#linesFor(batch);
+    const last = batch.lines.at(-1);
+    const seq = (last && linkOf(last))?.seq ?? batch.position.seq;
     const time = lines[0] && timeOf(lines[0]);
     if (time !== undefined && time <= (this.#round.oldest ?? time)) this.#round.oldest = time;
     if (lines.length > 0) await this.#deliver(lines);
@@ -203,7 +225,7 @@ export class DeviceConsumer {
   }
 
   /** Ends with the consumer, even if the device hangs in an uninterruptible file operation. */
-  #deliver(lines: Uint8Array[]): Promise<void> {
+  #deliver(lines: readonly Uint8Array[]): Promise<void> {
     const { signal } = this.#abort;
     signal.throwIfAborted();
     return new Promise((resolve, reject) => {
@@ -212,20 +234,18 @@ export class DeviceConsumer {
     });
   }
 
-  #linesFor(batch: Batch): { lines: Uint8Array[]; seq: number } {
+  #linesFor(batch: Batch): readonly Uint8Array[] {
     const { rewriter } = this.#parts;
-    const lines: Uint8Array[] = [];
-    let { seq } = batch.position;
     const isNew = !this.#settled.has(batch.stream);
+    if (!isNew && rewriter.keepsAll(batch.bytes)) return batch.lines;
+    const lines: Uint8Array[] = [];
     for (const line of batch.lines) {
       if (isNew && timeOf(line) < this.#since) continue;
       const rewritten = rewriter.rewrite(line);
       if (rewritten !== line) this.#hasAltered = true;
       if (rewritten.length > 0) lines.push(rewritten);
     }
-    const last = batch.lines.at(-1);
-    if (last !== undefined) seq = linkOf(last)?.seq ?? seq;
-    return { lines, seq };
+    return lines;
   }
 
   #given(stream: string, position: Position, mark: RoundMark | undefined): void {
@@ -258,6 +278,7 @@ export class DeviceConsumer {
       logger.warn("an audit device does not accept records; retrying", { device: config.path, error });
     this.#error = error.message;
     this.#unsettled = [];
+    this.#reader.abandonBatch();
     // Records of earlier rounds may be delivered again.
     this.#round.oldest = EPOCH;
     this.#positions = new Map(this.#settled);

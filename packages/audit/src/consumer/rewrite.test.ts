@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { closeLine, lineHash, NO_RECORD } from "../stream/chain.ts";
 import { testSalt } from "../testing/salt.ts";
@@ -65,5 +66,28 @@ describe("the output of a device", () => {
       seq: 7,
       original: lineHash(long.subarray(0, -1)),
     });
+  });
+});
+
+describe("a batch", () => {
+  const kept = [
+    line({ type: "request", auth: { accessor: "hmac-sha256:00" }, request: { mount_accessor: "kv_1" } }),
+    line({ type: "request", request: { path: "p".repeat(40_000) } }),
+  ];
+  const changed = [
+    line({ type: "request", auth: { accessor: "in clear" } }),
+    line({ type: "response", request: { operation: "list" }, response: { data: { keys: ["a"] } } }),
+  ];
+
+  it("is kept exactly if each of its lines is", () => {
+    const options = fc.record({ elideListResponses: fc.boolean(), hmacAccessor: fc.boolean() });
+    const anyLine = fc.oneof({ arbitrary: fc.constantFrom(...kept), weight: 6 }, fc.constantFrom(...changed));
+    fc.assert(
+      fc.property(options, fc.array(anyLine), (chosen, lines) => {
+        const rewriter = new Rewriter({ ...PLAIN, ...chosen }, salt);
+        expect(rewriter.keepsAll(Buffer.concat(lines))).toBe(lines.every((one) => rewriter.rewrite(one) === one));
+      }),
+      { seed: 1 },
+    );
   });
 });

@@ -21,6 +21,8 @@ const RESPONSE = '"type":"response"';
 const ACCESSORS = ["accessor", "client_token_accessor", "wrapped_accessor"];
 /** A mount's accessor is always in clear, and is left unchanged. */
 const CLEAR_ACCESSOR = /accessor":"(?<!mount_accessor":")(?!hmac-sha256:|redacted")/;
+/** V8 would give a string of twice this length its own pages. */
+const PIECE_BYTES = 64 * 1024;
 
 export class Rewriter {
   readonly #options: RewriteOptions;
@@ -29,6 +31,20 @@ export class Rewriter {
   constructor(options: RewriteOptions, salt: AuditSalt) {
     this.#options = options;
     this.#salt = salt;
+  }
+
+  /** True if none of these whole lines changes. It costs less than `rewrite` for each. */
+  keepsAll(lines: Uint8Array): boolean {
+    const { elideListResponses, hmacAccessor, maxLineBytes } = this.#options;
+    const bytes = Buffer.from(lines.buffer, lines.byteOffset, lines.length);
+    if (bytes.length > maxLineBytes || (elideListResponses && bytes.includes(LIST))) return false;
+    if (!hmacAccessor) return true;
+    for (let start = 0; start < bytes.length; ) {
+      const end = bytes.indexOf("\n", start + PIECE_BYTES) + 1 || bytes.length;
+      if (CLEAR_ACCESSOR.test(bytes.toString("latin1", start, end))) return false;
+      start = end;
+    }
+    return true;
   }
 
   /** Returns the line itself if nothing changes. */

@@ -10,6 +10,8 @@ import type { Position, Positions } from "./position.ts";
 
 export interface Batch {
   readonly stream: string;
+  /** The lines as one piece. Like them, it is valid until the next batch is read. */
+  readonly bytes: Uint8Array;
   /** Including line breaks. */
   readonly lines: readonly Uint8Array[];
   /** The device's position after these lines. Its `seq` is that of the previous position. */
@@ -22,6 +24,7 @@ const LARGE_BATCH_BYTES = CHUNK_BYTES / 2;
 const BATCHES_A_ROUND = 64;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
+const NOTHING = new Uint8Array(0);
 
 export class StreamReader {
   readonly #disk: AuditDisk;
@@ -30,6 +33,8 @@ export class StreamReader {
   /** The batches that the first stream of the round has had. */
   #batches = 0;
   #segments: ReadonlyMap<string, readonly SegmentName[]> = new Map();
+  /** Serves all batches: a new buffer of this size would be mapped, faulted in and unmapped each time. */
+  #buffer: Buffer | undefined;
 
   constructor(disk: AuditDisk) {
     this.#disk = disk;
@@ -45,13 +50,18 @@ export class StreamReader {
     this.#round ??= await this.#list();
     for (let stream = this.#round[0]; stream !== undefined; stream = this.#round[0]) {
       const batch = this.#nextOf(stream, positions.get(stream));
-      const large = batch !== undefined && bytesOf(batch) >= LARGE_BATCH_BYTES;
+      const large = batch !== undefined && batch.bytes.length >= LARGE_BATCH_BYTES;
       this.#batches = large ? (this.#batches + 1) % BATCHES_A_ROUND : 0;
       if (this.#batches === 0) this.#round.shift();
       if (batch !== undefined) return batch;
     }
     this.#round = undefined;
     return undefined;
+  }
+
+  /** Leaves the last batch to a device that has failed, and may still read it. */
+  abandonBatch(): void {
+    this.#buffer = undefined;
   }
 
   async #list(): Promise<string[]> {
@@ -73,10 +83,10 @@ export class StreamReader {
     let position = from ?? { segment: oldest.segment, offset: 0, seq: 0 };
     if (position.segment < oldest.segment) position = { segment: oldest.segment, offset: 0, seq: position.seq };
     for (;;) {
-      const lines = this.#lines(segmentFile(stream, position.segment), position.offset);
-      if (lines.length > 0) {
-        const offset = position.offset + bytesOf({ lines });
-        return { stream, lines, position: { ...position, offset } };
+      const bytes = this.#wholeLinesAt(segmentFile(stream, position.segment), position.offset);
+      if (bytes.length > 0) {
+        const offset = position.offset + bytes.length;
+        return { stream, bytes, lines: wholeLines(bytes), position: { ...position, offset } };
       }
       const following = segments.find(({ segment }) => segment > position.segment);
       if (following === undefined) return undefined;
@@ -84,17 +94,18 @@ export class StreamReader {
     }
   }
 
-  #lines(name: string, offset: number): Uint8Array[] {
+  #wholeLinesAt(name: string, offset: number): Uint8Array {
     const stat = this.#disk.stat(name);
-    if (stat === undefined || stat.bytes <= offset) return [];
-    let bytes = this.#disk.read(name, offset, CHUNK_BYTES);
+    if (stat === undefined || stat.bytes <= offset) return NOTHING;
+    this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+    let bytes = this.#disk.read(name, offset, CHUNK_BYTES, this.#buffer);
     let end = bytes.lastIndexOf(LINE_BREAK);
     // A line longer than a chunk.
     while (end < 0 && bytes.length < Math.min(stat.bytes - offset, MAX_LINE_BYTES)) {
       bytes = this.#disk.read(name, offset, bytes.length + CHUNK_BYTES);
       end = bytes.lastIndexOf(LINE_BREAK);
     }
-    return wholeLines(bytes);
+    return bytes.subarray(0, end + 1);
   }
 }
 
@@ -107,8 +118,4 @@ export function wholeLines(bytes: Uint8Array): Uint8Array[] {
     start = end + 1;
   }
   return lines;
-}
-
-function bytesOf({ lines }: Pick<Batch, "lines">): number {
-  return lines.reduce((sum, line) => sum + line.length, 0);
 }

@@ -10,6 +10,7 @@ export interface AuditDevice {
   readonly settleMs: number;
   /**
    * Takes whole lines in order. Rejects with an error that operators may see; it is then unknown how much was accepted.
+   * The caller reuses the bytes once the promise has resolved.
    */
   write(lines: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
   /** Uses a new file handle or connection from the next write on. */

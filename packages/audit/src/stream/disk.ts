@@ -1,4 +1,5 @@
 /** The directory of the streams as an interface, for the real file system and for one in memory that can fail. */
+import type { Cancel } from "@strongroom/runtime";
 
 export interface AuditFile {
   /** Appends all of `bytes` by one write. Throws if the disk accepted less; part of it may then be in the file. */
@@ -26,8 +27,10 @@ export interface AuditDisk {
   open(name: string): AuditFile;
   /** Undefined if there is no such file. */
   stat(name: string): { readonly bytes: number; readonly changedMs: number } | undefined;
-  /** Reads at most `length` bytes from `position`, fewer at the file's end. */
-  read(name: string, position: number, length: number): Uint8Array;
+  /** Reads at most `length` bytes from `position`, fewer at the file's end. The result may be a view of `buffer`. */
+  read(name: string, position: number, length: number, buffer?: Buffer): Uint8Array;
+  /** Calls `onChange` once, at the next write of any thread. Returns undefined if the caller has to poll instead. */
+  onNextChange(onChange: () => void): Cancel | undefined;
   /** Removing an absent file is no error. */
   remove(name: string): void;
   /**

@@ -15,8 +15,8 @@ import {
 } from "node:fs";
 import { readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { StrongroomError } from "@strongroom/runtime";
-import { makePrivateDirectory, syncPath } from "@strongroom/storage";
+import { type Cancel, StrongroomError } from "@strongroom/runtime";
+import { makePrivateDirectory, onNextChange, syncPath } from "@strongroom/storage";
 import type { AuditDisk, AuditFile } from "./disk.ts";
 
 /** The file system accepted fewer bytes than given: it is full. */
@@ -62,10 +62,12 @@ export class NodeAuditDisk implements AuditDisk {
     return stat === undefined ? undefined : { bytes: stat.size, changedMs: stat.mtimeMs };
   }
 
-  read(name: string, position: number, length: number): Uint8Array {
+  read(name: string, position: number, length: number, into?: Buffer): Uint8Array {
     const fd = openSync(join(this.directory, name), constants.O_RDONLY | constants.O_NOFOLLOW);
     try {
-      const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, fstatSync(fd).size - position)));
+      const wanted = Math.max(0, Math.min(length, fstatSync(fd).size - position));
+      const buffer =
+        into !== undefined && wanted <= into.length ? into.subarray(0, wanted) : Buffer.allocUnsafe(wanted);
       let filled = 0;
       while (filled < buffer.length) {
         const count = readSync(fd, buffer, filled, buffer.length - filled, position + filled);
@@ -76,6 +78,10 @@ export class NodeAuditDisk implements AuditDisk {
     } finally {
       closeSync(fd);
     }
+  }
+
+  onNextChange(onChange: () => void): Cancel | undefined {
+    return onNextChange(this.directory, onChange);
   }
 
   remove(name: string): void {

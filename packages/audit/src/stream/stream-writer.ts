@@ -66,7 +66,8 @@ export class StreamWriter {
   #nextSync: Promise<void> | undefined;
   /** The file that the running sync uses. */
   #inSync: AuditFile | undefined;
-  #time = { ms: Number.NaN, text: "" };
+  /** The current second, and its text up to the milliseconds. */
+  #time = { second: Number.NaN, text: "" };
 
   constructor(options: StreamWriterOptions, parts: { disk: AuditDisk; clock: Clock; entropy: Entropy }) {
     this.#options = options;
@@ -98,8 +99,9 @@ export class StreamWriter {
   /** RFC 3339 in UTC, with milliseconds. */
   time(): string {
     const ms = Math.floor(this.#clock.wallMs());
-    if (ms !== this.#time.ms) this.#time = { ms, text: new Date(ms).toISOString() };
-    return this.#time.text;
+    const second = Math.floor(ms / 1000);
+    if (second !== this.#time.second) this.#time = { second, text: new Date(ms).toISOString().slice(0, -4) };
+    return `${this.#time.text}${String(ms - second * 1000).padStart(3, "0")}Z`;
   }
 
   /** Adds a record to the next write: JSON without the closing brace, or the signature of all records before it. */

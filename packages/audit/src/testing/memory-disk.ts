@@ -72,6 +72,10 @@ export class MemoryAuditDisk implements AuditDisk {
     return Uint8Array.from(bytes.subarray(position, position + length));
   }
 
+  onNextChange(): undefined {
+    return undefined;
+  }
+
   remove(name: string): void {
     this.files.delete(name);
   }
