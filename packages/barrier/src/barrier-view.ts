@@ -13,6 +13,7 @@ import { type ListingCache, positionAfter, readNames } from "./listing-cache.ts"
 import { type NameHasher, SCOPE_BYTES, type Scope, SEGMENT_BYTES } from "./names.ts";
 import { directorySegments } from "./path.ts";
 import type { Sealer } from "./sealer.ts";
+import { keepRow, type StoredRows } from "./stored-rows.ts";
 
 export interface ListOptions {
   /** Returns only names after this one, in the order of the result. */
@@ -33,6 +34,7 @@ export interface WalkedRow {
 /** Caches whose owner reports every change of the store. Without one nothing is cached. */
 export interface ViewCaches {
   readonly decodedRows?: DecodedRows | undefined;
+  readonly storedRows?: StoredRows | undefined;
   readonly listings?: ListingCache | undefined;
 }
 
@@ -62,14 +64,22 @@ export class BarrierView {
 
   /** The value, which must not be changed, or `undefined`. Guards the row or its absence. */
   get(path: string): Uint8Array | undefined {
-    const { tx, sealer } = this.#parts;
-    const storageKey = this.storageKey(path);
-    const row = tx.get(storageKey);
+    const { tx, storedRows } = this.#parts;
+    return this.#get(path, tx.readOnly ? storedRows : undefined);
+  }
+
+  #get(path: string, cache: StoredRows | undefined): Uint8Array | undefined {
+    const { tx, sealer, names, scope } = this.#parts;
+    sealer.assertOpen();
+    const { key: storageKey, id } = names.leaf(scope, path);
+    const cached = cache?.get(id, tx.appliedIndex);
+    const row = cached ?? tx.get(storageKey, id);
     if (row === undefined) return undefined;
     const opened = this.#opened.get(path);
     if (opened?.row === row) return opened.value;
     const value = openHiddenValue(sealer, storageKey, path, row);
     this.#opened.set(path, { row, value });
+    if (cache !== undefined && cached === undefined) keepRow(cache, id, tx.appliedIndex, row);
     return value;
   }
 
@@ -91,7 +101,7 @@ export class BarrierView {
       tx.know(storageKey, known.row, id);
       return known.value as T | undefined;
     }
-    const opened = this.get(path);
+    const opened = this.#get(path, undefined);
     const value = opened === undefined ? undefined : decode(opened);
     const row = tx.peek(storageKey);
     if ((row?.value.length ?? 0) <= MAX_DECODED_BYTES) decodedRows.fill(id, tx.appliedIndex, { row, value });

@@ -170,7 +170,11 @@ export class Barrier {
   }
 
   /** The rows of one mount by their clear names, in one transaction. */
-  view(tx: Transaction, scope: Scope, { decodedRows, listings, key, onWrite }: ViewOptions = NO_CACHES): BarrierView {
+  view(
+    tx: Transaction,
+    scope: Scope,
+    { decodedRows, storedRows, listings, key, onWrite }: ViewOptions = NO_CACHES,
+  ): BarrierView {
     this.#freshen();
     return new BarrierView({
       tx,
@@ -180,6 +184,7 @@ export class Barrier {
       activeTerm: () => this.#activeTerm(),
       maxListEntries: this.#maxListEntries,
       decodedRows,
+      storedRows,
       listings,
       onWrite,
     });

@@ -23,12 +23,13 @@ export interface Incoming extends IncomingRequest {
 }
 
 export function incomingOf(id: string, request: IncomingMessage): Incoming {
-  const { socket, rawHeaders } = request;
+  const { socket, rawHeaders, url = "" } = request;
+  const queryAt = url.indexOf("?");
   return {
     id,
     operation: "",
     // Without the query, since some clients send tokens there.
-    path: (request.url ?? "").split("?", 1)[0]?.slice(0, MAX_REFUSED_PATH) ?? "",
+    path: url.slice(0, Math.min(queryAt < 0 ? url.length : queryAt, MAX_REFUSED_PATH)),
     namespace: "",
     remoteAddress: clientAddress(socket.remoteAddress),
     remotePort: socket.remotePort ?? 0,

@@ -39,7 +39,7 @@ export class StateCache<V> {
   /** The row `key` was written at `index`. */
   invalidate(key: Uint8Array, index: number): void {
     this.#changedAt = Math.max(this.#changedAt, index);
-    if (this.#endings.has(endingOfBytes(key))) this.#remove(mapKey(key));
+    if (this.#endings.size > 0 && this.#endings.has(endingOfBytes(key))) this.#remove(mapKey(key));
   }
 
   /** The value of `key` changed at `index`. */
@@ -89,6 +89,5 @@ function endingOf(key: string): number {
 
 function endingOfBytes(key: Uint8Array): number {
   const end = key.length;
-  const at = (i: number): number => key[i] ?? 0;
-  return at(end - 1) | (at(end - 2) << 8) | (at(end - 3) << 16) | (at(end - 4) << 24);
+  return (key[end - 1] ?? 0) | ((key[end - 2] ?? 0) << 8) | ((key[end - 3] ?? 0) << 16) | ((key[end - 4] ?? 0) << 24);
 }

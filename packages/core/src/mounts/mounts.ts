@@ -13,7 +13,7 @@ import {
   type UserLockout,
 } from "@strongroom/logical";
 import { assert, fromUtf8, present, utf8 } from "@strongroom/runtime";
-import { type Invalidation, KEY_KIND, type Transaction } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, type Row, type Transaction } from "@strongroom/storage";
 import {
   CLUSTER_EPOCH,
   changesEpoch,
@@ -48,6 +48,7 @@ const MOVES_KEPT = 100;
 const CACHE_KEY = "mounts";
 /** Each of at most `MAX_DECODED_BYTES`. */
 const DECODED_ROWS = 8192;
+const STORED_ROWS_BYTES = 8 * 1024 * 1024;
 /** Namespaces share the rows of the table, so one of them must not fill a row with a few entries. */
 const MAX_ENTRY_BYTES = 8192;
 
@@ -86,6 +87,7 @@ export class Mounts {
   readonly #epochs = new Epochs();
   /** Rows that engines read for their decisions: metadata, settings, roles. */
   readonly #decodedRows = new StateCache<DecodedRow>(DECODED_ROWS);
+  readonly #storedRows = new StateCache<Row>(STORED_ROWS_BYTES);
   readonly #caches: ViewCaches;
   readonly #tableRows: MountRows;
   /** The table that was last loaded, for hints. */
@@ -109,7 +111,7 @@ export class Mounts {
     this.#barrier = views;
     this.recordings = new Recordings(barrier);
     this.#tableRows = new MountRows(barrier);
-    this.#caches = { decodedRows: this.#decodedRows, listings: barrier.listings };
+    this.#caches = { decodedRows: this.#decodedRows, storedRows: this.#storedRows, listings: barrier.listings };
     this.#systemTtls = systemTtls;
     for (const factory of factories) {
       this.#factories.set(`${factory.category}/${factory.type}`, factory);
@@ -310,8 +312,10 @@ export class Mounts {
       this.#cache.clear(event.index);
       this.#tableRows.onEpochChange(event);
     }
-    if (event.type === "all") this.#decodedRows.clear(event.index);
-    else for (const key of event.keys) if (key[0] === KEY_KIND.barrier) this.#decodedRows.invalidate(key, event.index);
+    for (const cache of [this.#decodedRows, this.#storedRows]) {
+      if (event.type === "all") cache.clear(event.index);
+      else for (const key of event.keys) if (key[0] === KEY_KIND.barrier) cache.invalidate(key, event.index);
+    }
   }
 
   /** Closes the engines' connections to other systems. They are opened again when they are needed. */

@@ -25,7 +25,7 @@ export function checkKey(key: string): string {
   if (key.length * 3 > MAX_KEY_BYTES && utf8(key).length > MAX_KEY_BYTES) {
     throw new LogicalError("invalid_path", `a secret's path may have at most ${MAX_KEY_BYTES} bytes`);
   }
-  if (key.split("/", MAX_KEY_SEGMENTS + 1).length > MAX_KEY_SEGMENTS) {
+  if (key.length >= MAX_KEY_SEGMENTS && key.split("/", MAX_KEY_SEGMENTS + 1).length > MAX_KEY_SEGMENTS) {
     throw new LogicalError("invalid_path", `a secret's path may have at most ${MAX_KEY_SEGMENTS} segments`);
   }
   return key;

@@ -1,0 +1,23 @@
+/**
+ * Rows that reads have decrypted lately, such as the versions of secrets, in the encrypted form that the table has. They
+ * spare a read the table and its checks, but not the key: each read decrypts the row again. The owner reports every change.
+ */
+import type { Row } from "@strongroom/storage";
+
+/** Indexed by `mapKey` of the storage key. */
+export interface StoredRows {
+  /** The row as a snapshot at `appliedIndex` sees it. */
+  get(key: string, appliedIndex: number): Row | undefined;
+  /** Caches `row` as a snapshot at `appliedIndex` has it. */
+  fill(key: string, appliedIndex: number, row: Row, memoryBytes: number): void;
+}
+
+/** A larger row costs more to decrypt than to read, and would displace many others. */
+const MAX_ROW_BYTES = 16 * 1024;
+/** The memory of an entry's key and objects. */
+const ENTRY_BYTES = 640;
+
+/** Caches a row unless it is large. */
+export function keepRow(cache: StoredRows, key: string, appliedIndex: number, row: Row): void {
+  if (row.value.length <= MAX_ROW_BYTES) cache.fill(key, appliedIndex, row, row.value.length + ENTRY_BYTES);
+}
