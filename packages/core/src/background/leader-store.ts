@@ -145,6 +145,13 @@ export class LeaderStore {
     }
   }
 
+  /** Returns an object that stays the same as long as the state that `localRows` reads. */
+  localState(): object {
+    const snapshot = this.#store.localSnapshot();
+    snapshot.release();
+    return snapshot;
+  }
+
   /** Works like `rows`, but from the state that `readLocally` reads. */
   localRows(range: KeyRange, count: number): Promise<readonly KeyedRow[]> {
     return firstRows(this.#store.localSnapshot(), range, count);

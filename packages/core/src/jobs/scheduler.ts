@@ -6,7 +6,7 @@ import type { Timers } from "@strongroom/runtime";
 import { type Invalidation, type KeyedRow, mapKey } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { isHeld } from "../background/hold.ts";
-import { Lanes, searchRange } from "../background/lanes.ts";
+import { Lanes } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { DUE_JOBS, isHeldJob } from "./job-keys.ts";
 import type { DueJob, JobRunner } from "./job-runner.ts";
@@ -45,7 +45,7 @@ export class Scheduler implements BackgroundTask {
       });
     const visit = (page: readonly KeyedRow[]): Promise<void> =>
       offer(page.map(({ key }) => ({ key, id: DUE_JOBS.idOf(key) })));
-    const searchIndex = searchRange(store, () => DUE_JOBS.until(store.nowMs()), visit);
+    const searchIndex = DUE_JOBS.search(store, visit);
     return lanes.run(async () => {
       if (await upgrade.startIndex(store)) return searchIndex();
       await upgrade.searchRows(store, offer);

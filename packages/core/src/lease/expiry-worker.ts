@@ -5,7 +5,7 @@
 import type { Timers } from "@strongroom/runtime";
 import { type Invalidation, type KeyedRow, mapKey } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
-import { Lanes, searchRange } from "../background/lanes.ts";
+import { Lanes } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { DUE_LEASES } from "./lease-keys.ts";
 import type { LeaseMetrics } from "./lease-metrics.ts";
@@ -56,7 +56,7 @@ export class ExpiryWorker implements BackgroundTask {
       metrics.queueLength.set(lanes.size);
     };
     try {
-      await lanes.run(searchRange(store, () => DUE_LEASES.until(store.nowMs()), visit));
+      await lanes.run(DUE_LEASES.search(store, visit));
     } finally {
       metrics.queueLength.set(0);
     }
