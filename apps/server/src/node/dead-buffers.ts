@@ -3,7 +3,7 @@
  * thread, and glibc cannot return that memory once longer-lived blocks lie between them.
  */
 import { getHeapStatistics } from "node:v8";
-import type { Cancel, Timers } from "@strongroom/runtime";
+import type { Clock, Timers } from "@strongroom/runtime";
 import { collector } from "./collector.ts";
 
 export interface ThreadBuffers {
@@ -13,21 +13,38 @@ export interface ThreadBuffers {
   collect(): void;
 }
 
-const INTERVAL_MS = 100;
+export interface DeadBufferParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** A port that gets messages whenever the thread has work. */
+  readonly port: { on(event: "message", listener: () => void): unknown };
+}
+
+const BUSY_INTERVAL_MS = 100;
+const QUIET_INTERVAL_MS = 1_000;
 /** Small requests seldom leave this much between two of V8's own collections. */
 const GROWTH_BYTES = 4 * 1024 * 1024;
 
-/** Looks ten times a second until the returned function is called. */
-export function freeDeadBuffers(timers: Timers, buffers: ThreadBuffers = threadBuffers()): Cancel {
+/** Looks up to ten times a second while messages arrive, and otherwise once. */
+export function freeDeadBuffers(
+  { clock, timers, port }: DeadBufferParts,
+  buffers: ThreadBuffers = threadBuffers(),
+): void {
   let lowestBytes = Number.POSITIVE_INFINITY;
-  return timers.every(INTERVAL_MS, () => {
+  let lookedMs = Number.NEGATIVE_INFINITY;
+  const look = (): void => {
+    const nowMs = clock.monotonicMs();
+    if (nowMs - lookedMs < BUSY_INTERVAL_MS) return;
+    lookedMs = nowMs;
     const bytes = buffers.bytes();
     if (bytes <= lowestBytes + GROWTH_BYTES) lowestBytes = Math.min(lowestBytes, bytes);
     else {
       buffers.collect();
       lowestBytes = bytes;
     }
-  });
+  };
+  port.on("message", look);
+  timers.every(QUIET_INTERVAL_MS, look);
 }
 
 function threadBuffers(): ThreadBuffers {

@@ -54,6 +54,16 @@ describe("trimIdleHeap", () => {
     expect(heap.collections).toBe(1);
   });
 
+  it("collects at most every five minutes in a thread with some work", () => {
+    const { heap, minutes } = trimmed();
+    heap.busy = 0.05;
+    for (let minute = 0; minute < 10; minute++) {
+      heap.bytes += 30 * MIB;
+      minutes(1);
+    }
+    expect(heap.collections).toBe(2);
+  });
+
   it("ends when it is stopped", () => {
     const { heap, minutes, stop } = trimmed();
     stop();

@@ -17,7 +17,10 @@ export interface ThreadHeap {
 }
 
 const INTERVAL_MS = 15_000;
-const IDLE_UTILIZATION = 0.1;
+const BUSY_UTILIZATION = 0.1;
+const IDLE_UTILIZATION = 0.02;
+/** A collection discards optimized code, so a thread with some work has so many intervals between two. */
+const INTERVALS_WITH_WORK = 20;
 /** Less is not worth a collection. */
 const GROWTH_BYTES = 6 * 1024 * 1024;
 const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
@@ -26,13 +29,18 @@ const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
 export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): Cancel {
   /** Size when the heap was last trimmed. V8 releases most pages in the seconds after a collection. */
   let trimmedBytes: number | undefined = 0;
+  let intervals = INTERVALS_WITH_WORK;
   return timers.every(INTERVAL_MS, () => {
-    if (heap.utilization() > IDLE_UTILIZATION) return;
+    intervals++;
+    const utilization = heap.utilization();
+    if (utilization > BUSY_UTILIZATION) return;
+    const mayCollect = utilization <= IDLE_UTILIZATION || intervals >= INTERVALS_WITH_WORK;
     const bytes = heap.committedBytes();
     if (trimmedBytes === undefined) trimmedBytes = bytes;
-    else if (bytes > trimmedBytes + GROWTH_BYTES) {
+    else if (mayCollect && bytes > trimmedBytes + GROWTH_BYTES) {
       heap.collect();
       trimmedBytes = undefined;
+      intervals = 0;
     }
   });
 }

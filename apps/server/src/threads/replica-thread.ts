@@ -59,7 +59,7 @@ try {
     }
   });
   trimIdleHeap(nodeTimers, heapOfBuffers());
-  freeDeadBuffers(nodeTimers);
+  freeDeadBuffers({ clock: nodeClock, timers: nodeTimers, port: walPort });
   tell({ type: "ready" });
 } catch (error) {
   const reason = withDiskAdvice(asError(error));

@@ -115,7 +115,7 @@ try {
     }
   });
   trimIdleHeap(nodeTimers);
-  freeDeadBuffers(nodeTimers);
+  freeDeadBuffers({ clock: nodeClock, timers: nodeTimers, port: replicaPort });
   tell({ type: "ready", addresses: host.addresses });
 } catch (error) {
   logger.error("a worker cannot start", { error: asError(error) });
