@@ -1,11 +1,36 @@
 /** The program as it is released, for benchmarks of start-up and memory. */
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
 import { UsageError } from "./options.ts";
 
+const ROOT = resolve(import.meta.dirname, "../..");
+const LAUNCHER = "lib/bin/strongroom.js";
+
 /** Returns the package's launcher. Throws `UsageError` if it has not been built. */
-export function builtPackage(): string {
-  const launcher = resolve(import.meta.dirname, "../../lib/bin/strongroom.js");
-  if (!existsSync(launcher)) throw new UsageError("Build the package first: npm run package -- bundle");
+export function builtPackage(root: string = ROOT): string {
+  const launcher = resolve(root, LAUNCHER);
+  if (!existsSync(launcher)) throw new UsageError(`Build the package in ${root} first: npm run package -- bundle`);
   return launcher;
+}
+
+/** Returns the launcher of a commit of this repository, which is built once and kept in the user's cache. */
+export function builtCommit(revision: string): string {
+  const run = (cwd: string, program: string, ...args: string[]): string =>
+    execFileSync(program, args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
+  const commit = run(ROOT, "git", "rev-parse", "--verify", `${revision}^{commit}`).trim();
+  const built = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "strongroom-bench", commit);
+  if (existsSync(built)) return builtPackage(built);
+  process.stdout.write(`Building ${revision} in ${built}\n`);
+  const building = `${built}.new`;
+  rmSync(building, { recursive: true, force: true });
+  mkdirSync(building, { recursive: true });
+  run(ROOT, "git", "archive", `--output=${join(building, "sources.tar")}`, commit);
+  run(building, "tar", "-xf", "sources.tar");
+  run(building, "npm", "ci");
+  run(building, "npm", "run", "package", "--", "bundle");
+  rmSync(join(building, "node_modules"), { recursive: true });
+  renameSync(building, built);
+  return builtPackage(built);
 }

@@ -1,11 +1,11 @@
 /** Several servers under the same load, in alternating rounds, with what each request costs them. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { median } from "./median.ts";
-import { processCpuUs } from "./process-cpu.ts";
+import { processCpuUs, threadsCpuUs } from "./process-cpu.ts";
 import type { Servers } from "./subject.ts";
 import { type LoadResult, type Recipe, wrkRecipe } from "./wrk.ts";
 
-interface Round extends LoadResult {
+interface Round extends Omit<LoadResult, "requests"> {
   /** CPU of all servers over the run, per request. */
   readonly serverCpuUs: number;
 }
@@ -32,8 +32,8 @@ export type Load = (size: LoadSize) => Promise<LoadResult>;
 export interface Entrant {
   readonly subject: Servers;
   readonly work: string;
-  /** The request for wrk, or another client. */
-  readonly recipe: Recipe | Load;
+  /** The request for wrk, or another client. For idle servers, a second counts as one request. */
+  readonly recipe: Recipe | Load | "idle";
 }
 
 /** The median and the range of a ratio over the rounds. */
@@ -70,8 +70,9 @@ export async function contest(entrants: readonly Entrant[], options: ContestOpti
     for (const entrant of entrants) {
       // Another client than wrk runs mostly the server's code that wrk has warmed up.
       const own = typeof entrant.recipe === "function" ? Math.ceil(options.warmUpSeconds / 3) : options.warmUpSeconds;
+      if (own === 0) continue;
       await alone(entrant.subject);
-      await run(entrant, 32, isStrongroom(entrant.subject) ? own : PEER_WARM_UP_SECONDS);
+      await run(entrant, 32, isStrongroom(entrant.subject) ? own : Math.min(own, PEER_WARM_UP_SECONDS));
     }
     for (const clients of options.clients) {
       const runs = new Map<Entrant, Round[]>(entrants.map((entrant) => [entrant, []]));
@@ -106,10 +107,11 @@ function turnsOf(entrants: readonly Entrant[]): (running: Servers | undefined) =
 }
 
 function isStrongroom({ name }: Servers): boolean {
-  return name === "strongroom" || name === "baseline";
+  return name === "strongroom" || name === "baseline" || name === "leases";
 }
 
 async function run({ subject, recipe }: Entrant, clients: number, seconds: number): Promise<Round> {
+  if (recipe === "idle") return idle(subject, seconds);
   const cpu = (): number => subject.pids().reduce((sum, pid) => sum + processCpuUs(pid), 0);
   const leadInSeconds = clients > 1 ? LEAD_IN_SECONDS : 0;
   const size = { clients, seconds: leadInSeconds + seconds, leadInSeconds };
@@ -117,7 +119,15 @@ async function run({ subject, recipe }: Entrant, clients: number, seconds: numbe
     sleep(leadInSeconds * 1000).then(cpu),
     typeof recipe === "function" ? recipe(size) : wrkRecipe({ ...size, targets: subject.targets, recipe }),
   ]);
-  return { ...result, serverCpuUs: (cpu() - before) / Math.max(1, result.perSecond * seconds) };
+  const { requests = result.perSecond * seconds, ...figures } = result;
+  return { ...figures, serverCpuUs: (cpu() - before) / Math.max(1, requests) };
+}
+
+async function idle(subject: Servers, seconds: number): Promise<Round> {
+  const cpu = (): number => subject.pids().reduce((sum, pid) => sum + threadsCpuUs(pid), 0);
+  const before = cpu();
+  await sleep(seconds * 1000);
+  return { perSecond: 0, p50Ms: 0, p99Ms: 0, failures: 0, serverCpuUs: (cpu() - before) / seconds };
 }
 
 function medianRow({ subject, work }: Entrant, clients: number, rounds: readonly Round[]): Row {

@@ -11,6 +11,7 @@ import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
 import { consumersBench } from "./consumers.ts";
+import { cpuBench } from "./cpu.ts";
 import { distanceBench } from "./distance.ts";
 import { failoverBench } from "./failover-bench.ts";
 import { fleetBench } from "./fleet.ts";
@@ -50,6 +51,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   cluster: clusterBench,
   command: commandBench,
   consumers: consumersBench,
+  cpu: cpuBench,
   distance: distanceBench,
   audit: auditBench,
   "audit-search": auditSearchBench,

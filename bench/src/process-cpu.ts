@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 const TICK_US = 10_000;
 
@@ -6,6 +6,15 @@ const TICK_US = 10_000;
 export function processCpuUs(pid: number): number {
   const fields = statOf(pid);
   return (Number(fields[11]) + Number(fields[12])) * TICK_US;
+}
+
+/** The same for the threads that still run, to the microsecond: for short measurements of an idle process. */
+export function threadsCpuUs(pid: number): number {
+  const threads = readdirSync(`/proc/${pid}/task`);
+  const ns = threads.map((thread) =>
+    Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10),
+  );
+  return ns.reduce((sum, one) => sum + one, 0) / 1000;
 }
 
 /** The same for all ended children of this process together. */

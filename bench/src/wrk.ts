@@ -30,6 +30,8 @@ export interface LoadResult {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly failures: number;
+  /** The answers after the lead-in. wrk runs up to a tenth of a second longer than it was asked to. */
+  readonly requests?: number;
 }
 
 /** In thousandths: 0.5 % steps, and finer where the tail is. */
@@ -192,5 +194,6 @@ function merge(parts: readonly Part[]): LoadResult {
     p50Ms: at(0.5),
     p99Ms: at(0.99),
     failures: parts.reduce((sum, part) => sum + part.failures, 0),
+    requests: parts.reduce((sum, part) => sum + part.requests, 0),
   };
 }
