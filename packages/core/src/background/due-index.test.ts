@@ -19,9 +19,9 @@ function leader() {
   };
   const dueAt = async (nowMs: number): Promise<number> => {
     now.mockReturnValue(nowMs);
-    let due = 0;
-    await index.search(store, async (rows) => void (due += rows.length))();
-    return due;
+    const due: unknown[] = [];
+    await index.search(store, async (rows) => void due.push(...rows))();
+    return due.length;
   };
   return { index, store, reads, add, dueAt };
 }
@@ -46,7 +46,11 @@ describe("DueIndex", () => {
 
   it("looks for parked entries once in each state without any", async () => {
     const { index, store, reads, add } = leader();
-    const owners = async (): Promise<number> => (await Array.fromAsync(index.parkedByOwner(store))).length;
+    const owners = async (): Promise<number> => {
+      let count = 0;
+      for await (const _ of index.parkedByOwner(store)) count++;
+      return count;
+    };
     expect([await owners(), await owners(), reads.mock.calls.length]).toEqual([0, 0, 1]);
     await add(PARKED_MS);
     expect([await owners(), await owners()]).toEqual([1, 1]);
