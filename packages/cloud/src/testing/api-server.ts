@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { pipeline, Readable } from "node:stream";
 
 export interface TestRequest {
   readonly method: string;
@@ -15,6 +16,8 @@ export interface TestResponse {
   readonly json?: object;
   /** A body that is not JSON. */
   readonly text?: string;
+  /** The body never ends. */
+  readonly isEndless?: true;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -35,7 +38,8 @@ export async function startApi(
         reply = { status: 400, json: { error: { message: String(error) } } };
       }
       response.writeHead(reply.status, { "Content-Type": "application/json", ...reply.headers });
-      response.end(reply.text ?? JSON.stringify(reply.json));
+      if (reply.isEndless) pipeline(Readable.from(blanks()), response, () => undefined);
+      else response.end(reply.text ?? JSON.stringify(reply.json));
     };
     request.on("end", () => void respond());
   }).listen(0, "127.0.0.1");
@@ -49,4 +53,8 @@ export async function startApi(
       await once(server, "close");
     },
   };
+}
+
+function* blanks(): Generator<string> {
+  for (;;) yield " ".repeat(65_536);
 }

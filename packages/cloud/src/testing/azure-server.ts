@@ -1,6 +1,7 @@
 /** The secrets of Azure Key Vault and the token endpoint of Entra ID, as their REST references describe them. */
 import assert from "node:assert";
 import type { TestRequest, TestResponse } from "./api-server.ts";
+import { azureFailure } from "./azure-tenant.ts";
 import { TOKEN, VaultServer } from "./vault-server.ts";
 
 const CLIENT_SECRET = "test-client-secret";
@@ -17,7 +18,7 @@ export class AzureServer extends VaultServer {
     if (url.pathname === "/shop/oauth2/v2.0/token") return token(new URLSearchParams(body));
     if (headers.authorization !== `Bearer ${TOKEN}`) {
       const challenge = `Bearer authorization="${this.url}/shop", resource="https://vault.azure.net"`;
-      return { ...failure(401, "Unauthorized"), headers: { "WWW-Authenticate": challenge } };
+      return { ...azureFailure(401, "Unauthorized"), headers: { "WWW-Authenticate": challenge } };
     }
     const [route, given, id] = ROUTE.exec(url.pathname) ?? [];
     assert(route !== undefined && url.searchParams.has("api-version"));
@@ -27,14 +28,14 @@ export class AzureServer extends VaultServer {
     const versions = this.secrets.get(name) ?? [];
     const number = id && id !== "versions" ? Number(id) : versions.length;
     const version = versions[number - 1];
-    if (version === undefined) return failure(404, "SecretNotFound");
+    if (version === undefined) return azureFailure(404, "SecretNotFound");
     if (id === "versions")
       return { status: 200, json: { value: versions.map((_, i) => this.#item(name, i + 1)), nextLink: null } };
     if (method === "PATCH") {
       version.enabled = JSON.parse(body).attributes.enabled;
       return { status: 200, json: this.#item(name, number) };
     }
-    if (!version.enabled) return failure(403, "Forbidden", { code: "SecretDisabled" });
+    if (!version.enabled) return azureFailure(403, "Forbidden", { code: "SecretDisabled" });
     return { status: 200, json: { ...this.#item(name, number), value: version.bytes.toString() } };
   }
 
@@ -65,8 +66,4 @@ function token(form: URLSearchParams): TestResponse {
   );
   if (form.get("client_secret") !== CLIENT_SECRET) return { status: 401, json: { error: "invalid_client" } };
   return { status: 200, json: { access_token: TOKEN, expires_in: 3600, token_type: "Bearer" } };
-}
-
-function failure(status: number, code: string, innererror?: object): TestResponse {
-  return { status, json: { error: { code, message: code, innererror } } };
 }

@@ -2,6 +2,7 @@
 import assert from "node:assert";
 import { generateKeyPairSync, type KeyObject, verify } from "node:crypto";
 import type { TestRequest, TestResponse } from "./api-server.ts";
+import { googleFailure } from "./google-cloud.ts";
 import { TOKEN, VaultServer } from "./vault-server.ts";
 
 /** Responses name the project by its number. */
@@ -27,11 +28,11 @@ export class GoogleServer extends VaultServer {
 
   protected answer({ method, url, headers, body }: TestRequest): TestResponse {
     if (url.pathname === "/token") return token(new URLSearchParams(body));
-    if (headers.authorization !== `Bearer ${TOKEN}`) return failure(401, "UNAUTHENTICATED");
+    if (headers.authorization !== `Bearer ${TOKEN}`) return googleFailure(401, "UNAUTHENTICATED");
     const [route, name, number, verb = ""] = ROUTE.exec(url.pathname) ?? [];
     assert(route !== undefined);
     if (name === undefined) return method === "GET" ? this.#list(url) : this.#create(url, body);
-    if (!this.secrets.has(name)) return failure(404, "NOT_FOUND");
+    if (!this.secrets.has(name)) return googleFailure(404, "NOT_FOUND");
     if (number !== undefined) return this.#version(name, number, `${method} ${verb}`);
     if (method === "GET") return { status: 200, json: { name: `${PARENT}/${name}`, labels: this.#labels.get(name) } };
     assert.equal(verb, "addVersion");
@@ -49,7 +50,7 @@ export class GoogleServer extends VaultServer {
     const name = searchParams.get("secretId") ?? "";
     const { replication, labels } = JSON.parse(body);
     assert(/^[\w-]{1,255}$/.test(name) && replication.automatic);
-    if (this.secrets.has(name)) return failure(409, "ALREADY_EXISTS");
+    if (this.secrets.has(name)) return googleFailure(409, "ALREADY_EXISTS");
     this.secrets.set(name, []);
     this.#labels.set(name, labels);
     return { status: 200, json: { name: `${PARENT}/${name}`, labels } };
@@ -59,11 +60,11 @@ export class GoogleServer extends VaultServer {
     const versions = this.secrets.get(secret) ?? [];
     const number = alias === "latest" ? versions.length : Number(alias);
     const version = versions[number - 1];
-    if (version === undefined) return failure(404, "NOT_FOUND");
+    if (version === undefined) return googleFailure(404, "NOT_FOUND");
     const name = `${PARENT}/${secret}/versions/${number}`;
     if (call === "POST disable") version.enabled = false;
     if (call !== "GET access") return { status: 200, json: { name, state: version.enabled ? "ENABLED" : "DISABLED" } };
-    if (!version.enabled) return failure(400, "FAILED_PRECONDITION");
+    if (!version.enabled) return googleFailure(400, "FAILED_PRECONDITION");
     return { status: 200, json: { name, payload: { data: version.bytes.toString("base64") } } };
   }
 }
@@ -75,8 +76,4 @@ function token(form: URLSearchParams): TestResponse {
     keys && verify("sha256", Buffer.from(`${header}.${claims}`), keys.publicKey, Buffer.from(signature, "base64url")),
   );
   return { status: 200, json: { access_token: TOKEN, expires_in: 3600, token_type: "Bearer" } };
-}
-
-function failure(code: number, status: string): TestResponse {
-  return { status: code, json: { error: { code, status, message: status } } };
 }

@@ -1,4 +1,6 @@
 export { startApi, type TestRequest, type TestResponse } from "./api-server.ts";
 export { AzureServer } from "./azure-server.ts";
+export { AzureTenant, azureFailure } from "./azure-tenant.ts";
+export { GoogleCloud, googleFailure } from "./google-cloud.ts";
 export { GoogleServer } from "./google-server.ts";
 export type { VaultServer } from "./vault-server.ts";

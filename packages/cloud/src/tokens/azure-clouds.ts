@@ -6,11 +6,30 @@ export interface AzureCloud {
   readonly authority: string;
   /** Domain of key vaults. */
   readonly resource: string;
+  /** Host of Resource Manager. */
+  readonly management: string;
+  /** Host of Graph. */
+  readonly graph: string;
 }
 
-const PUBLIC = { authority: "https://login.microsoftonline.com", resource: "vault.azure.net" };
-const US_GOVERNMENT = { authority: "https://login.microsoftonline.us", resource: "vault.usgovcloudapi.net" };
-const CHINA = { authority: "https://login.chinacloudapi.cn", resource: "vault.azure.cn" };
+const PUBLIC = {
+  authority: "https://login.microsoftonline.com",
+  resource: "vault.azure.net",
+  management: "management.azure.com",
+  graph: "graph.microsoft.com",
+};
+const US_GOVERNMENT = {
+  authority: "https://login.microsoftonline.us",
+  resource: "vault.usgovcloudapi.net",
+  management: "management.usgovcloudapi.net",
+  graph: "graph.microsoft.us",
+};
+const CHINA = {
+  authority: "https://login.chinacloudapi.cn",
+  resource: "vault.azure.cn",
+  management: "management.chinacloudapi.cn",
+  graph: "microsoftgraph.chinacloudapi.cn",
+};
 
 const CLOUDS: ReadonlyMap<string, AzureCloud> = new Map([
   ["AZURECLOUD", PUBLIC],

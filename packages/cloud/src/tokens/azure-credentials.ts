@@ -8,13 +8,50 @@ import { type AccessToken, readTokenResponse } from "./access-token.ts";
 import { certificateAssertion } from "./certificate-assertion.ts";
 import { KeyServiceError } from "./errors.ts";
 import type { JsonClient } from "./json-client.ts";
-import type { KeyServiceSettings } from "./key-service-settings.ts";
+import { KeyServiceSettings, withEnvironment } from "./key-service-settings.ts";
 import { requestManagedToken } from "./managed-identity.ts";
 
 const METHODS = ["client_secret", "certificate", "workload_identity", "managed_identity"] as const;
 /** Values of `auth_method` that leave the choice to the settings that are present. */
 const AUTOMATIC: readonly string[] = ["automatic", "default", "environment"];
 const TOKEN_FILE = "AZURE_FEDERATED_TOKEN_FILE";
+
+const NODE_VARIABLES = {
+  tenant_id: { shared: ["AZURE_TENANT_ID"] },
+  client_id: { shared: ["AZURE_CLIENT_ID"] },
+  client_secret: { shared: ["AZURE_CLIENT_SECRET"] },
+  cert_path: { shared: ["AZURE_CLIENT_CERTIFICATE_PATH"] },
+  cert_password: { shared: ["AZURE_CLIENT_CERTIFICATE_PASSWORD"] },
+};
+
+interface MountCredentials {
+  readonly tenantId: string;
+  readonly clientId: string;
+  readonly secret: string;
+  /** The node's environment supplies what is empty. */
+  readonly usesNode: boolean;
+}
+
+/** The credentials of a mount or a link. A client wrote them, so `file://` and `env://` in them are plain text. */
+export class AzureMountSettings extends KeyServiceSettings {
+  readonly #given: Readonly<Record<string, string>>;
+
+  constructor({ tenantId, clientId, secret, usesNode }: MountCredentials) {
+    const environment = usesNode ? process.env : {};
+    super(withEnvironment({}, NODE_VARIABLES, { environment, sole: true }), environment);
+    this.#given = {
+      tenant_id: tenantId,
+      client_id: clientId,
+      client_secret: secret,
+      auth_method: usesNode ? "" : "client_secret",
+    };
+  }
+
+  override bytes(key: string): Buffer | undefined {
+    const given = this.#given[key];
+    return given ? Buffer.from(given) : super.bytes(key);
+  }
+}
 
 export interface AzureCredentialsParts {
   readonly settings: KeyServiceSettings;

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { AccessToken } from "./access-token.ts";
 import { KeyServiceError } from "./errors.ts";
 import type { tokenFromFile } from "./google-library.ts";
-import type { KeyServiceSettings } from "./key-service-settings.ts";
+import { KeyServiceSettings, withEnvironment } from "./key-service-settings.ts";
 import { requestMetadataToken } from "./metadata.ts";
 
 const GCLOUD_FILE = "application_default_credentials.json";
@@ -27,6 +27,13 @@ export async function requestGoogleToken(settings: KeyServiceSettings, signal: A
     throw new KeyServiceError("misconfigured", "there are no credentials, and the metadata server is switched off");
   const url = `http://${host || "metadata.google.internal"}/${METADATA_PATH}`;
   return requestMetadataToken(url, { "Metadata-Flavor": "Google" }, signal);
+}
+
+/** Returns the settings with which `requestGoogleToken` finds the credentials of this process. */
+export function googleNodeSettings(): KeyServiceSettings {
+  const environment = process.env;
+  const sources = { credentials: { shared: ["GOOGLE_CREDENTIALS"] } };
+  return new KeyServiceSettings(withEnvironment({}, sources, { environment, sole: true }), environment);
 }
 
 function readCredentials(settings: KeyServiceSettings): object | undefined {

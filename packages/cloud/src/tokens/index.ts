@@ -2,6 +2,6 @@
 export { serverUrl } from "../server-url.ts";
 export { AccessTokens } from "./access-token.ts";
 export { azureCloud } from "./azure-clouds.ts";
-export { requestAzureToken } from "./azure-credentials.ts";
-export { googleTokenFrom, requestGoogleToken } from "./google-credentials.ts";
+export { AzureMountSettings, requestAzureToken } from "./azure-credentials.ts";
+export { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "./google-credentials.ts";
 export { JsonClient, type JsonResponse, parseObject, problemOf } from "./json-client.ts";

@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import { endpointUrl, serviceUrl, signerFor } from "@strongroom/cloud/aws";
+import { objectOf, objectsOf, textOf } from "@strongroom/cloud/providers";
 import { asError } from "@strongroom/runtime";
 import {
   type CloudVault,
@@ -13,7 +14,7 @@ import {
   type Session,
 } from "./cloud-vault.ts";
 import type { VaultAccess } from "./vault-access.ts";
-import { type Answer, allPages, type Call, objectOf, objectsOf, textOf, VaultApi } from "./vault-http.ts";
+import { type Answer, allPages, type Call, VaultApi } from "./vault-http.ts";
 
 const ABSENT = "ResourceNotFoundException";
 const RECOVERY_DAYS = 30;

@@ -1,7 +1,14 @@
 /** The secrets of Azure Key Vault, over its REST API. */
 import { isUtf8 } from "node:buffer";
-import { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
-import { AccessTokens, azureCloud, JsonClient, requestAzureToken, serverUrl } from "@strongroom/cloud/tokens";
+import { type Json, objectOf, objectsOf, textOf } from "@strongroom/cloud/providers";
+import {
+  AccessTokens,
+  AzureMountSettings,
+  azureCloud,
+  JsonClient,
+  requestAzureToken,
+  serverUrl,
+} from "@strongroom/cloud/tokens";
 import { trimEnd } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import {
@@ -15,18 +22,7 @@ import {
   VaultError,
 } from "./cloud-vault.ts";
 import type { VaultAccess } from "./vault-access.ts";
-import {
-  allPages,
-  bearer,
-  type Call,
-  eachPage,
-  type Json,
-  objectOf,
-  objectsOf,
-  textOf,
-  VaultApi,
-  vaultHttp,
-} from "./vault-http.ts";
+import { allPages, bearer, type Call, eachPage, VaultApi, vaultHttp } from "./vault-http.ts";
 
 const API_VERSION = "7.4";
 const ABSENT = "SecretNotFound";
@@ -35,14 +31,6 @@ const DISABLED = "SecretDisabled";
 const SETTLED_SECONDS = 120;
 /** A secret has up to 15 tags, with names of 512 and values of 256 characters. */
 const MAX_KEPT_LENGTH = 32 * 1024;
-
-const NODE_VARIABLES = {
-  tenant_id: { shared: ["AZURE_TENANT_ID"] },
-  client_id: { shared: ["AZURE_CLIENT_ID"] },
-  client_secret: { shared: ["AZURE_CLIENT_SECRET"] },
-  cert_path: { shared: ["AZURE_CLIENT_CERTIFICATE_PATH"] },
-  cert_password: { shared: ["AZURE_CLIENT_CERTIFICATE_PASSWORD"] },
-};
 
 export class AzureVault implements CloudVault {
   /** The URL of the vault's secrets. */
@@ -57,7 +45,7 @@ export class AzureVault implements CloudVault {
     const parts = {
       ...cloud,
       authority,
-      settings: new LinkSettings(access),
+      settings: new AzureMountSettings(access),
       clock: nodeClock,
       client: new JsonClient(vaultHttp),
     };
@@ -160,25 +148,4 @@ function describedBy({ tags, contentType }: Json): Described {
 
 function pathOf(segment: string): string {
   return `/${encodeURIComponent(segment)}`;
-}
-
-/** A client wrote these settings, so `file://` and `env://` in them are plain text. */
-class LinkSettings extends KeyServiceSettings {
-  readonly #given: Readonly<Record<string, string>>;
-
-  constructor({ tenantId, clientId, secret, usesNode }: VaultAccess) {
-    const environment = usesNode ? process.env : {};
-    super(withEnvironment({}, NODE_VARIABLES, { environment, sole: true }), environment);
-    this.#given = {
-      tenant_id: tenantId,
-      client_id: clientId,
-      client_secret: secret,
-      auth_method: usesNode ? "" : "client_secret",
-    };
-  }
-
-  override bytes(key: string): Buffer | undefined {
-    const given = this.#given[key];
-    return given ? Buffer.from(given) : super.bytes(key);
-  }
 }

@@ -1,7 +1,13 @@
 /** Google Secret Manager, over version 1 of its REST API. */
 
-import { KeyServiceSettings, withEnvironment } from "@strongroom/cloud/key-service";
-import { AccessTokens, googleTokenFrom, requestGoogleToken, serverUrl } from "@strongroom/cloud/tokens";
+import { objectOf, objectsOf, serviceAccountOf, textOf } from "@strongroom/cloud/providers";
+import {
+  AccessTokens,
+  googleNodeSettings,
+  googleTokenFrom,
+  requestGoogleToken,
+  serverUrl,
+} from "@strongroom/cloud/tokens";
 import { trimEnd } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import {
@@ -13,8 +19,8 @@ import {
   type SecretValue,
   type Session,
 } from "./cloud-vault.ts";
-import { serviceAccountOf, type VaultAccess } from "./vault-access.ts";
-import { allPages, bearer, type Call, objectOf, objectsOf, textOf, VaultApi, vaultHttp } from "./vault-http.ts";
+import type { VaultAccess } from "./vault-access.ts";
+import { allPages, bearer, type Call, VaultApi, vaultHttp } from "./vault-http.ts";
 
 const ENDPOINT = "https://secretmanager.googleapis.com";
 
@@ -27,7 +33,7 @@ export class GoogleVault implements CloudVault {
     const base = trimEnd(serverUrl(endpoint || ENDPOINT, { field: "endpoint" }).href, "/");
     this.#secrets = `${base}/v1/projects/${project}/secrets`;
     const tokens = new AccessTokens(nodeClock, async (signal) => {
-      if (usesNode) return requestGoogleToken(nodeSettings(), signal);
+      if (usesNode) return requestGoogleToken(googleNodeSettings(), signal);
       return googleTokenFrom(serviceAccountOf(secret), signal, vaultHttp);
     });
     this.#api = new VaultApi({
@@ -90,10 +96,4 @@ export class GoogleVault implements CloudVault {
   #idOf(resource: unknown): string {
     return this.#api.name(resource).split("/").at(-1) ?? "";
   }
-}
-
-function nodeSettings(): KeyServiceSettings {
-  const environment = process.env;
-  const sources = { credentials: { shared: ["GOOGLE_CREDENTIALS"] } };
-  return new KeyServiceSettings(withEnvironment({}, sources, { environment, sole: true }), environment);
 }

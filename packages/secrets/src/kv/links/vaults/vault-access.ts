@@ -1,10 +1,10 @@
 /** The address and credentials of a vault, and the names that each service accepts. */
 
 import { isRegion } from "@strongroom/cloud/aws";
+import { checkedAddress, serviceAccountOf } from "@strongroom/cloud/providers";
 import { azureCloud, serverUrl } from "@strongroom/cloud/tokens";
 import { invalidField } from "@strongroom/logical";
-import { isLinkLocal } from "@strongroom/network";
-import { asError, endpointOf } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
 
 export const VAULT_SERVICES = ["aws", "gcp", "azure"] as const;
 export type VaultService = (typeof VAULT_SERVICES)[number];
@@ -45,7 +45,7 @@ export const NAME_RULES: Readonly<Record<VaultService, NameRule>> = {
 /** Throws `LogicalError` for settings that cannot work. It makes no call. */
 export function checkAccess(access: VaultAccess): void {
   const { service, endpoint, secret, usesNode } = access;
-  if (endpoint !== "") checkAddress(endpoint, "endpoint");
+  if (endpoint !== "") checkedAddress(endpoint, "endpoint");
   if (service === "aws") {
     if (!isRegion(access.region)) throw invalidField("region is required, as a name such as eu-west-1");
     if ((access.accessKey === "") !== (secret === ""))
@@ -53,7 +53,7 @@ export function checkAccess(access: VaultAccess): void {
   } else if (service === "gcp") {
     if (!/^[\da-z][\da-z.:-]{0,99}$/.test(access.project))
       throw invalidField("project is required, as an id or a number");
-    if (!usesNode) checkAddress(serviceAccountOf(secret).token_uri, "token_uri of the credentials");
+    if (!usesNode) checkedAddress(serviceAccountOf(secret).token_uri, "token_uri of the credentials");
   } else checkAzure(access);
   if (usesNode && endpoint !== "" && service !== "aws") checkTokenReceiver(access);
 }
@@ -80,33 +80,8 @@ function checkAzure({ endpoint, environment, authorityHost, tenantId, clientId, 
   }
   if (authorityHost !== "") {
     if (usesNode) throw invalidField("the node's credentials are not sent to another authority_host");
-    checkAddress(authorityHost, "authority_host");
+    checkedAddress(authorityHost, "authority_host");
   }
   if (!usesNode && (tenantId === "" || clientId === ""))
     throw invalidField("client_secret needs tenant_id and client_id");
-}
-
-/**
- * Takes only the key from a credentials file. Google's other kinds of file name files, programs and addresses that the node
- * would use with its own rights. Throws `LogicalError`.
- */
-export function serviceAccountOf(
-  text: string,
-): Readonly<Record<"type" | "client_email" | "private_key" | "token_uri", string>> {
-  let file: Record<string, unknown> = {};
-  try {
-    file = Object(JSON.parse(text));
-  } catch {
-    // The parser's message would quote the key.
-  }
-  const { type, client_email, private_key, token_uri = "https://oauth2.googleapis.com/token" } = file;
-  const isComplete =
-    typeof client_email === "string" && typeof private_key === "string" && typeof token_uri === "string";
-  if (type === "service_account" && isComplete) return { type, client_email, private_key, token_uri };
-  throw invalidField("credentials must be the JSON key file of a service account");
-}
-
-function checkAddress(address: string, field: string): void {
-  if (isLinkLocal(endpointOf(serverUrl(address, { field })).host))
-    throw invalidField(`${field} cannot be a link-local address`);
 }

@@ -1,5 +1,6 @@
 /** The HTTP calls to a vault: their limits, the pauses that throttling asks for, and paging. */
 import { createHash } from "node:crypto";
+import { type Json, textOf } from "@strongroom/cloud/providers";
 import { type AccessTokens, parseObject } from "@strongroom/cloud/tokens";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
@@ -24,8 +25,6 @@ export interface Answer {
   /** Empty unless the call has succeeded. */
   readonly json: Json;
 }
-
-export type Json = Readonly<Record<string, unknown>>;
 
 export interface Dialect {
   /** Names the service in errors. */
@@ -205,17 +204,4 @@ function hasTooManyValues(body: Uint8Array): boolean {
 
 function digestOf(position: string): string {
   return createHash("sha256").update(position).digest("base64");
-}
-
-/** The object in a member of a response; an empty one for anything else. */
-export function objectOf(value: unknown): Json {
-  return typeof value === "object" && value !== null ? (value as Json) : {};
-}
-
-export function objectsOf(value: unknown): readonly Json[] {
-  return Array.isArray(value) ? value.map(objectOf) : [];
-}
-
-export function textOf(value: unknown): string {
-  return typeof value === "string" ? value : "";
 }

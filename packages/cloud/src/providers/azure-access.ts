@@ -1,0 +1,88 @@
+/** A mount's credentials of Azure, and the addresses of Entra ID, Resource Manager and Graph. */
+import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
+import { asError } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import { azureCloud } from "../tokens/azure-clouds.ts";
+import { AzureMountSettings, requestAzureToken } from "../tokens/azure-credentials.ts";
+import { JsonClient } from "../tokens/json-client.ts";
+import type { CallingMount } from "./per-mount.ts";
+import { addressChanged, checkedAddress, checkNodeCredentials } from "./provider-address.ts";
+import { ProviderApi, type Retries } from "./provider-api.ts";
+
+export const AZURE_FIELDS = {
+  tenant_id: { type: "string", description: "The ID of the tenant in Entra ID." },
+  client_id: { type: "string", description: "The client ID of the application or managed identity that calls Azure." },
+  client_secret: {
+    type: "string",
+    description: "The application's secret (default in the root namespace: the node's credentials). It is never shown.",
+  },
+  environment: {
+    type: "string",
+    description: "AzurePublicCloud (default), AzureUSGovernmentCloud or AzureChinaCloud.",
+  },
+  authority_host: { type: "string", description: "The address of Entra ID, if it is not that of the environment." },
+  resource_manager_endpoint: {
+    type: "string",
+    description: "The address of Resource Manager, if it is not that of the environment.",
+  },
+  graph_endpoint: { type: "string", description: "The address of Graph, if it is not that of the environment." },
+} as const;
+
+export type AzureAccess = SettingsOf<typeof AZURE_FIELDS>;
+
+const ADDRESS_FIELDS = {
+  authority: "authority_host",
+  management: "resource_manager_endpoint",
+  graph: "graph_endpoint",
+} as const;
+
+/** `before` with the fields of the request. Throws `LogicalError`. */
+export function changedAzureAccess(before: AzureAccess | undefined, fields: Fields<typeof AZURE_FIELDS>): AzureAccess {
+  const access = updatedSettings(AZURE_FIELDS, before, fields);
+  try {
+    azureCloud(access.environment || undefined);
+  } catch (error) {
+    throw invalidField(asError(error).message);
+  }
+  if (!/^(?:\w[\w.-]*)?$/.test(access.tenant_id)) throw invalidField("tenant_id must be an ID or a domain name");
+  const keepsSecret = access.client_secret !== "" && !fields.has("client_secret");
+  for (const field of Object.values(ADDRESS_FIELDS).filter((name) => access[name] !== "")) {
+    checkedAddress(access[field], field);
+    if (keepsSecret && access[field] !== before?.[field]) throw addressChanged("client_secret");
+  }
+  return access;
+}
+
+/** Returns the address of a service, without a slash at the end. */
+export function azureEndpoint(access: AzureAccess, service: keyof typeof ADDRESS_FIELDS): string {
+  const field = ADDRESS_FIELDS[service];
+  return checkedAddress(access[field] || azureCloud(access.environment || undefined)[service], field);
+}
+
+/** Returns the client of a service. It requests a token at its first call. */
+export function azureApi(
+  access: AzureAccess,
+  mount: CallingMount,
+  service: "graph" | "management",
+  retries?: Retries,
+): ProviderApi {
+  const cloud = azureCloud(access.environment || undefined);
+  const { tenant_id: tenantId, client_id: clientId, client_secret: secret } = access;
+  const [authority, resource, usesNode] = [azureEndpoint(access, "authority"), cloud[service], secret === ""];
+  return new ProviderApi({
+    name: service === "graph" ? "Microsoft Graph" : "Azure Resource Manager",
+    retries,
+    async token(signal, http) {
+      if (usesNode) {
+        checkNodeCredentials(mount, {
+          field: "client_secret",
+          addresses: [authority, azureEndpoint(access, service)],
+          isProvider: (host) => host === resource || `https://${host}` === cloud.authority,
+        });
+      }
+      const settings = new AzureMountSettings({ tenantId, clientId, secret, usesNode });
+      const client = new JsonClient(http);
+      return requestAzureToken({ settings, clock: nodeClock, client, authority, resource }, signal);
+    },
+  });
+}

@@ -1,0 +1,93 @@
+/** A mount's credentials of Google Cloud, and the addresses of Google's APIs. */
+import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
+import { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "../tokens/google-credentials.ts";
+import { parseObject } from "../tokens/json-client.ts";
+import { textOf } from "./json-members.ts";
+import type { CallingMount } from "./per-mount.ts";
+import { addressChanged, checkedAddress, checkNodeCredentials } from "./provider-address.ts";
+import { ProviderApi } from "./provider-api.ts";
+
+export const GOOGLE_FIELDS = {
+  credentials: {
+    type: "string",
+    size: "medium",
+    description: "The JSON key file of a service account (default in the root namespace: the node's credentials).",
+  },
+  custom_endpoint: {
+    type: "kv-pairs",
+    description: "Addresses in place of Google's public ones, by service: api, compute, crm, iam and iamcredentials.",
+  },
+} as const;
+
+export type GoogleAccess = SettingsOf<typeof GOOGLE_FIELDS>;
+
+const ENDPOINTS = {
+  api: "https://www.googleapis.com",
+  compute: "https://compute.googleapis.com",
+  crm: "https://cloudresourcemanager.googleapis.com",
+  iam: "https://iam.googleapis.com",
+  iamcredentials: "https://iamcredentials.googleapis.com",
+};
+
+type KeyMember = "client_email" | "client_id" | "private_key" | "private_key_id" | "project_id" | "token_uri" | "type";
+
+/** `before` with the fields of the request. Throws `LogicalError`. */
+export function changedGoogleAccess(
+  before: GoogleAccess | undefined,
+  fields: Fields<typeof GOOGLE_FIELDS>,
+): GoogleAccess {
+  const { credentials, custom_endpoint: given } = updatedSettings(GOOGLE_FIELDS, before, fields);
+  const endpoints = Object.entries(given).filter(([, address]) => address !== "");
+  for (const [service, address] of endpoints) {
+    if (!Object.hasOwn(ENDPOINTS, service))
+      throw invalidField(`the keys of custom_endpoint are ${Object.keys(ENDPOINTS).join(", ")}`);
+    checkedAddress(address, "custom_endpoint");
+    if (credentials !== "" && !fields.has("credentials") && address !== before?.custom_endpoint[service])
+      throw addressChanged("credentials");
+  }
+  if (credentials !== "") checkedAddress(serviceAccountOf(credentials).token_uri, "token_uri of the credentials");
+  return { credentials, custom_endpoint: Object.fromEntries(endpoints) };
+}
+
+/** Returns the address of a service, without a slash at the end. */
+export function googleEndpoint({ custom_endpoint: given }: GoogleAccess, service: keyof typeof ENDPOINTS): string {
+  return checkedAddress(given[service] ?? ENDPOINTS[service], "custom_endpoint");
+}
+
+/** Returns the client for all of Google's services. It requests a token at its first call. */
+export function googleApi(access: GoogleAccess, mount: CallingMount): ProviderApi {
+  return new ProviderApi({
+    name: "Google Cloud",
+    async token(signal, http) {
+      if (access.credentials !== "") return googleTokenFrom(serviceAccountOf(access.credentials), signal, http);
+      checkNodeCredentials(mount, {
+        field: "credentials",
+        addresses: Object.values(access.custom_endpoint).map((address) => checkedAddress(address, "custom_endpoint")),
+        isProvider: (host) => host.endsWith(".googleapis.com"),
+      });
+      return requestGoogleToken(googleNodeSettings(), signal);
+    },
+  });
+}
+
+/**
+ * Takes only the key and its names from a credentials file. Google's other kinds of file name files, programs and addresses
+ * that the node would use with its own rights. Throws `LogicalError`.
+ */
+export function serviceAccountOf(text: string): Readonly<Record<KeyMember, string>> {
+  const file = parseObject(Buffer.from(text));
+  const { type, client_email, private_key, token_uri = "https://oauth2.googleapis.com/token" } = file;
+  const isComplete =
+    typeof client_email === "string" && typeof private_key === "string" && typeof token_uri === "string";
+  if (type !== "service_account" || !isComplete)
+    throw invalidField("credentials must be the JSON key file of a service account");
+  return {
+    type,
+    client_email,
+    private_key,
+    token_uri,
+    client_id: textOf(file["client_id"]),
+    private_key_id: textOf(file["private_key_id"]),
+    project_id: textOf(file["project_id"]),
+  };
+}
