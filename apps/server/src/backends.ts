@@ -2,12 +2,16 @@
 import {
   approleFactory,
   awsAuthFactory,
+  azureAuthFactory,
   certFactory,
+  gcpAuthFactory,
+  githubFactory,
   jwtFactory,
   kerberosFactory,
   kubernetesAuthFactory,
   ldapAuthFactory,
   oidcFactory,
+  oktaFactory,
   radiusFactory,
   userpassFactory,
 } from "@strongroom/auth";
@@ -47,6 +51,7 @@ export const BACKENDS: readonly BackendFactory[] = [
     kerberosFactory,
     radiusFactory,
   ]),
+  ...since(9, [gcpAuthFactory, azureAuthFactory, githubFactory, oktaFactory]),
 ];
 
 function since(clusterVersion: number, factories: readonly BackendFactory[]): readonly BackendFactory[] {

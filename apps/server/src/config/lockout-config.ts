@@ -7,7 +7,7 @@ import type { UserLockout } from "@strongroom/logical";
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
 /** The auth methods that count failed logins. */
-const TYPES = ["approle", "ldap", "radius", "userpass"] as const;
+const TYPES = ["approle", "ldap", "okta", "radius", "userpass"] as const;
 
 /** `user_lockout "all"` applies to each type without a block of its own. Throws `ConfigError`. */
 export function readUserLockout(reader: ObjectReader, warnings: string[]): LockoutDefaults {

@@ -210,11 +210,12 @@ describe("configurations of Vault and OpenBao", () => {
     expect(userLockout).toEqual({
       approle: { thresholdCount: 3, durationSeconds: 600 },
       ldap: { thresholdCount: 3, durationSeconds: 600 },
+      okta: { thresholdCount: 3, durationSeconds: 600 },
       radius: { thresholdCount: 3, durationSeconds: 600 },
       userpass: { thresholdCount: 25, durationSeconds: 600, disabled: false },
     });
     const zeros = `${MINIMAL}user_lockout "all" { lockout_threshold = 0 lockout_duration = "0s" }`;
-    expect(parseServerConfig(zeros).userLockout).toEqual({ approle: {}, ldap: {}, radius: {}, userpass: {} });
+    expect(parseServerConfig(zeros).userLockout).toEqual({ approle: {}, ldap: {}, okta: {}, radius: {}, userpass: {} });
     expect(errorOf(`${MINIMAL}user_lockout "oidc" {}`)).toContain('user_lockout "oidc" is not known');
   });
 

@@ -17,8 +17,12 @@ import type { TokenSettings } from "./token-settings.ts";
 
 export interface MappingKind {
   readonly noun: "user" | "group";
+  /** The mappings' path in the API, with a slash at the end. Default: `users/` or `groups/`. */
+  readonly folder?: string;
   /** Whether a mapping has the field `groups`. */
   readonly hasGroups?: true;
+  /** Whether a read shows `groups` as a list instead of one text. */
+  readonly listsGroups?: true;
   /** Whether a new mapping takes the capability `create` instead of `update`. Vault's methods differ in this. */
   readonly creates?: true;
   isCaseSensitive(storage: RowReader): boolean;
@@ -51,6 +55,18 @@ export function readMappings(storage: RowReader, kind: MappingKind, names: reado
   return names.flatMap((name) => ROW.read(storage, pathOf(name)) ?? []);
 }
 
+/** Stores a mapping, or deletes it. */
+export function writeMapping(
+  storage: LogicalStorage,
+  kind: MappingKind,
+  name: string,
+  mapping: Mapping | undefined,
+): void {
+  const path = rowPaths(storage, kind)(name);
+  if (mapping === undefined) storage.delete(path);
+  else ROW.write(storage, path, mapping);
+}
+
 /** The roles of a method with mappings: its configuration, and each mapping. */
 interface MappedRoles {
   readonly users?: MappingKind;
@@ -70,8 +86,8 @@ export function mappedRoleHooks({ users, groups, configPath, settingsOf }: Mappe
     const settings = settingsOf(storage);
     if (settings === undefined) return undefined;
     if (path === configPath) return loginRole(path, settings.token, settings.unregisteredPolicies);
-    const kind = kinds.find(({ noun }) => path.startsWith(`${noun}s/`));
-    const [mapping] = kind === undefined ? [] : readMappings(storage, kind, [path.slice(path.indexOf("/") + 1)]);
+    const kind = kinds.find((each) => path.startsWith(folderOf(each)));
+    const [mapping] = kind === undefined ? [] : readMappings(storage, kind, [path.slice(folderOf(kind).length)]);
     if (mapping === undefined) return undefined;
     const named = groups === undefined ? [] : readMappings(storage, groups, mapping.groups);
     return loginRole(
@@ -84,7 +100,7 @@ export function mappedRoleHooks({ users, groups, configPath, settingsOf }: Mappe
     kind === undefined
       ? []
       : (await storage.list(`${kind.noun}/`)).flatMap(
-          (segment) => roleAt(storage, `${kind.noun}s/${decodeURIComponent(segment)}`) ?? [],
+          (segment) => roleAt(storage, folderOf(kind) + decodeURIComponent(segment)) ?? [],
         );
   return {
     loginRole: roleAt,
@@ -93,7 +109,8 @@ export function mappedRoleHooks({ users, groups, configPath, settingsOf }: Mappe
     },
     // A token does not keep its groups, so each group counts that gives one of its other policies.
     async rolesOfLogin(storage, { metadata, policies }) {
-      const own = roleAt(storage, `users/${metadata.get("username")}`) ?? roleAt(storage, configPath);
+      const own =
+        (users && roleAt(storage, `${folderOf(users)}${metadata.get("username")}`)) ?? roleAt(storage, configPath);
       const isFromGroup = (name: string): boolean => policies.includes(name) && own?.policies.includes(name) !== true;
       const giving = (await rolesOf(storage, groups)).filter((role) => role.policies.some(isFromGroup));
       return [own?.path ?? configPath, ...giving.map(({ path }) => path)];
@@ -139,7 +156,10 @@ function pathMapping(kind: MappingKind): PathDefinition {
           const mapping = ROW.read(storage, pathOf(storage, fields.get("name")));
           if (mapping === undefined) return { kind: "not-found" };
           const { policies, groups } = mapping;
-          return { kind: "data", data: { ...(hasGroups && { groups: groups.join(",") }), policies } };
+          return {
+            kind: "data",
+            data: { ...(hasGroups && { groups: kind.listsGroups ? groups : groups.join(",") }), policies },
+          };
         },
       },
       ...(creates && { create: write }),
@@ -158,6 +178,10 @@ function pathMapping(kind: MappingKind): PathDefinition {
     synopsis: `Maps a ${noun} to policies.`,
     description: "Existing tokens keep their policies, and cannot be renewed after a change.",
   });
+}
+
+function folderOf({ folder, noun }: MappingKind): string {
+  return folder ?? `${noun}s/`;
 }
 
 function rowPaths(storage: RowReader, kind: MappingKind): (name: string) => string {

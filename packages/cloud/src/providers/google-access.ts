@@ -37,13 +37,14 @@ export function changedGoogleAccess(
   fields: Fields<typeof GOOGLE_FIELDS>,
 ): GoogleAccess {
   const { credentials, custom_endpoint: given } = updatedSettings(GOOGLE_FIELDS, before, fields);
-  const endpoints = Object.entries(given).filter(([, address]) => address !== "");
+  // A write changes only the services that it names, as Terraform expects.
+  const endpoints = Object.entries({ ...before?.custom_endpoint, ...given }).filter(([, address]) => address !== "");
   for (const [service, address] of endpoints) {
     if (!Object.hasOwn(ENDPOINTS, service))
       throw invalidField(`the keys of custom_endpoint are ${Object.keys(ENDPOINTS).join(", ")}`);
-    checkedAddress(address, "custom_endpoint");
-    if (credentials !== "" && !fields.has("credentials") && address !== before?.custom_endpoint[service])
-      throw addressChanged("credentials");
+    const { protocol, hostname } = new URL(checkedAddress(address, "custom_endpoint"));
+    const isKnown = address === before?.custom_endpoint[service] || (protocol === "https:" && isGoogle(hostname));
+    if (credentials !== "" && !fields.has("credentials") && !isKnown) throw addressChanged("credentials");
   }
   if (credentials !== "") checkedAddress(serviceAccountOf(credentials).token_uri, "token_uri of the credentials");
   return { credentials, custom_endpoint: Object.fromEntries(endpoints) };
@@ -63,7 +64,7 @@ export function googleApi(access: GoogleAccess, mount: CallingMount): ProviderAp
       checkNodeCredentials(mount, {
         field: "credentials",
         addresses: Object.values(access.custom_endpoint).map((address) => checkedAddress(address, "custom_endpoint")),
-        isProvider: (host) => host.endsWith(".googleapis.com"),
+        isProvider: isGoogle,
       });
       return requestGoogleToken(googleNodeSettings(), signal);
     },
@@ -90,4 +91,8 @@ export function serviceAccountOf(text: string): Readonly<Record<KeyMember, strin
     private_key_id: textOf(file["private_key_id"]),
     project_id: textOf(file["project_id"]),
   };
+}
+
+function isGoogle(host: string): boolean {
+  return host.endsWith(".googleapis.com");
 }

@@ -10,5 +10,5 @@ export {
 } from "./google-access.ts";
 export { type Json, objectOf, objectsOf, textOf } from "./json-members.ts";
 export { PerMount } from "./per-mount.ts";
-export { checkedAddress } from "./provider-address.ts";
+export { addressChanged, checkedAddress } from "./provider-address.ts";
 export { type ProviderAnswer, ProviderApi } from "./provider-api.ts";

@@ -48,6 +48,7 @@ export async function startApi(
   return {
     url: `http://127.0.0.1:${port}`,
     close: async () => {
+      if (!server.listening) return;
       server.closeAllConnections();
       server.close();
       await once(server, "close");

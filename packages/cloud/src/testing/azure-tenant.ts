@@ -22,7 +22,9 @@ export class AzureTenant extends ProviderServer {
   /** The bodies of resources, by ID in lower case. */
   readonly resources: Map<string, object> = new Map();
   /** The machine that the metadata service answers for, with its system-assigned identity. */
-  readonly machine: { id: string; principalId: string; clientId: string; groups: string[] };
+  readonly machine: { id: string; principalId: string; clientId: string; groups: string[]; isEnabled: boolean };
+  /** The token of a pod that Entra ID exchanges for one of the machine's identity. */
+  readonly federatedToken = "test-federated-token";
   /** The name of the key that signs tokens. */
   signingKey = "entra";
   /** The audience of each token that was issued for an API. */
@@ -32,7 +34,7 @@ export class AzureTenant extends ProviderServer {
     super();
     const principalId = randomUUID();
     const id = this.addResource("shop", "Microsoft.Compute/virtualMachines/web-1", { identity: { principalId } });
-    this.machine = { id, principalId, clientId: randomUUID(), groups: [] };
+    this.machine = { id, principalId, clientId: randomUUID(), groups: [], isEnabled: true };
   }
 
   /** The settings of a mount that calls this server. */
@@ -75,16 +77,19 @@ export class AzureTenant extends ProviderServer {
     if (path === `/${TENANT}/oauth2/v2.0/token`) return this.#exchange(new URLSearchParams(body));
     if (this.#tokens.get(headers.authorization ?? "") !== (path.startsWith("/v1.0/") ? GRAPH : MANAGEMENT))
       return azureFailure(401, "InvalidAuthenticationToken");
-    return routed(this.routes, request) ?? this.#resource(url);
+    return routed(this.routes, request) ?? this.#principal(request) ?? this.#resource(url);
   }
 
   #exchange(form: URLSearchParams): TestResponse {
     assert.equal(form.get("grant_type"), "client_credentials");
+    const audience = (form.get("scope") ?? "").replace("/.default", "");
+    if (form.get("client_assertion") === this.federatedToken && form.get("client_id") === this.machine.clientId)
+      return issued(this.token({ aud: audience, xms_mirid: undefined }));
     if (this.secrets.get(form.get("client_id") ?? "")?.has(form.get("client_secret") ?? "") !== true)
       return { status: 401, json: { error: "invalid_client" } };
     const token = randomUUID();
-    this.#tokens.set(`Bearer ${token}`, (form.get("scope") ?? "").replace("/.default", ""));
-    return { status: 200, json: { access_token: token, expires_in: 3599, token_type: "Bearer" } };
+    this.#tokens.set(`Bearer ${token}`, audience);
+    return issued(token);
   }
 
   #metadata({ url, headers }: TestRequest): TestResponse {
@@ -103,6 +108,15 @@ export class AzureTenant extends ProviderServer {
     this.#tokens.set(`Bearer ${token}`, resource.replace(/\/$/, ""));
     const lifetime = { expires_in: "86400", expires_on: String(validFor(86_400).exp) };
     return { status: 200, json: { access_token: token, ...lifetime, resource, token_type: "Bearer" } };
+  }
+
+  #principal({ method, url }: TestRequest): TestResponse | undefined {
+    const [, id, listsGroups] = /^\/v1\.0\/directoryObjects\/([\w-]+)(\/getMemberGroups)?$/.exec(url.pathname) ?? [];
+    if (id === undefined) return undefined;
+    assert.equal(method, listsGroups ? "POST" : "GET");
+    const { principalId, groups, isEnabled } = this.machine;
+    if (id !== principalId) return azureFailure(404, "Request_ResourceNotFound");
+    return { status: 200, json: listsGroups ? { value: groups } : { id, accountEnabled: isEnabled } };
   }
 
   #resource({ pathname, searchParams }: URL): TestResponse {
@@ -125,4 +139,8 @@ export class AzureTenant extends ProviderServer {
 
 export function azureFailure(status: number, code: string, innererror?: object): TestResponse {
   return { status, json: { error: { code, message: code, innererror } } };
+}
+
+function issued(token: string): TestResponse {
+  return { status: 200, json: { access_token: token, expires_in: 3599, token_type: "Bearer" } };
 }

@@ -3,7 +3,7 @@ import assert from "node:assert";
 import { generateKeyPairSync, type KeyObject, randomBytes, verify } from "node:crypto";
 import type { TestRequest, TestResponse } from "./api-server.ts";
 import { ProviderServer, pageAt, type Route, routed } from "./provider-server.ts";
-import { TokenSigner, validFor } from "./token-signer.ts";
+import { certificateOf, TokenSigner, validFor } from "./token-signer.ts";
 
 export interface GoogleAccount {
   readonly email: string;
@@ -26,7 +26,11 @@ interface Instance {
 const METADATA = "/computeMetadata/v1/instance/service-accounts/default/";
 const ACCOUNT = /^\/v1\/projects\/[\w-]+\/serviceAccounts\/([^/:]+)(:signJwt)?$/;
 const COMPUTE = /^\/compute\/v1\/projects\/shop\/((?:zones|regions)\/[\w-]+)\/(instances|instanceGroups)\/([\w-]+)/;
-const PARENTS: Readonly<Record<string, string>> = { "projects/shop": "folders/20", "folders/20": "organizations/10" };
+const ANCESTRY = [
+  { type: "project", id: "shop" },
+  { type: "folder", id: "20" },
+  { type: "organization", id: "10" },
+];
 
 export class GoogleCloud extends ProviderServer {
   /** Further APIs. They get only requests with a valid token, and come before those of this class. */
@@ -71,11 +75,11 @@ export class GoogleCloud extends ProviderServer {
     return account;
   }
 
-  /** Returns a new key file of an account. Its key is short, because long ones are slow to make. */
-  addKey(email: string): string {
+  /** Returns a new key file of an account. A login needs a key of 2048 bits, which is slower to make. */
+  addKey(email: string, modulusLength = 1024): string {
     const account = this.accounts.get(email);
     assert(account);
-    const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 1024 });
+    const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength });
     const id = randomBytes(20).toString("hex");
     account.keys.set(id, publicKey);
     return JSON.stringify({
@@ -123,10 +127,10 @@ export class GoogleCloud extends ProviderServer {
     const [, owner] = /^\/service_accounts\/v1\/metadata\/x509\/([^/]+)$/.exec(url.pathname) ?? [];
     if (owner !== undefined) {
       const account = this.#account(owner);
-      return account ? certificates(account.email) : googleFailure(404, "NOT_FOUND");
+      return account ? certificates(account.email, account.keys) : googleFailure(404, "NOT_FOUND");
     }
     if (!this.#tokens.has(headers.authorization ?? "")) return googleFailure(401, "UNAUTHENTICATED");
-    const response = routed(this.routes, request) ?? this.#iam(request) ?? this.#compute(request) ?? parentOf(url);
+    const response = routed(this.routes, request) ?? this.#iam(request) ?? this.#compute(request) ?? ancestry(request);
     return response ?? googleFailure(404, "NOT_FOUND");
   }
 
@@ -196,12 +200,13 @@ export function googleFailure(code: number, status: string): TestResponse {
   return { status: code, json: { error: { code, status, message: status } } };
 }
 
-function certificates(name: string): TestResponse {
-  const signer = TokenSigner.named(name);
-  return { status: 200, json: { [signer.id]: signer.certificate() } };
+function certificates(name: string, others: GoogleAccount["keys"] = new Map()): TestResponse {
+  const { id, publicKey } = TokenSigner.named(name);
+  const keys = [[id, publicKey] as const, ...others];
+  return { status: 200, json: Object.fromEntries(keys.map(([keyId, key]) => [keyId, certificateOf(key)])) };
 }
 
-function parentOf({ pathname }: URL): TestResponse | undefined {
-  const parent = PARENTS[pathname.slice("/v3/".length)];
-  return parent === undefined ? undefined : { status: 200, json: { parent } };
+function ancestry({ method, url }: TestRequest): TestResponse | undefined {
+  if (method !== "POST" || url.pathname !== "/v1/projects/shop:getAncestry") return undefined;
+  return { status: 200, json: { ancestor: ANCESTRY.map((resourceId) => ({ resourceId })) } };
 }

@@ -7,11 +7,13 @@ const signers = new Map<string, TokenSigner>();
 
 export class TokenSigner {
   readonly id: string;
-  readonly #pair: { readonly publicKey: KeyObject; readonly privateKey: KeyObject };
+  readonly publicKey: KeyObject;
+  readonly #privateKey: KeyObject;
 
   private constructor(name: string) {
     this.id = createHash("sha1").update(name).digest("hex");
-    this.#pair = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const pair = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    [this.publicKey, this.#privateKey] = [pair.publicKey, pair.privateKey];
   }
 
   /** A key is slow to make, so all servers of a process share the one of a name. */
@@ -25,21 +27,11 @@ export class TokenSigner {
     const signed = [{ alg: "RS256", typ: "JWT", kid: this.id }, claims]
       .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
       .join(".");
-    return `${signed}.${sign("sha256", Buffer.from(signed), this.#pair.privateKey).toString("base64url")}`;
+    return `${signed}.${sign("sha256", Buffer.from(signed), this.#privateKey).toString("base64url")}`;
   }
 
   jwk(): object {
-    return { ...this.#pair.publicKey.export({ format: "jwk" }), use: "sig", kid: this.id };
-  }
-
-  /** Returns a certificate that only carries the public key, in PEM. */
-  certificate(): string {
-    const [issuer, subject] = [generateEcKey(256), commonNameSubject(this.id)];
-    const spki = this.#pair.publicKey.export({ type: "spki", format: "der" });
-    const template = { subject, spki, validity: { notBeforeMs: 0, notAfterMs: Date.UTC(2100, 0) }, extensions: [] };
-    const key = privateKeyOf(issuer.secret);
-    const signer = { key, algorithm: algorithmFor(issuer), subject, keyIdentifier: Uint8Array.of(1) };
-    return toPem("CERTIFICATE", writeCertificate("01", template, signer));
+    return { ...this.publicKey.export({ format: "jwk" }), use: "sig", kid: this.id };
   }
 }
 
@@ -47,4 +39,14 @@ export class TokenSigner {
 export function validFor(seconds: number): { readonly iat: number; readonly exp: number } {
   const iat = Math.floor(Date.now() / 1000);
   return { iat, exp: iat + seconds };
+}
+
+/** Returns a certificate that only carries the public key, in PEM. */
+export function certificateOf(publicKey: KeyObject): string {
+  const [issuer, subject] = [generateEcKey(256), commonNameSubject("signer")];
+  const spki = publicKey.export({ type: "spki", format: "der" });
+  const template = { subject, spki, validity: { notBeforeMs: 0, notAfterMs: Date.UTC(2100, 0) }, extensions: [] };
+  const key = privateKeyOf(issuer.secret);
+  const signer = { key, algorithm: algorithmFor(issuer), subject, keyIdentifier: Uint8Array.of(1) };
+  return toPem("CERTIFICATE", writeCertificate("01", template, signer));
 }

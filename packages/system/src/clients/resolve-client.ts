@@ -16,7 +16,7 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const TOKEN_ROLES = "auth/token/roles/";
 const USERS = "users/";
 /** The tokens of these auth methods record no role but the user, who is found by the alias. */
-const METHODS_OF_USERS: ReadonlySet<string> = new Set(["userpass", "ldap", "radius", "kerberos"]);
+const METHODS_OF_USERS: ReadonlySet<string> = new Set(["userpass", "ldap", "radius", "kerberos", "github", "okta"]);
 const CANDIDATES_NAMED = 10;
 
 /**

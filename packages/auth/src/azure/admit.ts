@@ -1,0 +1,92 @@
+/** Compares a principal and its resource, as Azure reports them now, with the bounds of a role. */
+import { type Json, objectOf, textOf } from "@strongroom/cloud/providers";
+import { refused } from "@strongroom/logical";
+import { type Admitted, type Attempt, checkBound } from "../common/workload-login.ts";
+import type { Subject } from "./identify.ts";
+import { IDENTITY, isSame, MACHINE, parseResourceId, type ResourceId, SCALE_SET } from "./resource-id.ts";
+import { type AzureConfig, type AzureRole, bindsResource, restricts } from "./rows.ts";
+import type { Tenant } from "./tenant.ts";
+
+type AzureAttempt = Attempt<AzureConfig, AzureRole>;
+
+/** The resource that a principal runs on. */
+interface Host {
+  readonly id: ResourceId;
+  readonly scaleSet: string;
+}
+
+export async function admit(tenant: Tenant, attempt: AzureAttempt, subject: Subject): Promise<Admitted> {
+  const { role } = attempt;
+  const { objectId, appId, resource } = subject;
+  checkBound(role.bound_service_principal_ids, [objectId, "*"], "service principal");
+  const groups = attempt.isRenewal ? await currentGroups(tenant, attempt, subject) : subject.groups;
+  checkBound(role.bound_group_ids, [...groups, "*"], "groups");
+  const host = bindsResource(role)
+    ? await boundHost(tenant, attempt, subject)
+    : resource && { id: resource, scaleSet: scaleSetOf(resource, {}) };
+  const facts = Object.entries({ app_id: appId, ...(host && factsOf(host)) }).filter(([, value]) => value !== "");
+  return { displayName: objectId, aliasName: objectId, groupAliases: groups, facts: new Map(facts) };
+}
+
+/** Asks the directory. A mount that may not read it trusts the claims of the login until they expire. */
+async function currentGroups(tenant: Tenant, attempt: AzureAttempt, subject: Subject): Promise<readonly string[]> {
+  const { config, role, nowMs, signal } = attempt;
+  const hasCredentials = config.client_secret !== "" || bindsResource(role);
+  const found = hasCredentials ? await tenant.principal(subject.objectId, subject.groups, signal) : "unknown";
+  if (found === "gone") throw refused("the principal does not exist or is disabled, not renewing");
+  if (found !== "unknown") return found;
+  if (nowMs < subject.expiresMs) return subject.groups;
+  // Resource Manager confirms the principal, but none of its groups.
+  if (bindsResource(role) && !restricts(role.bound_group_ids)) return [];
+  throw refused("the token of the login has expired, and the mount cannot read the directory: log in again");
+}
+
+async function boundHost(tenant: Tenant, { role, signal }: AzureAttempt, subject: Subject): Promise<Host> {
+  const { resource, named, objectId, appId } = subject;
+  const { subscription, group } = resource ?? named;
+  if (subscription === "" || group === "")
+    throw refused("subscription_id and resource_group_name are required, because the token names no resource");
+  checkBound(role.bound_subscription_ids, [subscription], "subscription");
+  checkBound(role.bound_resource_groups, [group], "resource group");
+  const isWorkload = ({ properties }: Json): boolean =>
+    objectOf(properties)["clientId"] === appId && objectOf(properties)["principalId"] === objectId;
+  const found = resource
+    ? await tenant.resource(resource, signal)
+    : (await tenant.identities(named, isWorkload, signal))[0];
+  const id = resource ?? parseResourceId(textOf(found?.["id"]));
+  if (found === undefined || id === undefined || !hasPrincipal(id, found, subject))
+    throw refused("the resource does not exist, or does not have the identity of the token");
+  const scaleSet = scaleSetOf(id, found);
+  if (!isSame(named.scaleSet || scaleSet, scaleSet)) throw refused("the machine is not in the scale set of vmss_name");
+  checkBound(role.bound_scale_sets, [scaleSet], "scale set");
+  checkBound(role.bound_locations.map(locationKey), [locationKey(textOf(found["location"]))], "location");
+  return { id, scaleSet };
+}
+
+function hasPrincipal(id: ResourceId, { identity, properties }: Json, subject: Subject): boolean {
+  const { principalId, userAssignedIdentities } = objectOf(id.type === IDENTITY ? properties : identity);
+  // A flexible scale set lists its identities without their principals.
+  const isAssigned = ([path, assigned]: [string, unknown]): boolean =>
+    (objectOf(assigned)["principalId"] ?? (isSame(path, subject.identity) && subject.objectId)) === subject.objectId;
+  return principalId === subject.objectId || Object.entries(objectOf(userAssignedIdentities)).some(isAssigned);
+}
+
+function scaleSetOf(id: ResourceId, { properties }: Json): string {
+  if (id.type !== MACHINE) return id.type === SCALE_SET ? id.name : "";
+  return parseResourceId(textOf(objectOf(objectOf(properties)["virtualMachineScaleSet"])["id"]))?.name ?? "";
+}
+
+/** Some services report `West Europe` for `westeurope`. */
+function locationKey(location: string): string {
+  return location.replaceAll(" ", "");
+}
+
+function factsOf({ id, scaleSet }: Host): Readonly<Record<string, string>> {
+  return {
+    subscription_id: id.subscription,
+    resource_group_name: id.group,
+    vm_name: id.type === MACHINE ? id.name : "",
+    vmss_name: scaleSet,
+    resource_id: id.type === MACHINE || id.type === SCALE_SET ? "" : id.path,
+  };
+}

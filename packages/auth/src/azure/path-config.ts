@@ -1,0 +1,55 @@
+/** `config`: the tenant, the audience of its tokens, and the credentials for look-ups at Azure. */
+import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
+import {
+  definePath,
+  type OperationDefinition,
+  type PathDefinition,
+  refusedField,
+  updatedSettings,
+} from "@strongroom/logical";
+import { CONFIG, LOGIN_FIELDS } from "./rows.ts";
+
+const FIELDS = { ...AZURE_FIELDS, ...LOGIN_FIELDS };
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Configure the method; omitted settings are kept.",
+  handler: ({ storage }, _request, fields) => {
+    const before = CONFIG.read(storage);
+    const config = {
+      ...before,
+      ...changedAzureAccess(before, fields),
+      ...updatedSettings(LOGIN_FIELDS, before, fields),
+    };
+    if (config.tenant_id === "" || config.resource === "") throw refusedField("tenant_id and resource are required");
+    CONFIG.write(storage, config);
+    return { kind: "empty" };
+  },
+};
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: CONFIG.path,
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show the settings, without the client secret.",
+      handler: ({ storage }) => {
+        const config = CONFIG.read(storage);
+        if (config === undefined) return { kind: "not-found" };
+        const { client_secret: _secret, ...data } = config;
+        return { kind: "data", data };
+      },
+    },
+    delete: {
+      summary: "Delete the settings, which stops all logins and renewals.",
+      handler: ({ storage }) => {
+        storage.delete(CONFIG.path);
+        return { kind: "empty" };
+      },
+    },
+  },
+  existence: ({ storage }) => CONFIG.read(storage) !== undefined,
+  synopsis: "Configures the tenant and the access to Azure.",
+  description: "The credentials must be able to read the resources that roles are bound to.",
+});

@@ -1,0 +1,69 @@
+/** `role/NAME`: binds principals of Entra ID, and the resources that they run on, to policies. */
+import {
+  definePath,
+  type Fields,
+  type OperationDefinition,
+  type PathDefinition,
+  refusedField,
+  updatedSettings,
+} from "@strongroom/logical";
+import { nameOf } from "../common/names.ts";
+import {
+  changedSettings,
+  DEFAULT_TOKEN_SETTINGS,
+  DELETE_ROLE_SUMMARY,
+  settingsBody,
+  TOKEN_FIELDS,
+} from "../common/token-settings.ts";
+import { type AzureRole, BOUND_FIELDS, bindsResource, ROLES, restricts } from "./rows.ts";
+
+const FIELDS = {
+  name: { type: "string", description: "The role's name; case-insensitive." },
+  ...BOUND_FIELDS,
+  ...TOKEN_FIELDS,
+} as const;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Create or change a role; omitted settings are kept.",
+  handler: ({ storage }, _request, fields) => {
+    const before = ROLES.read(storage, roleName(fields));
+    const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+    const role = { ...updatedSettings(BOUND_FIELDS, before, fields), token };
+    checkBounds(role);
+    ROLES.write(storage, roleName(fields), role);
+    return { kind: "empty" };
+  },
+};
+
+export const pathRole: PathDefinition = definePath({
+  pattern: "role/:name",
+  caseless: true,
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: ROLES.readOperation("Show a role.", roleName, ({ token, ...bounds }) => ({
+      ...bounds,
+      ...settingsBody(token),
+    })),
+    delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
+  },
+  existence: ROLES.existence(roleName),
+  synopsis: "Manage a role.",
+  description: "A principal that meets all bounds gets a token with the role's settings.",
+});
+
+function roleName(fields: Fields<typeof FIELDS>): string {
+  return nameOf(fields.get("name"), "role name");
+}
+
+/** No role admits the whole tenant. */
+function checkBounds(role: AzureRole): void {
+  const lists = [role.bound_service_principal_ids, role.bound_group_ids];
+  if (lists.some((ids) => ids.includes("*") && ids.length > 1))
+    throw refusedField("a list of principals or groups cannot have * and further entries");
+  if (lists.some(restricts) || (lists.flat().length === 1 && bindsResource(role))) return;
+  throw refusedField(
+    "must have at least one bound constraint when creating/updating a role: name IDs in bound_service_principal_ids or bound_group_ids, or set one of them to * and bind a resource",
+  );
+}

@@ -1,0 +1,136 @@
+/**
+ * The login of a workload that shows a token of its cloud. A login verifies that token, and then asks the cloud whether the
+ * workload meets the bounds of its role. A renewal asks again.
+ */
+import { isDeepStrictEqual } from "node:util";
+import {
+  type Backend,
+  boundedWait,
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  type Internal,
+  invalid,
+  type NamedRows,
+  type PathDefinition,
+  type PrepareContext,
+  PreparedStaleError,
+  type RequestContext,
+  type RowReader,
+  refused,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { roleHooks } from "./login-roles.ts";
+import { nameOf } from "./names.ts";
+import { grantOf, hasPolicies, loginSettings, type TokenSettings } from "./token-settings.ts";
+
+export const WORKLOAD_FIELDS = {
+  role: { type: "string", description: "The name of the role." },
+  jwt: { type: "string", size: "medium", description: "The signed token of the workload." },
+} as const;
+
+/** One login or renewal. */
+export interface Attempt<Config, Role> extends Pick<PrepareContext, "mount" | "nowMs"> {
+  readonly config: Config;
+  readonly role: Role;
+  readonly roleName: string;
+  readonly isRenewal: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** A workload that its role admits. `facts` become the metadata of its token and its alias. */
+export interface Admitted extends Pick<TokenGrant, "aliasName" | "displayName" | "groupAliases"> {
+  readonly facts: ReadonlyMap<string, string>;
+}
+
+/** `Subject` is what a verified token says about the workload. It is stored with the lease. */
+interface WorkloadMethod<Config, Role extends object, Subject, S extends FieldSchemas> {
+  readonly cloud: string;
+  readonly fields: S;
+  readonly roles: NamedRows<Role>;
+  configOf(storage: RowReader): Config;
+  /** Throws `LogicalError` for a token that is not valid for the role. */
+  identify(attempt: Attempt<Config, Role>, fields: Fields<S>): Promise<Subject>;
+  /** Throws `LogicalError` unless the workload meets the bounds of the role. */
+  admit(attempt: Attempt<Config, Role>, subject: Subject): Promise<Admitted>;
+}
+
+type LoginHooks = Pick<
+  Backend,
+  "loginRole" | "loginRoles" | "prepareRenewal" | "renewLogin" | "roleOfLogin" | "rolesOfLogin"
+>;
+
+/** Returns the path `login`, and the hooks of the backend that belong to it. */
+export function workloadLogin<
+  Config,
+  Role extends { readonly token: TokenSettings },
+  Subject extends Internal,
+  S extends typeof WORKLOAD_FIELDS,
+>(method: WorkloadMethod<Config, Role, Subject, S>): { readonly path: PathDefinition; readonly hooks: LoginHooks } {
+  type Prepared = { readonly attempt: Attempt<Config, Role>; readonly subject: Subject; readonly admitted: Admitted };
+  const { roles } = method;
+  const attemptOf = (context: PrepareContext, roleName: string, isRenewal: boolean): Attempt<Config, Role> => {
+    const { storage, mount, nowMs } = context;
+    const { signal } = boundedWait(context.signal);
+    const role = roles.require(storage, roleName);
+    return { config: method.configOf(storage), role, roleName, isRenewal, mount, nowMs, signal };
+  };
+  const prepare = async (attempt: Attempt<Config, Role>, subject: Subject): Promise<Prepared> => ({
+    attempt,
+    subject,
+    admitted: await method.admit(attempt, subject),
+  });
+  const grantFor = ({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant => {
+    const { attempt, subject, admitted } = prepared as Prepared;
+    const { config, role, roleName } = attempt;
+    if (!isDeepStrictEqual([config, role], [method.configOf(storage), roles.read(storage, roleName)]))
+      throw new PreparedStaleError();
+    const { facts, ...names } = admitted;
+    return grantOf(loginSettings(role.token, [], remoteAddress), {
+      ...names,
+      aliasMetadata: facts,
+      metadata: new Map([...facts, ["role", roleName]]),
+      role: roleName,
+      rolePath: `role/${roleName}`,
+      internal: { role: roleName, subject },
+    });
+  };
+  const path = definePath<S>({
+    pattern: "login",
+    access: "login",
+    fields: method.fields,
+    operations: {
+      update: {
+        summary: "Log in.",
+        async prepare(context, _request, fields) {
+          const given = fields.get("role") as string | undefined;
+          if (!given) throw invalid("missing role");
+          const attempt = attemptOf(context, nameOf(given, "role name"), false);
+          return prepare(attempt, await method.identify(attempt, fields));
+        },
+        handler: (context, { remoteAddress }) => ({ kind: "auth", grant: grantFor(context, remoteAddress) }),
+      },
+    },
+    synopsis: `Log in with a token of ${method.cloud}.`,
+    description: "The workload must meet all bounds of the role, at the login and at each renewal.",
+  });
+  const hooks: LoginHooks = {
+    ...roleHooks(roles, "role/", ({ metadata }) => metadata.get("role")),
+    roleOfLogin: (_storage, body) => (body.get("role")?.asString() ?? body.get("role")?.asNumberText())?.toLowerCase(),
+    prepareRenewal: async (context, { internal }) =>
+      prepare(attemptOf(context, internal["role"] as string, true), internal["subject"] as Subject),
+    renewLogin(context, { policies }) {
+      const grant = grantFor(context);
+      if (!hasPolicies(policies, grant)) throw refused("policies have changed, not renewing");
+      return grant;
+    },
+  };
+  return { path, hooks };
+}
+
+/** Throws `LogicalError` unless `bound` is empty or has one of `values`, in any case. `what` names the bound. */
+export function checkBound(bound: readonly string[], values: readonly string[], what: string): void {
+  const known = new Set(values.filter((value) => value !== "").map((value) => value.toLowerCase()));
+  if (bound.length > 0 && !bound.some((value) => known.has(value.toLowerCase())))
+    throw refused(`${what} not authorized for the role`);
+}

@@ -1,0 +1,51 @@
+/** `config`: the credentials for look-ups at Google, and the identities of logins. */
+import { changedGoogleAccess, GOOGLE_FIELDS, serviceAccountOf } from "@strongroom/cloud/providers";
+import { checkChoice, definePath, invalidField, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import { CONFIG, configOf, GCE_FACTS, type GcpConfig, IAM_FACTS, IDENTITY_FIELDS } from "./rows.ts";
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: CONFIG.path,
+  fields: { ...GOOGLE_FIELDS, ...IDENTITY_FIELDS },
+  operations: {
+    read: {
+      summary: "Show the settings, without the private key.",
+      handler: ({ storage }) => {
+        const config = CONFIG.read(storage);
+        return config === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(config) };
+      },
+    },
+    update: {
+      summary: "Configure the method; omitted settings are kept.",
+      handler: ({ storage }, _request, fields) => {
+        const before = configOf(storage);
+        const identity = updatedSettings(IDENTITY_FIELDS, before, fields);
+        checkChoice(identity, "iam_alias", ["role_id", "unique_id"]);
+        checkChoice(identity, "gce_alias", ["role_id", "instance_id"]);
+        CONFIG.write(storage, {
+          ...changedGoogleAccess(before, fields),
+          ...identity,
+          iam_metadata: chosenFacts("iam_metadata", { given: identity.iam_metadata, known: IAM_FACTS }),
+          gce_metadata: chosenFacts("gce_metadata", { given: identity.gce_metadata, known: GCE_FACTS }),
+        });
+        return { kind: "empty" };
+      },
+    },
+  },
+  synopsis: "Configures the access to Google Cloud.",
+  description: "The credentials must be able to read the service accounts and instances that log in.",
+});
+
+function bodyOf({ credentials, custom_endpoint: endpoints, ...identity }: GcpConfig) {
+  // Terraform fails on a service that the method does not call, and takes an empty map for a change.
+  const shown = Object.entries(endpoints).filter(([service]) => service !== "iamcredentials");
+  const settings = { ...identity, ...(shown.length > 0 && { custom_endpoint: Object.fromEntries(shown) }) };
+  if (credentials === "") return settings;
+  const { client_email, client_id, private_key_id, project_id } = serviceAccountOf(credentials);
+  return { ...settings, client_email, client_id, private_key_id, project_id };
+}
+
+function chosenFacts(field: string, { given, known }: Record<"given" | "known", readonly string[]>): readonly string[] {
+  if (given.length === 1 && given[0] === "default") return known;
+  if (given.every((name) => known.includes(name))) return given;
+  throw invalidField(`${field} must be default, or some of ${known.join(", ")}`);
+}

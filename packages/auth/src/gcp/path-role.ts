@@ -1,0 +1,147 @@
+/** `role/NAME`, and the endpoints that edit its service accounts and labels. */
+import {
+  definePath,
+  type Fields,
+  invalidField,
+  type LogicalResponse,
+  type LogicalStorage,
+  type OperationDefinition,
+  type PathDefinition,
+  refusedField,
+  updatedSettings,
+  withWarnings,
+} from "@strongroom/logical";
+import { toUuid } from "@strongroom/runtime";
+import { nameOf } from "../common/names.ts";
+import {
+  changedSettings,
+  DEFAULT_TOKEN_SETTINGS,
+  DELETE_ROLE_SUMMARY,
+  settingsBody,
+  TOKEN_FIELDS,
+} from "../common/token-settings.ts";
+import { BOUND_FIELDS, GCE_FIELDS, type GcpRole, IAM_FIELDS, labelOf, ROLES } from "./rows.ts";
+
+const NAME_FIELD = { name: { type: "string", description: "The role's name; case-insensitive." } } as const;
+const SETTINGS = { ...BOUND_FIELDS, ...IAM_FIELDS, ...GCE_FIELDS };
+const FIELDS = {
+  ...NAME_FIELD,
+  type: { type: "string", description: "iam for service accounts, or gce for instances. It cannot be changed." },
+  ...SETTINGS,
+  project_id: { type: "comma-string-slice", description: "Older name of bound_projects." },
+  ...TOKEN_FIELDS,
+} as const;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Create or change a role; omitted settings are kept.",
+  handler: ({ storage, entropy }, _request, fields) => {
+    const before = ROLES.read(storage, roleName(fields));
+    const type = fields.get("type") || before?.type;
+    if (type !== "iam" && type !== "gce") throw refusedField("type must be iam or gce");
+    if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
+    const settings = updatedSettings(SETTINGS, before, fields);
+    return store(storage, roleName(fields), {
+      ...settings,
+      bound_projects: fields.get(fields.nameUsed("bound_projects", "project_id")) ?? settings.bound_projects,
+      max_jwt_exp: settings.max_jwt_exp || IAM_FIELDS.max_jwt_exp.default,
+      type,
+      role_id: before?.role_id ?? toUuid(entropy.bytes(16)),
+      token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    });
+  },
+};
+
+export const rolePaths: readonly PathDefinition[] = [
+  ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true })),
+  definePath({
+    pattern: "role/:name",
+    caseless: true,
+    emptyIsAbsent: "duration",
+    fields: FIELDS,
+    operations: {
+      create: write,
+      update: write,
+      read: ROLES.readOperation("Show a role.", roleName, bodyOf),
+      delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
+    },
+    existence: ROLES.existence(roleName),
+    synopsis: "Manage a role.",
+    description: "A service account or an instance that meets all bounds gets a token with the role's settings.",
+  }),
+  pathEdit("service-accounts", "bound_service_accounts"),
+  pathEdit("labels", "bound_labels"),
+];
+
+function roleName(fields: Fields<typeof NAME_FIELD>): string {
+  return nameOf(fields.get("name"), "role name");
+}
+
+function pathEdit(segment: string, setting: "bound_labels" | "bound_service_accounts"): PathDefinition {
+  // A label is removed by its key, and a new value replaces the old one.
+  const keyOf = (entry: string): string => (setting === "bound_labels" && labelOf(entry)[0]) || entry;
+  return definePath({
+    pattern: `role/:name/${segment}`,
+    caseless: true,
+    fields: {
+      ...NAME_FIELD,
+      add: { type: "comma-string-slice", description: `Entries to add to ${setting}.` },
+      remove: { type: "comma-string-slice", description: `Entries to remove from ${setting}.` },
+    },
+    operations: {
+      update: {
+        summary: `Change a role's ${setting}.`,
+        handler: ({ storage }, _request, fields) => {
+          const [added, removed] = [fields.get("add") ?? [], new Set(fields.get("remove")?.map(keyOf))];
+          if (added.length + removed.size === 0) throw invalidField("must provide at least one value to add or remove");
+          const role = ROLES.require(storage, roleName(fields));
+          const entries = new Map([...role[setting], ...added].map((entry) => [keyOf(entry), entry]));
+          const kept = [...entries].filter(([key]) => !removed.has(key)).map(([, entry]) => entry);
+          return store(storage, roleName(fields), { ...role, [setting]: kept });
+        },
+      },
+    },
+    synopsis: `Edits ${setting} of a role.`,
+    description: "The other entries are kept.",
+  });
+}
+
+function store(storage: LogicalStorage, name: string, role: GcpRole): LogicalResponse {
+  const problem = problemOf(role);
+  if (problem !== undefined) throw refusedField(problem);
+  ROLES.write(storage, name, role);
+  const { bound_projects: projects, bound_service_accounts: accounts } = role;
+  const isOpen = projects.length === 0 && (accounts.length === 0 || accounts.includes("*"));
+  const warning = "The role admits every project that lets this mount read it, also of strangers. Set bound_projects.";
+  return isOpen ? withWarnings({ kind: "empty" }, [warning]) : { kind: "empty" };
+}
+
+function problemOf(role: GcpRole): string | undefined {
+  const { bound_service_accounts: accounts, bound_zones, bound_regions, bound_instance_groups, bound_labels } = role;
+  if (accounts.includes("*") && accounts.length > 1) return "bound_service_accounts cannot have * and further entries";
+  if (role.type === "iam") {
+    if (accounts.length === 0)
+      return "IAM role type must have at least one service account: set bound_service_accounts";
+    if (role.max_jwt_exp > 3600) return "max_jwt_exp cannot be more than an hour";
+    const hasGceBound = [bound_zones, bound_regions, bound_instance_groups, bound_labels].some(
+      ({ length }) => length > 0,
+    );
+    return hasGceBound ? `only a role of type gce can have ${Object.keys(GCE_FIELDS).join(", ")}` : undefined;
+  }
+  if (bound_instance_groups.length > 0 && bound_zones.length + bound_regions.length === 0)
+    return "bound_instance_groups needs bound_zones or bound_regions";
+  const keys = new Set(bound_labels.map((label) => labelOf(label)[0]));
+  return keys.has("") || keys.size < bound_labels.length
+    ? "bound_labels must be entries such as KEY:VALUE, with different keys"
+    : undefined;
+}
+
+function bodyOf({ token, max_jwt_exp, allow_gce_inference, ...role }: GcpRole) {
+  const { bound_zones, bound_regions, bound_instance_groups, bound_labels: labels, ...common } = role;
+  const bound_labels = Object.fromEntries(labels.map(labelOf));
+  return {
+    ...common,
+    ...(role.type === "iam" && { max_jwt_exp, allow_gce_inference }),
+    ...(role.type === "gce" && { bound_zones, bound_regions, bound_instance_groups, bound_labels }),
+    ...settingsBody(token),
+  };
+}

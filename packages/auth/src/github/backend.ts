@@ -1,0 +1,30 @@
+/** The github auth method: members of an organization log in with a token of GitHub. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { mappedRoleHooks } from "../common/mappings.ts";
+import { Github } from "./github.ts";
+import { pathConfig } from "./path-config.ts";
+import { pathLogin, renewalHooks } from "./path-login.ts";
+import { mapPaths } from "./path-map.ts";
+import { CONFIG, memberSettings, TEAMS, USERS } from "./rows.ts";
+
+export const githubFactory: BackendFactory = { type: "github", category: "auth", create };
+
+function create(): Backend {
+  const github = new Github();
+  return defineBackend({
+    type: "github",
+    help: 'The "github" method lets the members of an organization log in with a token of GitHub.',
+    paths: [pathConfig(github), ...mapPaths("team", TEAMS), ...mapPaths("user", USERS), pathLogin(github)],
+    ...renewalHooks(github),
+    ...mappedRoleHooks({
+      users: USERS,
+      groups: TEAMS,
+      configPath: CONFIG.path,
+      settingsOf(storage) {
+        const config = CONFIG.read(storage);
+        return config && { token: memberSettings(storage, config) };
+      },
+    }),
+    aliasCase: () => "ignored",
+  });
+}

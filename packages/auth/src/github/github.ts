@@ -1,0 +1,69 @@
+/** The calls to GitHub's REST API. */
+import {
+  checkedAddress,
+  type Json,
+  objectOf,
+  type ProviderAnswer,
+  ProviderApi,
+  textOf,
+} from "@strongroom/cloud/providers";
+import { invalid, LogicalError, refusedField } from "@strongroom/logical";
+import { allPages, linkedPage } from "../common/provider-pages.ts";
+import type { GithubConfig } from "./rows.ts";
+
+export interface Member {
+  readonly login: string;
+  /** The names and slugs of the member's teams in the organization. */
+  readonly teams: readonly string[];
+}
+
+export class Github {
+  readonly #api = new ProviderApi({ name: "GitHub", maxResponseBytes: 4 * 1024 * 1024 });
+
+  /** Throws `LogicalError` if the organization cannot be read without a token. */
+  async organizationId(config: Pick<GithubConfig, "baseUrl" | "organization">, signal: AbortSignal): Promise<number> {
+    const url = `${baseOf(config)}/orgs/${encodeURIComponent(config.organization)}`;
+    const answer = await this.#api.send({ method: "GET", url }, signal);
+    const { id } = answer.json;
+    if (answer.status === 200 && typeof id === "number") return id;
+    if (answer.status >= 500) throw this.#api.failure(answer);
+    throw refusedField(`GitHub answered ${answer.status} for the organization: check its name, or set organization_id`);
+  }
+
+  /** Returns the owner of a token. Throws `LogicalError` unless it is a member of the organization. */
+  async member(config: GithubConfig, token: string, signal: AbortSignal): Promise<Member> {
+    const get = (path: string): Promise<ProviderAnswer> => this.#get(baseOf(config) + path, token, signal);
+    const list = <T>(path: string, keep: (item: Json) => T): Promise<readonly T[]> =>
+      allPages("?per_page=100", async (query) => linkedPage(await get(path + query), keep));
+    const isOurs = (organization: unknown): boolean => objectOf(organization)["id"] === config.organizationId;
+    const { login } = (await get("/user")).json;
+    if (textOf(login) === "")
+      throw new LogicalError("external_error", "the server does not answer like GitHub: check base_url");
+    if (!(await list("/user/orgs", isOurs)).includes(true))
+      throw new LogicalError(
+        "legacy_refusal",
+        "user is not part of required org, or the token lacks the scope read:org",
+      );
+    const teams = await list("/user/teams", ({ organization, name, slug }) =>
+      isOurs(organization) ? [textOf(name), textOf(slug)] : [],
+    );
+    return { login: textOf(login), teams: [...new Set(teams.flat())].filter((name) => name !== "") };
+  }
+
+  async #get(url: string, token: string, signal: AbortSignal): Promise<ProviderAnswer> {
+    const headers = { accept: "application/vnd.github+json", authorization: `Bearer ${token}` };
+    const answer = await this.#api.send({ method: "GET", url, headers }, signal);
+    const { status } = answer;
+    if (status === 200) return answer;
+    if (status === 401) throw invalid("GitHub does not accept the token");
+    const isThrottled = answer.headers["x-ratelimit-remaining"] === "0" || "retry-after" in answer.headers;
+    if (status !== 403) throw this.#api.failure(answer);
+    throw isThrottled
+      ? new LogicalError("external_error", "GitHub limits the rate of the token's requests: try again later")
+      : invalid("the token may not read the user's organizations and teams: it needs the scope read:org");
+  }
+}
+
+function baseOf({ baseUrl }: Pick<GithubConfig, "baseUrl">): string {
+  return checkedAddress(baseUrl || "https://api.github.com", "base_url");
+}

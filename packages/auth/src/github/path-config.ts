@@ -1,0 +1,67 @@
+/** `config`: the organization whose members may log in, and their tokens. */
+import { isDeepStrictEqual } from "node:util";
+import { checkedAddress } from "@strongroom/cloud/providers";
+import {
+  boundedWait,
+  definePath,
+  invalidField,
+  type PathDefinition,
+  PreparedStaleError,
+  refusedField,
+} from "@strongroom/logical";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import type { Github } from "./github.ts";
+import { CONFIG, type GithubConfig } from "./rows.ts";
+
+type Change = { readonly before: GithubConfig | undefined; readonly after: GithubConfig };
+
+export function pathConfig(github: Github): PathDefinition {
+  return definePath({
+    pattern: CONFIG.path,
+    emptyIsAbsent: "duration",
+    fields: {
+      organization: { type: "string", description: "The name of the organization." },
+      organization_id: { type: "int", description: "The ID of the organization (default: looked up by its name)." },
+      base_url: { type: "string", description: "The address of the API, such as https://HOST/api/v3/." },
+      ...TOKEN_FIELDS,
+    },
+    operations: {
+      read: {
+        summary: "Show the settings.",
+        handler: ({ storage }) => {
+          const config = CONFIG.read(storage);
+          if (config === undefined) return { kind: "not-found" };
+          const { organization, organizationId: organization_id, baseUrl: base_url, token } = config;
+          return { kind: "data", data: { organization, organization_id, base_url, ...settingsBody(token) } };
+        },
+      },
+      update: {
+        summary: "Configure the method; omitted settings are kept.",
+        async prepare({ storage, signal }, _request, fields): Promise<Change> {
+          const before = CONFIG.read(storage);
+          const organization = fields.get("organization") ?? before?.organization ?? "";
+          const baseUrl = fields.get("base_url") ?? before?.baseUrl ?? "";
+          const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+          if (!/^\w[\w-]*$/.test(organization)) throw refusedField("organization is required, as its name on GitHub");
+          if (baseUrl !== "") checkedAddress(baseUrl, "base_url");
+          const isSame = organization === before?.organization && baseUrl === before.baseUrl;
+          const organizationId =
+            fields.get("organization_id") ||
+            (isSame
+              ? before.organizationId
+              : await github.organizationId({ organization, baseUrl }, boundedWait(signal).signal));
+          if (organizationId < 0) throw invalidField("organization_id cannot be negative");
+          return { before, after: { organization, organizationId, baseUrl, token } };
+        },
+        handler: ({ storage, prepared }) => {
+          const { before, after } = prepared as Change;
+          if (!isDeepStrictEqual(before, CONFIG.read(storage))) throw new PreparedStaleError();
+          CONFIG.write(storage, after);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Configures the organization.",
+    description: "Every member of the organization can log in.",
+  });
+}

@@ -1,0 +1,28 @@
+/** The okta auth method: users log in with a password and a second factor that Okta verifies. */
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { LOCKOUT_HOOKS } from "../common/external-password.ts";
+import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
+import { Okta } from "./okta.ts";
+import { pathConfig } from "./path-config.ts";
+import { pathLogin, pathVerify, renewalHooks } from "./path-login.ts";
+import { CONFIG, GROUPS, USERS } from "./rows.ts";
+
+export const oktaFactory: BackendFactory = { type: "okta", category: "auth", create };
+
+function create(): Backend {
+  const okta = new Okta();
+  return defineBackend({
+    type: "okta",
+    help: 'The "okta" method lets users log in with a password and a second factor that Okta verifies.',
+    paths: [pathConfig, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin(okta), pathVerify(okta)],
+    ...renewalHooks(okta),
+    ...mappedRoleHooks({
+      users: USERS,
+      groups: GROUPS,
+      configPath: CONFIG.path,
+      settingsOf: (storage) => CONFIG.read(storage),
+    }),
+    aliasCase: () => "ignored",
+    ...LOCKOUT_HOOKS,
+  });
+}

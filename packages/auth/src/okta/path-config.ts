@@ -1,0 +1,71 @@
+/** `config`: the organization at Okta, and the tokens of its users. */
+import { addressChanged } from "@strongroom/cloud/providers";
+import {
+  definePath,
+  invalidField,
+  type OperationDefinition,
+  type PathDefinition,
+  refusedField,
+} from "@strongroom/logical";
+import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { oktaAddress } from "./okta.ts";
+import { CONFIG, type OktaConfig } from "./rows.ts";
+
+const FIELDS = {
+  org_name: {
+    type: "string",
+    aliases: ["organization"],
+    description: "The organization: the first label of its host.",
+  },
+  base_url: { type: "string", description: "The rest of the host (default: okta.com), or the whole address." },
+  api_token: { type: "string", aliases: ["token"], description: "A token that may read groups. It is never shown." },
+  bypass_okta_mfa: { type: "bool", description: "Accept the password alone where Okta asks for a second factor." },
+  organization: { type: "string", description: "Older name of org_name." },
+  token: { type: "string", description: "Older name of api_token." },
+  ...TOKEN_FIELDS,
+} as const;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Configure the method; omitted settings are kept.",
+  handler: ({ storage }, _request, fields) => {
+    const before = CONFIG.read(storage);
+    const apiToken = fields.get("api_token") ?? fields.get("token");
+    const config: OktaConfig = {
+      orgName: fields.get("org_name") ?? fields.get("organization") ?? before?.orgName ?? "",
+      baseUrl: fields.get("base_url") ?? before?.baseUrl ?? "",
+      apiToken: apiToken ?? before?.apiToken ?? "",
+      bypassesMfa: fields.get("bypass_okta_mfa") ?? before?.bypassesMfa ?? false,
+      token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    };
+    if (!/^[\w-]+$/.test(config.orgName)) throw refusedField("org_name is required, as the first label of the host");
+    if (!/^[!-~]*$/.test(config.apiToken)) throw invalidField("api_token has a blank or an invalid character");
+    const address = oktaAddress(config);
+    if (apiToken === undefined && before?.apiToken && address !== oktaAddress(before))
+      throw addressChanged("api_token");
+    CONFIG.write(storage, config);
+    return { kind: "empty" };
+  },
+};
+
+export const pathConfig: PathDefinition = definePath({
+  pattern: CONFIG.path,
+  emptyIsAbsent: "duration",
+  fields: FIELDS,
+  operations: {
+    create: write,
+    update: write,
+    read: {
+      summary: "Show the settings, without the API token.",
+      handler: ({ storage }) => {
+        const config = CONFIG.read(storage);
+        if (config === undefined) return { kind: "not-found" };
+        const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, token } = config;
+        const data = { org_name, organization: org_name, base_url, bypass_okta_mfa, ...settingsBody(token) };
+        return { kind: "data", data };
+      },
+    },
+  },
+  existence: ({ storage }) => CONFIG.read(storage) !== undefined,
+  synopsis: "Configures the organization at Okta.",
+  description: "Every user of the organization can log in.",
+});

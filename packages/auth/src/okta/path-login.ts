@@ -1,0 +1,126 @@
+/** `login/NAME` and `verify/NONCE`. A renewal checks the password and the groups again, but no second factor. */
+import {
+  type Backend,
+  definePath,
+  type PathDefinition,
+  type PrepareContext,
+  type RequestContext,
+  type TokenGrant,
+} from "@strongroom/logical";
+import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
+import { type Credentials, concludeLogin, concludeRenewal, passwordText } from "../common/external-password.ts";
+import { Lockout } from "../common/lockout.ts";
+import { readMappings } from "../common/mappings.ts";
+import { PASSWORD_FIELD } from "../common/password-field.ts";
+import { grantOf, loginSettings } from "../common/token-settings.ts";
+import type { Okta, SecondFactor, Verdict } from "./okta.ts";
+import { CONFIG, GROUPS, type OktaConfig, USERS } from "./rows.ts";
+
+interface Prepared extends Verdict {
+  readonly config: OktaConfig;
+  readonly credentials: Credentials;
+}
+
+const NONCE_FIELD = {
+  type: "string",
+  description: "A random text under which verify/ shows a push's number.",
+} as const;
+
+export function pathLogin(okta: Okta): PathDefinition {
+  return definePath({
+    pattern: "login/*username",
+    names: { username: canonicalUsername },
+    keepsSpelling: true,
+    access: "login",
+    fields: {
+      username: { type: "string", description: "The user's name." },
+      password: PASSWORD_FIELD,
+      totp: { type: "string", description: "A one-time code. Without it, the second factor is a push." },
+      provider: { type: "string", description: "The provider of the second factor: OKTA or GOOGLE." },
+      nonce: NONCE_FIELD,
+    },
+    operations: {
+      update: {
+        summary: "Log in.",
+        prepare: (context, _request, fields) => {
+          const username = normalUsername(fields.get("username"));
+          const password = passwordText(fields.get("password"));
+          lockoutOf(context, username).check();
+          const [totp = "", provider = "", nonce = ""] = [
+            fields.get("totp"),
+            fields.get("provider"),
+            fields.get("nonce"),
+          ];
+          return verify(okta, context, { username, password }, { totp, provider, nonce });
+        },
+        handler: (context, { remoteAddress }) => {
+          const { credentials, refusal } = context.prepared as Prepared;
+          const grant = grantFor(context, remoteAddress);
+          const granted = grant && ({ kind: "auth", grant } as const);
+          return concludeLogin(context, lockoutOf(context, credentials.username), { granted, refusal });
+        },
+      },
+    },
+    synopsis: "Log in with a password of Okta.",
+    description: "The request waits up to a minute for the user to confirm a push.",
+  });
+}
+
+export function pathVerify(okta: Okta): PathDefinition {
+  return definePath({
+    pattern: "verify/:nonce",
+    access: "login",
+    fields: { nonce: NONCE_FIELD },
+    operations: {
+      read: {
+        summary: "Show the number that the user must choose in a push.",
+        handler: (_context, _request, fields) => {
+          const number = okta.challenges.get(fields.get("nonce") ?? "");
+          return number === undefined ? { kind: "not-found" } : { kind: "data", data: { correct_answer: number } };
+        },
+      },
+    },
+    synopsis: "Shows the number of a push.",
+    description: "Only the process that serves the login knows the number.",
+  });
+}
+
+export function renewalHooks(okta: Okta): Pick<Backend, "prepareRenewal" | "renewLogin"> {
+  return {
+    prepareRenewal: (context, { internal }) => verify(okta, context, internal as Credentials, undefined),
+    renewLogin: (context, login) => concludeRenewal(login, grantFor(context)),
+  };
+}
+
+async function verify(
+  okta: Okta,
+  { storage, signal }: PrepareContext,
+  credentials: Credentials,
+  factor: SecondFactor | undefined,
+): Promise<Prepared> {
+  const config = CONFIG.require(storage);
+  return { config, credentials, ...(await okta.verify({ config, signal }, credentials, factor)) };
+}
+
+function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
+  return new Lockout(context, username.toLowerCase(), "unconfirmed");
+}
+
+function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {
+  const { config, credentials, user } = prepared as Prepared;
+  CONFIG.checkUnchanged(storage, config);
+  if (user === undefined) return undefined;
+  // Okta also accepts the part before the `@`. The user has one alias, and a mapping may have either name.
+  const [login, typed] = [user.login.toLowerCase(), credentials.username.toLowerCase()];
+  const username = [login, typed].find((name) => readMappings(storage, USERS, [name]).length > 0) ?? login;
+  const own = readMappings(storage, USERS, [username]);
+  const groups = [...user.groups, ...own.flatMap((mapping) => mapping.groups)];
+  const policies = [...own, ...readMappings(storage, GROUPS, groups)].flatMap((mapping) => mapping.policies);
+  return grantOf(loginSettings(config.token, policies, remoteAddress), {
+    displayName: username,
+    aliasName: login,
+    groupAliases: groupAliasesOf(groups),
+    metadata: new Map(Object.entries({ username, policies: policies.join(",") })),
+    internal: credentials,
+  });
+}

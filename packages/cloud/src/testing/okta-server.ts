@@ -1,0 +1,96 @@
+/** Okta's Authentication API and the groups of its users, as their references describe them. */
+import assert from "node:assert";
+import { randomUUID } from "node:crypto";
+import type { TestRequest, TestResponse } from "./api-server.ts";
+import { ProviderServer, pageAt } from "./provider-server.ts";
+
+interface OktaUser {
+  readonly id: string;
+  readonly login: string;
+  password: string;
+  groups: string[];
+  /** The state of a transaction after the correct password. */
+  status: "LOCKED_OUT" | "MFA_ENROLL" | "MFA_REQUIRED" | "PASSWORD_EXPIRED" | "SUCCESS";
+  /** The user's reaction to a push. */
+  push: "REJECTED" | "SUCCESS" | "WAITING";
+}
+
+const API_TOKEN = "test-api-token";
+const FACTORS = [
+  { id: "sms1", factorType: "sms", provider: "OKTA" },
+  { id: "push1", factorType: "push", provider: "OKTA" },
+  { id: "totp1", factorType: "token:software:totp", provider: "GOOGLE" },
+];
+
+export class OktaServer extends ProviderServer {
+  /** The only user. */
+  readonly user: OktaUser = {
+    id: "00u1",
+    login: "Ada@shop.test",
+    password: "test-password",
+    groups: ["Everyone", "Sales", "Support", "Platform Team"],
+    status: "SUCCESS",
+    push: "WAITING",
+  };
+  /** The valid one-time code. */
+  readonly code = "123456";
+  /** The number that a push asks for. */
+  readonly number = 42;
+  readonly #stateTokens = new Set<string>();
+
+  /** The settings of a mount that calls this server. */
+  fields(): Record<string, string> {
+    return { org_name: "shop", base_url: this.url, api_token: API_TOKEN };
+  }
+
+  protected answer(request: TestRequest): TestResponse {
+    const { method, url, body } = request;
+    if (url.pathname === `/api/v1/users/${this.user.id}/groups`) return this.#groups(request);
+    assert.equal(method, "POST");
+    if (url.pathname === "/api/v1/authn") return this.#begin(JSON.parse(body));
+    const { stateToken, passCode } = JSON.parse(body);
+    if (!this.#stateTokens.has(stateToken)) return failure(401, "E0000011");
+    if (url.pathname === this.#verifyPath("totp1"))
+      return passCode === this.code ? this.#transaction("SUCCESS") : failure(403, "E0000068");
+    assert.equal(url.pathname, this.#verifyPath("push1"));
+    if (this.user.push === "SUCCESS") return this.#transaction("SUCCESS");
+    const factor = { ...FACTORS[1], _embedded: { challenge: { correctAnswer: this.number } } };
+    return this.#transaction("MFA_CHALLENGE", { stateToken, factorResult: this.user.push }, { factor });
+  }
+
+  #begin({ username = "", password }: Readonly<Record<string, string>>): TestResponse {
+    const { login, status } = this.user;
+    const names = [login, login.slice(0, login.indexOf("@"))].map((name) => name.toLowerCase());
+    if (!names.includes(username.toLowerCase()) || password !== this.user.password) return failure(401, "E0000004");
+    if (status !== "MFA_REQUIRED") return this.#transaction(status);
+    const stateToken = randomUUID();
+    this.#stateTokens.add(stateToken);
+    const factors = FACTORS.map((factor) => ({
+      ...factor,
+      _links: { verify: { href: this.url + this.#verifyPath(factor.id), hints: { allow: ["POST"] } } },
+    }));
+    return this.#transaction(status, { stateToken }, { factors });
+  }
+
+  #verifyPath(factorId: string): string {
+    return `/api/v1/authn/factors/${factorId}/verify`;
+  }
+
+  #transaction(status: string, members: object = {}, embedded: object = {}): TestResponse {
+    const user = { id: this.user.id, profile: { login: this.user.login } };
+    const session = status === "SUCCESS" && { sessionToken: randomUUID() };
+    return { status: 200, json: { status, ...session, ...members, _embedded: { user, ...embedded } } };
+  }
+
+  #groups({ url, headers }: TestRequest): TestResponse {
+    if (headers.authorization !== `SSWS ${API_TOKEN}`) return failure(401, "E0000011");
+    const { items, next } = pageAt(this.user.groups, url.searchParams.get("after"));
+    const address = this.url + url.pathname;
+    const links = [`<${address}>; rel="self"`, ...(next ? [`<${address}?after=${next}>; rel="next"`] : [])];
+    return { status: 200, json: items.map((name) => ({ profile: { name } })), headers: { Link: links.join(", ") } };
+  }
+}
+
+function failure(status: number, errorCode: string): TestResponse {
+  return { status, json: { errorCode, errorSummary: errorCode, errorCauses: [] } };
+}
