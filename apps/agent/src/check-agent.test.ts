@@ -57,8 +57,8 @@ rollout { max_unavailable = 2 }`,
   });
 
   it("reports a method that the agent lacks once, and not its keys", async () => {
-    const source = 'auto_auth { method "gcp" { config = { role = "a" } } sink "file" { config = { path = "p" } } }';
-    expect((await check(source)).mistakes).toEqual([expect.stringContaining('"gcp" is not supported')]);
+    const source = 'auto_auth { method "oci" { config = { role = "a" } } sink "file" { config = { path = "p" } } }';
+    expect((await check(source)).mistakes).toEqual([expect.stringContaining('"oci" is not supported')]);
   });
 
   it("finds nothing in a correct configuration", async () => {

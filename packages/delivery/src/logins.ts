@@ -26,6 +26,8 @@ export interface LoginType {
   readonly names: readonly string[];
   /** The keys whose values may come from a file, which each login reads again. */
   readonly credentials: readonly string[];
+  /** The type obtains its credential by itself if none is given. */
+  readonly findsCredential?: true;
   create(given: Given): LoginMethod;
 }
 
@@ -61,10 +63,53 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
       return awsLogin({ mount, role, region, headerValue, accessKey, secretKey, sessionToken }, environment);
     },
   },
+  azure: {
+    names: ["role", "resource", "client_id", "object_id", "subscription_id", "resource_group_name"],
+    credentials: ["jwt"],
+    findsCredential: true,
+    create({ mount, text, source, required, environment }) {
+      required("role");
+      return auth.azure({
+        mount,
+        environment,
+        role: text("role") ?? "",
+        jwt: source("jwt"),
+        resource: text("resource"),
+        clientId: text("client_id"),
+        objectId: text("object_id"),
+        subscriptionId: text("subscription_id"),
+        resourceGroupName: text("resource_group_name"),
+      });
+    },
+  },
   cert: {
     names: ["name"],
     credentials: [],
     create: ({ mount, text }) => auth.cert({ mount, name: text("name") ?? "" }),
+  },
+  gcp: {
+    names: ["role", "service_account", "jwt_exp", "iam_endpoint"],
+    credentials: ["credentials", "jwt"],
+    findsCredential: true,
+    create({ mount, text, source, required, environment }) {
+      required("role");
+      const minutes = text("jwt_exp");
+      return auth.gcp({
+        mount,
+        environment,
+        role: text("role") ?? "",
+        jwt: source("jwt"),
+        credentials: source("credentials"),
+        serviceAccount: text("service_account"),
+        jwtLifetimeSeconds: minutes ? 60 * Number(minutes) : undefined,
+        iamEndpoint: text("iam_endpoint"),
+      });
+    },
+  },
+  github: {
+    names: [],
+    credentials: ["token"],
+    create: ({ mount, required }) => auth.github({ mount, token: required("token") }),
   },
   jwt: {
     names: ["role"],
@@ -74,6 +119,7 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
   kubernetes: {
     names: ["role", "token_path"],
     credentials: ["jwt"],
+    findsCredential: true,
     create({ mount, text, source, required }) {
       required("role");
       const file = text("token_path");
@@ -82,6 +128,7 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
     },
   },
   ldap: PASSWORD,
+  okta: PASSWORD,
   radius: PASSWORD,
   token: { names: [], credentials: ["token"], create: ({ required }) => auth.token(required("token")) },
   userpass: PASSWORD,

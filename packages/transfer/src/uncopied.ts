@@ -108,11 +108,15 @@ export const ENGINES: ReadonlyMap<string, readonly Collection[]> = new Map([
 /** The auth methods that Strongroom has and that are not copied, by type. */
 export const AUTH_METHODS: ReadonlyMap<string, readonly Collection[]> = new Map([
   ["aws", ROLES],
+  ["azure", listed({ roles: "role" })],
   ["cert", listed({ certificates: "certs", "revocation lists": "crls" })],
+  ["gcp", ROLES],
+  ["github", listed({ teams: "map/teams", users: "map/users" })],
   ["jwt", JWT],
   ["kerberos", listed({ groups: "groups" })],
   ["kubernetes", listed({ roles: "role" })],
   ["ldap", listed({ groups: "groups", users: "users" })],
   ["oidc", JWT],
+  ["okta", listed({ groups: "groups", users: "users" })],
   ["radius", listed({ users: "users" })],
 ]);

@@ -111,8 +111,8 @@ describe("parseAgentConfig", () => {
   });
 
   it("names the line of a method that it lacks, and refuses templates for the proxy", () => {
-    expect(() => parse('auto_auth {\n method "gcp" { config = { role = "a" } } }')).toThrow(
-      /line 2, .*"gcp" is not supported/,
+    expect(() => parse('auto_auth {\n method "oci" { config = { role = "a" } } }')).toThrow(
+      /line 2, .*"oci" is not supported/,
     );
     expect(() => parse(LOGIN + TEMPLATE, {}, "proxy")).toThrow(/line 2, .*template is not supported/);
   });

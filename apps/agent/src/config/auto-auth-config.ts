@@ -72,8 +72,11 @@ export function readAutoAuth(section: Section, environment: Environment): AutoAu
   }
   const at = section.at("enable_reauth_on_new_credentials");
   const followsCredentials = section.boolean("enable_reauth_on_new_credentials") ?? false;
-  if (followsCredentials && (method.credentials.type === "aws" || method.wrapTtlSeconds !== undefined)) {
-    section.report("enable_reauth_on_new_credentials is not supported with aws or a method's wrap_ttl", at);
+  if (
+    followsCredentials &&
+    (["aws", "gcp", "azure"].includes(method.credentials.type) || method.wrapTtlSeconds !== undefined)
+  ) {
+    section.report("enable_reauth_on_new_credentials is not supported with aws, gcp, azure or a method's wrap_ttl", at);
   }
   return { method, sinks, followsCredentials, revokesOnShutdown: section.boolean("revoke_on_shutdown") ?? false };
 }
@@ -122,11 +125,15 @@ function readCredentials(config: Section, type: string): Credentials {
       return { type, values: { name: config.text("name") }, tls: readTlsFiles(config) };
     case "aws":
       return readAws(config);
+    case "gcp":
+      return readGcp(config);
+    case "azure":
+      return readAzure(config);
     case "token_file":
       return { type: "token", values: { token: { file: config.required("token_file_path") } } };
     default:
       config.report(
-        `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws or token_file`,
+        `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws, gcp, azure or token_file`,
         config.position,
       );
       config.skipAll();
@@ -155,6 +162,30 @@ function readAws(config: Section): Credentials {
     aws_security_token: config.text("session_token"),
   };
   return { type: "aws", values };
+}
+
+function readGcp(config: Section): Credentials {
+  const type = config.choice("type", ["gce", "iam"]);
+  const [account, credentials] = [config.text("service_account"), config.text("credentials")];
+  if (type === "iam" && !account && !credentials)
+    config.report('the type "iam" needs service_account or credentials', config.position);
+  // The account's email address names its project.
+  config.skip("project");
+  const signer = { service_account: account, credentials, iam_endpoint: config.text("iam_endpoint") };
+  const minutes = config.integer("jwt_exp", 1, 60);
+  if (type === "gce" && (credentials || (account ?? "default") !== "default"))
+    config.report('the type "gce" logs in as the instance, without service_account or credentials', config.position);
+  const values = { role: config.required("role"), jwt_exp: minutes?.toString(), ...(type !== "gce" && signer) };
+  return { type: "gcp", values };
+}
+
+function readAzure(config: Section): Credentials {
+  // The variables of a workload identity and of App Service always count.
+  config.skip("authenticate_from_environment");
+  const keys = ["resource", "client_id", "object_id", "subscription_id", "resource_group_name"];
+  const values = Object.fromEntries(keys.map((key) => [key, config.text(key)]));
+  const resource = config.text("scope")?.replace(/\/\.default$/, "") || values["resource"];
+  return { type: "azure", values: { ...values, resource, role: config.required("role") } };
 }
 
 function readSink(section: Section, type: string, environment: Environment): SinkConfig {

@@ -4,10 +4,11 @@ import { asError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import { dataMembers, jsonOf, type Members, warnOfHistory } from "../input/data-arguments.ts";
+import { fromEnvironment } from "../input/environment.ts";
 import { display } from "../output/output.ts";
 import type { LoginMethod } from "./login-method.ts";
 
-const PROMPTS: Readonly<Record<string, string>> = { password: "Password", jwt: "JWT" };
+const PROMPTS: Readonly<Record<string, string>> = { password: "Password", jwt: "JWT", token: "GitHub token" };
 /** The values of these keys name a credential, and are no secret. */
 const IDS = ["role_id", "aws_access_key_id"];
 /** The server compares these values byte by byte. */
@@ -19,8 +20,8 @@ const LINE_END = /\r?\n$/;
  * password that was set with `write` in the same way does contain it, so a second attempt keeps it. A wrong secret with
  * a line break therefore counts as two failed logins.
  */
-export const credentialLogin: LoginMethod = async (context, { api, type, mount, data }) => {
-  const { names = [], credentials = [] } = LOGIN_TYPES[type] ?? {};
+export const credentialLogin: LoginMethod = async (context, { api, type, mount, data, extra, meanwhile }) => {
+  const { names = [], credentials = [], findsCredential } = LOGIN_TYPES[type] ?? {};
   const given = new Map(await dataMembers(context, data));
   const isPublic = (argument: string): boolean => [...names, ...IDS].some((key) => argument.startsWith(`${key}=`));
   warnOfHistory(
@@ -28,8 +29,9 @@ export const credentialLogin: LoginMethod = async (context, { api, type, mount, 
     data.filter((argument) => !isPublic(argument)),
   );
   if (names.includes("username") && !given.has("username")) throw missing("username");
-  // A service account's token is in a file.
-  for (const key of names.includes("token_path") ? [] : credentials) {
+  const githubToken = type === "github" ? fromEnvironment(context.environment, "AUTH_GITHUB_TOKEN") : undefined;
+  if (githubToken && !given.has("token")) given.set("token", githubToken);
+  for (const key of findsCredential ? [] : credentials) {
     const prompt = given.has(key) ? undefined : PROMPTS[key];
     if (prompt !== undefined) given.set(key, await context.terminal.promptHidden(`${prompt} (will be hidden): `));
   }
@@ -50,10 +52,11 @@ export const credentialLogin: LoginMethod = async (context, { api, type, mount, 
     const others: Members = new Map(
       type === "aws" ? [] : [...given].filter(([key]) => ![...names, ...credentials].includes(key)),
     );
-    const fields = Object.entries(login.data).filter(([, value]) => value !== undefined);
-    return (
-      (await api.call({ method: "POST", path: login.path, body: jsonOf(new Map([...others, ...fields])) })).json ?? {}
-    );
+    const fields = Object.entries({ ...login.data, ...extra }).filter(([, value]) => value !== undefined);
+    const answered = new AbortController();
+    const call = api.call({ method: "POST", path: login.path, body: jsonOf(new Map([...others, ...fields])) });
+    const [response] = await Promise.all([call.finally(() => answered.abort()), meanwhile?.(answered.signal)]);
+    return response.json ?? {};
   };
   try {
     return await send([]);

@@ -11,6 +11,10 @@ interface Login {
   readonly mount: string;
   /** `key=value` arguments. */
   readonly data: readonly string[];
+  /** Further fields of the request. */
+  readonly extra?: Readonly<Record<string, string>>;
+  /** Runs while the server works on the login. `signal` is aborted at the response. */
+  readonly meanwhile?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** Returns the server's response, which may still ask for a second factor. Throws `LocalError` and `RemoteError`. */

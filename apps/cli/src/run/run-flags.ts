@@ -28,7 +28,7 @@ export const RUN_FLAGS = {
     kind: "string",
     value: "TYPE",
     values: RUN_LOGIN_METHODS as readonly string[],
-    help: "Auth method to log in with: approle, aws, cert, jwt, kubernetes, ldap, token or userpass.",
+    help: `Auth method to log in with: ${RUN_LOGIN_METHODS.join(", ")}.` as string,
   },
   path: { kind: "string", value: "PATH", help: "Path at which the method is enabled.", default: "its type" },
   login: {

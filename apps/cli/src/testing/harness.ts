@@ -27,6 +27,8 @@ export interface RunOptions {
   /** Input at a visible prompt. Without it, standard input is no terminal. */
   readonly answer?: string;
   readonly interactive?: boolean;
+  /** Gets each text for standard error while the command runs. */
+  readonly onError?: (text: string) => void;
 }
 
 /** Responses by "METHOD /v1/path": a status and a body, which is sent as JSON unless it is text or bytes. */
@@ -86,6 +88,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     },
     error: (text) => {
       printed.err += text;
+      options.onError?.(text);
     },
     interactive: options.interactive ?? false,
     ...(options.answer !== undefined && {

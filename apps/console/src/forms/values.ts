@@ -30,6 +30,8 @@ export function storedValue(stored: JsonObject, name: string): Json | undefined 
 
 export function inputOf({ type, format }: Schema, value: Json | undefined): Input {
   if (type === "boolean") return value === true;
+  // The labels of a gcp role are shown as a map, and written as a list.
+  if (type === "array" && isObject(value)) return Object.entries(value).map(([key, item]) => `${key}:${textOf(item)}`);
   if (type === "array") return (Array.isArray(value) ? value : value ? [value] : []).map(textOf);
   if (value === undefined || value === null) return "";
   if (format === "duration" && typeof value === "number") return durationText(value);

@@ -79,6 +79,31 @@ const VAULT = object(
         ...LOGINS,
         kubernetes: object({ mountPath: text("kubernetes"), ...ACCOUNT_LOGIN }, "role"),
         ldap: password("ldap"),
+        gcp: object(
+          {
+            path: text("gcp"),
+            role: TEXT,
+            projectID: TEXT,
+            secretRef: object({ secretAccessKeySecretRef: SECRET_KEY }, "secretAccessKeySecretRef"),
+          },
+          "role",
+        ),
+        azure: object(
+          {
+            path: text("azure"),
+            role: TEXT,
+            tenantId: TEXT,
+            clientId: TEXT,
+            serviceAccountRef: ACCOUNT,
+            resource: TEXT,
+            subscriptionId: TEXT,
+            resourceGroupName: TEXT,
+          },
+          "role",
+          "tenantId",
+          "clientId",
+          "serviceAccountRef",
+        ),
         cert: object(
           { path: text("cert"), vaultRole: TEXT, clientCert: SECRET_KEY, secretRef: SECRET_KEY },
           "clientCert",

@@ -8,6 +8,7 @@ import type { KeyReference, Provider } from "./specs.ts";
 type Part = Omit<Provider, "server" | "version">;
 
 const OWN = { name: "own" };
+const AZURE = { path: "azure", role: "r", tenantId: "t", clientId: "c", serviceAccountRef: OWN };
 
 /** Every place at which a provider can name another object. */
 const PLACES: Readonly<Record<string, (named: KeyReference) => Part>> = {
@@ -25,6 +26,10 @@ const PLACES: Readonly<Record<string, (named: KeyReference) => Part>> = {
   "userPass.secretRef": (secretRef) => ({ auth: { userPass: { path: "userpass", username: "u", secretRef } } }),
   "cert.clientCert": (clientCert) => ({ auth: { cert: { path: "cert", clientCert, secretRef: OWN } } }),
   "cert.secretRef": (secretRef) => ({ auth: { cert: { path: "cert", clientCert: OWN, secretRef } } }),
+  "gcp.secretRef": (secretAccessKeySecretRef) => ({
+    auth: { gcp: { path: "gcp", role: "r", secretRef: { secretAccessKeySecretRef } } },
+  }),
+  "azure.serviceAccountRef": (serviceAccountRef) => ({ auth: { azure: { ...AZURE, serviceAccountRef } } }),
   "jwt.secretRef": (secretRef) => ({ auth: { jwt: { path: "jwt", secretRef } } }),
   "jwt.kubernetesServiceAccountToken": (serviceAccountRef) => ({
     auth: { jwt: { path: "jwt", kubernetesServiceAccountToken: { serviceAccountRef } } },
@@ -59,12 +64,16 @@ describe("loginOf", () => {
 
   it("never falls back to the controller's own account", () => {
     expect(loginWith({ auth: { kubernetes: { mountPath: "k", role: "r" } } })).toThrow("sends no token of its own");
+    expect(loginWith({ auth: { gcp: { path: "gcp", role: "r" } } })).toThrow("sends no token of its own");
+    expect(loginWith({ auth: { azure: { ...AZURE, clientId: "" } } })).toThrow("needs tenantId and clientId");
     expect(loginWith({})).toThrow("must have one of");
   });
 
   it.each<Part>([
     { auth: { appRole: { path: "../sys", roleId: "r", secretRef: OWN } } },
     { auth: { kubernetes: { mountPath: "../sys", role: "r", secretRef: OWN } } },
+    { auth: { gcp: { path: "../sys", role: "r", secretRef: { secretAccessKeySecretRef: OWN } } } },
+    { auth: { azure: { ...AZURE, path: "../sys" } } },
     { auth: { jwt: { path: "../sys", secretRef: OWN } } },
     { auth: { ldap: { path: "../sys", username: "u", secretRef: OWN } } },
     { auth: { userPass: { path: "userpass", username: "../../../sys", secretRef: OWN } } },

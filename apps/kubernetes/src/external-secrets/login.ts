@@ -28,7 +28,7 @@ export function homeOf({ object, provider }: Source, userNamespace: string | und
 
 /** Each login reads its credentials anew. Of several ways the first counts, in the order of external-secrets. Throws `SetupError`. */
 export function loginOf({ auth: given = {} }: Provider, references: Credentials): LoginMethod {
-  const { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert } = given;
+  const { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert, gcp, azure } = given;
   if (tokenSecretRef) return auth.token(() => references.credential(tokenSecretRef));
   if (appRole) return appRoleLogin(appRole, references);
   if (kubernetes) return kubernetesLogin(kubernetes, references);
@@ -36,7 +36,11 @@ export function loginOf({ auth: given = {} }: Provider, references: Credentials)
   if (userPass) return passwordLogin(userPass, references);
   if (jwt) return jwtLogin(jwt, references);
   if (cert) return auth.cert({ mount: checkedPath(cert.path), name: cert.vaultRole ?? "" });
-  throw new SetupError("auth must have one of kubernetes, tokenSecretRef, appRole, jwt, userPass, ldap and cert");
+  if (gcp) return gcpLogin(gcp, references);
+  if (azure) return azureLogin(azure, references);
+  throw new SetupError(
+    "auth must have one of kubernetes, tokenSecretRef, appRole, jwt, userPass, ldap, cert, gcp and azure",
+  );
 }
 
 function passwordLogin({ path, username, secretRef }: PasswordLogin, from: Credentials): LoginMethod {
@@ -73,10 +77,28 @@ function jwtLogin(given: Required<Auth>["jwt"], from: Credentials): LoginMethod 
   return auth.jwt({ ...common, jwt: () => from.accountToken(wanted, expirationSeconds) });
 }
 
+/** The author of a store chooses the server, so the identity of the controller's own machine is never sent. */
+function gcpLogin({ path, role, secretRef }: Required<Auth>["gcp"], from: Credentials): LoginMethod {
+  if (secretRef === undefined)
+    throw new SetupError("auth.gcp needs secretRef: the controller sends no token of its own");
+  const credentials = (): Promise<string> => from.credential(secretRef.secretAccessKeySecretRef);
+  return auth.gcp({ mount: checkedPath(path), role, credentials });
+}
+
+function azureLogin(given: Required<Auth>["azure"], from: Credentials): LoginMethod {
+  const { path, role, tenantId, clientId, resource, subscriptionId, resourceGroupName, serviceAccountRef } = given;
+  // Empty IDs would stand for those in the controller's environment.
+  if (!tenantId || !clientId) throw new SetupError("auth.azure needs tenantId and clientId");
+  const federatedToken = (): Promise<string> =>
+    from.accountToken({ audiences: ["api://AzureADTokenExchange"], ...serviceAccountRef });
+  const identity = { tenantId, clientId, resource, subscriptionId, resourceGroupName };
+  return auth.azure({ mount: checkedPath(path), role, federatedToken, ...identity });
+}
+
 function referencesIn({
   caProvider,
   tls,
-  auth: { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert } = {},
+  auth: { tokenSecretRef, appRole, kubernetes, ldap, userPass, jwt, cert, gcp, azure } = {},
 }: Provider): KeyReference[] {
   return [
     caProvider,
@@ -91,6 +113,8 @@ function referencesIn({
     userPass?.secretRef,
     cert?.clientCert,
     cert?.secretRef,
+    gcp?.secretRef?.secretAccessKeySecretRef,
+    azure?.serviceAccountRef,
     jwt?.secretRef,
     jwt?.kubernetesServiceAccountToken?.serviceAccountRef,
   ].filter((reference) => reference !== undefined);

@@ -49,6 +49,21 @@ export interface Auth {
     readonly clientCert: KeyReference;
     readonly secretRef: KeyReference;
   };
+  readonly gcp?: {
+    readonly path: string;
+    readonly role: string;
+    readonly secretRef?: { readonly secretAccessKeySecretRef: KeyReference };
+  };
+  readonly azure?: {
+    readonly path: string;
+    readonly role: string;
+    readonly tenantId: string;
+    readonly clientId: string;
+    readonly serviceAccountRef: AccountReference;
+    readonly resource?: string;
+    readonly subscriptionId?: string;
+    readonly resourceGroupName?: string;
+  };
   readonly jwt?: {
     readonly path: string;
     readonly role?: string;

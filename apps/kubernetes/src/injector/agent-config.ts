@@ -47,6 +47,8 @@ const METHOD_KEYS: Readonly<Record<string, string>> = {
     "role_id_file_path | secret_id_file_path remove_secret_id_file_after_reading secret_id_response_wrapping_path",
   cert: "| name ca_cert client_cert client_key",
   aws: "| role type region header_value",
+  gcp: "role | type service_account jwt_exp iam_endpoint",
+  azure: "role | resource client_id object_id scope authenticate_from_environment subscription_id resource_group_name",
 };
 
 /** Throws `SetupError`. */

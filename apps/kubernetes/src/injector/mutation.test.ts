@@ -245,7 +245,7 @@ describe("patchFor", () => {
   it.each<[Texts, string]>([
     [{ "agent-inject": "yes" }, "agent-inject must be true or false"],
     [{ role: "" }, "role is required"],
-    [{ "auth-type": "azure" }, "auth-type must be one of"],
+    [{ "auth-type": "oci" }, "auth-type must be one of"],
     [{ "auth-type": "aws", "auth-config-secret-key": "x" }, "auth-config-secret-key is not supported"],
     [{ "agent-json-patch": '[{"op":"remove","path":"/env"}]' }, "agent-json-patch is not supported"],
     [{ "agent-limits-cpu": "1.2.3" }, "agent-limits-cpu must be a quantity"],

@@ -18,7 +18,7 @@ export interface ServerSettings {
 }
 
 export interface LoginSettings {
-  readonly method: "kubernetes" | "jwt" | "approle" | "cert" | "token";
+  readonly method: "kubernetes" | "jwt" | "approle" | "cert" | "gcp" | "azure" | "token";
   /** Default: the name of the method. */
   readonly mount?: string | undefined;
   readonly role?: string | undefined;

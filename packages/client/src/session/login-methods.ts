@@ -3,6 +3,7 @@ import { readFile, realpath, rm } from "node:fs/promises";
 import { asError } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import type { JsonObject, LoginMethod, LoginTools } from "../types.ts";
+import { type AzureProofOptions, azureProof, type GcpProofOptions, gcpJwt } from "./cloud-proofs.ts";
 
 /** A credential, a file that contains it, or a function that returns it. Each login reads it again. */
 export type SecretSource = string | SecretFile | (() => string | Promise<string>);
@@ -33,11 +34,35 @@ interface AppRoleOptions extends Mounted {
   readonly wrappedBy?: string | undefined;
 }
 
+interface GcpOptions extends Mounted, GcpProofOptions {
+  /** The JSON key file of a service account, whose key signs the JWT. */
+  readonly credentials?: SecretSource | undefined;
+  /** A JWT that the caller has obtained. */
+  readonly jwt?: SecretSource | undefined;
+}
+
+interface AzureOptions extends Mounted, AzureProofOptions {
+  readonly role: string;
+  /** A token that Entra ID exchanges, such as a pod's. Default: the file in `AZURE_FEDERATED_TOKEN_FILE`, if that is set. */
+  readonly federatedToken?: SecretSource | undefined;
+  /** An access token that the caller has obtained. */
+  readonly jwt?: SecretSource | undefined;
+  /** With `resourceGroupName`, the place of a managed identity whose token names no resource. */
+  readonly subscriptionId?: string | undefined;
+  readonly resourceGroupName?: string | undefined;
+}
+
 export interface LoginMethods {
   approle(options: AppRoleOptions): LoginMethod;
   /** Logs in as a Kubernetes service account. By default, `jwt` is the token of the pod's service account. */
   kubernetes(options: Mounted & { readonly role: string; readonly jwt?: SecretSource }): LoginMethod;
   jwt(options: Mounted & { readonly role?: string; readonly jwt: SecretSource }): LoginMethod;
+  /** Logs in as a workload of Google Cloud. By default, it shows the identity token of its machine. */
+  gcp(options: GcpOptions): LoginMethod;
+  /** Logs in as a workload of Azure. By default, it shows a token of its managed identity. */
+  azure(options: AzureOptions): LoginMethod;
+  /** Logs in with a token of GitHub. */
+  github(options: Mounted & { readonly token: SecretSource }): LoginMethod;
   /** Logs in with the client's `clientCert`. `name` selects one certificate role. */
   cert(options?: Mounted & { readonly name?: string }): LoginMethod;
   userpass(options: PasswordOptions): LoginMethod;
@@ -66,6 +91,23 @@ export const auth: LoginMethods = {
   },
   jwt({ mount = "jwt", role, jwt }) {
     return post(`${mount}/login`, async () => ({ role, jwt: await read(jwt) }));
+  },
+  gcp({ mount = "gcp", jwt, credentials, ...options }) {
+    const obtain = async (): Promise<string> => gcpJwt(options, credentials ? await read(credentials) : undefined);
+    return auth.jwt({ mount, role: options.role, jwt: jwt ?? obtain });
+  },
+  azure({ mount = "azure", role, jwt, subscriptionId, resourceGroupName, ...options }) {
+    const file = (options.environment ?? process.env)["AZURE_FEDERATED_TOKEN_FILE"];
+    const federated = options.federatedToken ?? (file ? { file } : undefined);
+    return post(`${mount}/login`, async () => ({
+      role,
+      ...(jwt ? { jwt: await read(jwt) } : await azureProof(options, federated && (await read(federated)))),
+      ...(subscriptionId && { subscription_id: subscriptionId }),
+      ...(resourceGroupName && { resource_group_name: resourceGroupName }),
+    }));
+  },
+  github({ mount = "github", token }) {
+    return post(`${mount}/login`, async () => ({ token: await read(token) }));
   },
   cert({ mount = "cert", name } = {}) {
     return post(`${mount}/login`, async () => ({ name }));

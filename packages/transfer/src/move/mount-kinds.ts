@@ -237,6 +237,17 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
     ],
   ],
   [
+    "azure",
+    [
+      loginSettings("config", {
+        computed: ROOT_ROTATION,
+        secrets: secretsWith({ client_secret: "client_id" }),
+        placeholders: true,
+      }),
+      logins("role/"),
+    ],
+  ],
+  [
     "cert",
     [
       loginSettings("config"),
@@ -250,6 +261,32 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
         restricts: true,
       },
       logins("certs/"),
+    ],
+  ],
+  [
+    "gcp",
+    [
+      loginSettings("config", {
+        computed: [...ROOT_ROTATION, "client_email", "client_id", "private_key_id", "project_id"],
+        secrets: secretsWith({ credentials: "client_email" }),
+      }),
+      logins("role/", {
+        computed: ["role_id"],
+        // A read shows the labels as a map, and a write takes a list.
+        body: ({ bound_labels: labels, ...data }) => ({
+          ...data,
+          bound_labels: Object.entries(labels ?? {})
+            .map((label) => label.join(":"))
+            .sort(),
+        }),
+      }),
+    ],
+  ],
+  [
+    "github",
+    [
+      ...["teams", "users"].map((what) => logins(`map/${what}/`, { what, restricts: true, computed: ["key"] })),
+      logins("config", { what: "settings" }),
     ],
   ],
   ["jwt", JWT],
@@ -279,6 +316,19 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
   ],
   ["ldap", [mappings("groups"), mappings("users"), logins("config", { what: "settings", ...DIRECTORY })]],
   ["oidc", JWT],
+  [
+    "okta",
+    [
+      mappings("groups"),
+      mappings("users"),
+      logins("config", {
+        what: "settings",
+        computed: ["organization"],
+        secrets: () => ["api_token"],
+        placeholders: true,
+      }),
+    ],
+  ],
   [
     "radius",
     [mappings("users"), logins("config", { what: "settings", secrets: () => ["secret"], placeholders: true })],

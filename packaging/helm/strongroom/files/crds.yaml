@@ -1184,6 +1184,75 @@ spec:
                               required:
                                 - username
                                 - secretRef
+                            gcp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: gcp
+                                role:
+                                  type: string
+                                projectID:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    secretAccessKeySecretRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        key:
+                                          type: string
+                                      required:
+                                        - name
+                                  required:
+                                    - secretAccessKeySecretRef
+                              required:
+                                - role
+                            azure:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: azure
+                                role:
+                                  type: string
+                                tenantId:
+                                  type: string
+                                clientId:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                resource:
+                                  type: string
+                                subscriptionId:
+                                  type: string
+                                resourceGroupName:
+                                  type: string
+                              required:
+                                - role
+                                - tenantId
+                                - clientId
+                                - serviceAccountRef
                             cert:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -1800,6 +1869,75 @@ spec:
                               required:
                                 - username
                                 - secretRef
+                            gcp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: gcp
+                                role:
+                                  type: string
+                                projectID:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    secretAccessKeySecretRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        key:
+                                          type: string
+                                      required:
+                                        - name
+                                  required:
+                                    - secretAccessKeySecretRef
+                              required:
+                                - role
+                            azure:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: azure
+                                role:
+                                  type: string
+                                tenantId:
+                                  type: string
+                                clientId:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                resource:
+                                  type: string
+                                subscriptionId:
+                                  type: string
+                                resourceGroupName:
+                                  type: string
+                              required:
+                                - role
+                                - tenantId
+                                - clientId
+                                - serviceAccountRef
                             cert:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -2433,6 +2571,75 @@ spec:
                               required:
                                 - username
                                 - secretRef
+                            gcp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: gcp
+                                role:
+                                  type: string
+                                projectID:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    secretAccessKeySecretRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        key:
+                                          type: string
+                                      required:
+                                        - name
+                                  required:
+                                    - secretAccessKeySecretRef
+                              required:
+                                - role
+                            azure:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: azure
+                                role:
+                                  type: string
+                                tenantId:
+                                  type: string
+                                clientId:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                resource:
+                                  type: string
+                                subscriptionId:
+                                  type: string
+                                resourceGroupName:
+                                  type: string
+                              required:
+                                - role
+                                - tenantId
+                                - clientId
+                                - serviceAccountRef
                             cert:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -3049,6 +3256,75 @@ spec:
                               required:
                                 - username
                                 - secretRef
+                            gcp:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: gcp
+                                role:
+                                  type: string
+                                projectID:
+                                  type: string
+                                secretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    secretAccessKeySecretRef:
+                                      type: object
+                                      x-kubernetes-preserve-unknown-fields: true
+                                      properties:
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                        key:
+                                          type: string
+                                      required:
+                                        - name
+                                  required:
+                                    - secretAccessKeySecretRef
+                              required:
+                                - role
+                            azure:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                path:
+                                  type: string
+                                  default: azure
+                                role:
+                                  type: string
+                                tenantId:
+                                  type: string
+                                clientId:
+                                  type: string
+                                serviceAccountRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    audiences:
+                                      type: array
+                                      items:
+                                        type: string
+                                  required:
+                                    - name
+                                resource:
+                                  type: string
+                                subscriptionId:
+                                  type: string
+                                resourceGroupName:
+                                  type: string
+                              required:
+                                - role
+                                - tenantId
+                                - clientId
+                                - serviceAccountRef
                             cert:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
@@ -3671,6 +3947,75 @@ spec:
                           required:
                             - username
                             - secretRef
+                        gcp:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: gcp
+                            role:
+                              type: string
+                            projectID:
+                              type: string
+                            secretRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                secretAccessKeySecretRef:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  properties:
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                    key:
+                                      type: string
+                                  required:
+                                    - name
+                              required:
+                                - secretAccessKeySecretRef
+                          required:
+                            - role
+                        azure:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          properties:
+                            path:
+                              type: string
+                              default: azure
+                            role:
+                              type: string
+                            tenantId:
+                              type: string
+                            clientId:
+                              type: string
+                            serviceAccountRef:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                              properties:
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                                audiences:
+                                  type: array
+                                  items:
+                                    type: string
+                              required:
+                                - name
+                            resource:
+                              type: string
+                            subscriptionId:
+                              type: string
+                            resourceGroupName:
+                              type: string
+                          required:
+                            - role
+                            - tenantId
+                            - clientId
+                            - serviceAccountRef
                         cert:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true

@@ -5,7 +5,7 @@ import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
 import { SCOPE_FLAGS, scopeOptions } from "./scope-flags.ts";
 import { loginFlags, loginSettings, SERVER_FLAGS, serverSettings } from "./upstream-flags.ts";
 
-const LOGIN_FLAGS = loginFlags(["kubernetes", "jwt", "approle", "cert", "token"]);
+const LOGIN_FLAGS = loginFlags(["kubernetes", "jwt", "approle", "cert", "gcp", "azure", "token"]);
 
 export const kubernetesController: Command = defineCommand({
   usage: "[options]",

@@ -17,7 +17,7 @@ type LoginFlags = Flags<
   "string"
 >;
 
-const METHODS = ["kubernetes", "jwt", "approle", "cert", "token"] as const;
+const METHODS = ["kubernetes", "jwt", "approle", "cert", "gcp", "azure", "token"] as const;
 
 export const SERVER_FLAGS: ServerFlags = {
   address: {
