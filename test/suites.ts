@@ -22,7 +22,7 @@ const WITH_SERVICES = [
   "packages/secrets/src/pki/**/{acme,backend,cel,issuance,issuers,revocation,tidy,zlint}.test.ts",
   "test/conformance/{seal,seal/*}.test.ts",
   "test/{console,engines/directory}/*.test.ts",
-  "test/logins/{cert,client-certificates,kerberos,ldap,radius}.test.ts",
+  "test/logins/{cert,client-certificates,kerberos,ldap,provider-sdks,radius}.test.ts",
   "test/services/lib.test.ts",
   "test/{docs,metrics}.test.ts",
 ];

@@ -2,17 +2,38 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { certFactory, jwtFactory, kubernetesAuthFactory, oidcFactory } from "@strongroom/auth";
+import {
+  azureAuthFactory,
+  certFactory,
+  gcpAuthFactory,
+  githubFactory,
+  jwtFactory,
+  kubernetesAuthFactory,
+  oidcFactory,
+  oktaFactory,
+} from "@strongroom/auth";
+import type { ProviderServer } from "@strongroom/cloud/testing";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { authOf, bodyOf, type CallOptions, TokenWorld } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 export type Data = Readonly<Record<string, string>>;
 
+const FACTORIES = [
+  jwtFactory,
+  oidcFactory,
+  certFactory,
+  kubernetesAuthFactory,
+  gcpAuthFactory,
+  azureAuthFactory,
+  githubFactory,
+  oktaFactory,
+];
+
 /** `time` starts at the real time, which other programs put into tokens and certificates. */
-export async function openMount(type: "jwt" | "oidc" | "cert" | "kubernetes") {
+export async function openMount(type: string) {
   const time = new VirtualTime(Date.now());
-  const world = await TokenWorld.open([jwtFactory, oidcFactory, certFactory, kubernetesAuthFactory], "leader", time);
+  const world = await TokenWorld.open(FACTORIES, "leader", time);
   for (const { cluster } of world.nodes) cluster.summary = { ...cluster.summary, clusterVersion: 6 };
   await world.call("update", "sys/auth/it", { body: { type } });
   const send = (operation: "read" | "update", path: string, options: CallOptions) =>
@@ -38,4 +59,11 @@ export async function serve(handler: RequestListener): Promise<string> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Starts the server of a provider, which ends with the test. */
+export async function listening<Server extends ProviderServer>(server: Server): Promise<Server> {
+  await server.listen();
+  onTestFinished(() => server.close());
+  return server;
 }

@@ -8,6 +8,7 @@ import { CORE_MUTANTS } from "./core-mutants.ts";
 import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
+import { LOGIN_MUTANTS } from "./login-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ACCESS_MUTANTS,
   ...STANDING_MUTANTS,
   ...BRIDGE_MUTANTS,
+  ...LOGIN_MUTANTS,
   ...CONTROLLER_MUTANTS,
   ...DELIVERY_MUTANTS,
   ...CLIENT_MUTANTS,

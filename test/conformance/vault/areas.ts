@@ -7,11 +7,15 @@ const engine = (name: string): string => `api/secrets_engines/test_${name}.py`;
 export const AREAS: Readonly<Record<string, readonly string[]>> = {
   "auth-approle": [auth("approle"), "v1/test_approle.py"],
   "auth-aws": [auth("aws")],
+  "auth-azure": [auth("azure")],
   "auth-cert": [auth("cert")],
+  "auth-gcp": [auth("gcp")],
+  "auth-github": [auth("github")],
   "auth-jwt": [auth("jwt")],
   "auth-kubernetes": [auth("kubernetes")],
   "auth-ldap": [auth("ldap")],
   "auth-oidc": [auth("oidc")],
+  "auth-okta": [auth("okta")],
   "auth-token": [auth("token")],
   aws: [engine("aws")],
   client: ["v1/test_integration.py"],
@@ -25,12 +29,6 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
 
 /** These tests run too. Their failure is accepted only if its message contains `error`. */
 export const KNOWN_FAILURES: readonly { readonly test: string; readonly error: string; readonly reason: string }[] = [
-  { test: "test_auth_backend_manipulation", error: "github", reason: "there is no github method" },
-  {
-    test: "test_auth_gcp_alternate_mount_point_with_no_client_token_exception",
-    error: "gcp",
-    reason: "there is no gcp method",
-  },
   {
     test: "test_configure_6_update_config_with_non_defaults",
     error: "invalid groupfilter",

@@ -1,22 +1,20 @@
 /** OpenTofu takes the example of the manual through its life, against a follower of three nodes and PostgreSQL. */
-import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { promisify } from "node:util";
 import type { LocalCluster } from "@strongroom/cli";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { openTofu, type Tofu } from "../open-tofu.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
-const execute = promisify(execFile);
 const folder = mkdtempSync(join(tmpdir(), "strongroom-terraform-"));
 const postgres = new Postgres();
 let cluster: LocalCluster;
 let follower = 0;
-let program = "";
+let runTofu: Tofu;
 
 threeNodes(async (up) => {
   cluster = up;
@@ -25,30 +23,20 @@ threeNodes(async (up) => {
 });
 
 beforeAll(async () => {
-  const [command = "", provider] = (await execute(join(root, "test/services/opentofu.sh"))).stdout.split("\n");
-  program = command;
   cpSync(join(root, "docs/examples/terraform"), folder, { recursive: true });
-  const overrides = `provider_installation {\n dev_overrides {\n "hashicorp/vault" = "${provider}"\n }\n}\n`;
-  writeFileSync(join(folder, "tofurc"), overrides);
+  runTofu = await openTofu(folder);
 }, SERVICE_START_MS);
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Rejects unless OpenTofu exits with 0. */
-async function tofu(...args: string[]): Promise<void> {
-  const env = {
-    HOME: folder,
-    CHECKPOINT_DISABLE: "1",
-    TF_CLI_CONFIG_FILE: join(folder, "tofurc"),
+function tofu(...args: string[]): Promise<void> {
+  return runTofu(args, {
     TF_VAR_postgres_address: `127.0.0.1:${postgres.port}`,
     TF_VAR_postgres_user: "provisioner",
     TF_VAR_postgres_password: "change-me",
     VAULT_ADDR: cluster.nodes[follower]?.apiAddress,
     VAULT_CACERT: cluster.caCertificateFile,
     VAULT_TOKEN: cluster.rootToken,
-  };
-  await execute(program, [...args, "-input=false", "-no-color"], { cwd: folder, env }).catch((error) => {
-    throw new Error(`tofu ${args.join(" ")}:\n${error.stdout}\n${error.stderr}`);
   });
 }
 

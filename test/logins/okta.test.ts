@@ -1,0 +1,76 @@
+import { OktaServer } from "@strongroom/cloud/testing";
+import { bodyOf } from "@strongroom/system/testing";
+import { describe, expect, it, vi } from "vitest";
+import { listening, openMount } from "./login-mount.ts";
+
+async function open() {
+  const [okta, mount] = [await listening(new OktaServer()), await openMount("okta")];
+  await mount.write("config", okta.fields());
+  await mount.write("groups/platform team", { policies: "platform" });
+  const logIn = (more: object = {}, name = "ada") =>
+    mount.login(`login/${name}`, { body: { password: "test-password", ...more } });
+  return { ...mount, okta, user: okta.user, logIn };
+}
+
+describe("an okta login", () => {
+  it("has the policies of the user and of all pages of its groups, and one entity for both names", async () => {
+    const { logIn, write, read } = await open();
+    await write("users/ada", { policies: "own", groups: "local" });
+    await write("groups/local", { policies: "local" });
+    const short = await logIn();
+    expect(short.policies).toEqual(["default", "local", "own", "platform"]);
+    expect((await logIn({}, "ADA@shop.test")).entityId).toBe(short.entityId);
+    expect(await read("users/ada")).toEqual({ groups: ["local"], policies: ["own"] });
+    expect(JSON.stringify(await read("config"))).not.toContain("test-api-token");
+  });
+
+  it("refuses a wrong password and every unfinished state, and locks the name out", async () => {
+    const { logIn, user } = await open();
+    await expect(logIn({ password: "wrong" })).rejects.toThrow("refused the login");
+    const refusals = [
+      ["LOCKED_OUT", "refused the login"],
+      ["PASSWORD_EXPIRED", "expired"],
+      ["MFA_ENROLL", "enroll"],
+    ] as const;
+    for (const [status, reason] of refusals) {
+      user.status = status;
+      await expect(logIn()).rejects.toThrow(reason);
+    }
+    await expect(logIn()).rejects.toThrow("enroll");
+    user.status = "SUCCESS";
+    await expect(logIn()).rejects.toThrow("permission denied");
+  });
+
+  it("needs the second factor, unless it is bypassed", async () => {
+    const { logIn, user, okta, write } = await open();
+    Object.assign(user, { status: "MFA_REQUIRED", push: "REJECTED" });
+    await expect(logIn()).rejects.toThrow("rejected");
+    await expect(logIn({ totp: "000000" })).rejects.toThrow("refused the login");
+    await expect(logIn({ totp: okta.code, provider: "OKTA" })).rejects.toThrow("no such second factor");
+    await logIn({ totp: okta.code });
+    await write("config", { bypass_okta_mfa: true });
+    await logIn();
+  });
+
+  it("shows the number of a push while it waits", async () => {
+    const { logIn, user, okta, send } = await open();
+    user.status = "MFA_REQUIRED";
+    const login = logIn({ nonce: "n1" });
+    const shown = () => send("read", "verify/n1", {});
+    await vi.waitFor(async () => expect(bodyOf(await shown())).toEqual({ correct_answer: okta.number }), 20_000);
+    user.push = "SUCCESS";
+    expect((await login).policies).toContain("platform");
+    expect((await shown()).kind).toBe("not-found");
+  });
+
+  it("is renewed without a second factor, while the password and the groups hold", async () => {
+    const { logIn, user, okta, renew } = await open();
+    Object.assign(user, { status: "MFA_REQUIRED", push: "REJECTED" });
+    const { token } = await logIn({ totp: okta.code });
+    await renew({ token });
+    user.groups = [];
+    await expect(renew({ token })).rejects.toThrow("policies have changed");
+    user.password = "new";
+    await expect(renew({ token })).rejects.toThrow("no longer accepted");
+  });
+});

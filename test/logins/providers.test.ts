@@ -1,0 +1,113 @@
+/** The behaviour that the gcp, azure, github and okta methods share when their provider fails. */
+import { AzureTenant, GithubServer, GoogleCloud, OktaServer, type ProviderServer } from "@strongroom/cloud/testing";
+import { BACKENDS } from "@strongroom/server/testing";
+import { setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { listening, openMount } from "./login-mount.ts";
+
+interface Setup {
+  readonly server: ProviderServer;
+  readonly rows: Readonly<Record<string, object>>;
+  readonly path?: string;
+  readonly body: object;
+}
+
+const SETUPS: Readonly<Record<string, () => Promise<Setup>>> = {
+  async gcp() {
+    const server = await listening(new GoogleCloud());
+    const rows = { config: server.fields(), "role/web": { type: "gce", bound_projects: "shop" } };
+    return { server, rows, body: { role: "web", jwt: server.sign(server.instanceClaims("vault/web")) } };
+  },
+  async azure() {
+    const server = await listening(new AzureTenant());
+    const config = { ...server.fields(), resource: "https://management.azure.com/" };
+    const rows = { config, "role/web": { bound_service_principal_ids: "*", bound_resource_groups: "shop" } };
+    return { server, rows, body: { role: "web", jwt: server.token() } };
+  },
+  async github() {
+    const server = await listening(new GithubServer());
+    server.addMember("ada-token", "ada");
+    return { server, rows: { config: server.fields() }, body: { token: "ada-token" } };
+  },
+  async okta() {
+    const server = await listening(new OktaServer());
+    return { server, rows: { config: server.fields() }, path: "login/ada", body: { password: server.user.password } };
+  },
+};
+
+/** Mounts the method at `auth/PLACE`, and returns its login. */
+async function mounted(
+  { world }: Awaited<ReturnType<typeof openMount>>,
+  place: string,
+  { rows, path = "login", body }: Setup,
+) {
+  for (const [row, fields] of Object.entries(rows))
+    await world.call("update", `auth/${place}/${row}`, { body: fields });
+  return () => world.call("update", `auth/${place}/${path}`, { token: null, body });
+}
+
+describe.each(Object.entries(SETUPS))("the %s method", (type, setUp) => {
+  it("repeats a throttled call, and explains an endless answer and a long pause", async () => {
+    const setup = await setUp();
+    const logIn = await mounted(await openMount(type), "it", setup);
+    setup.server.fault = () => ({ status: 200, isEndless: true });
+    await expect(logIn()).rejects.toThrow("the response is larger than");
+    setup.server.fault = () => ({ status: 429, json: {}, headers: { "Retry-After": "3600" } });
+    await expect(logIn()).rejects.toThrow("answered 429: it limits the rate of requests");
+    const faults = [{ status: 429, json: {}, headers: { "Retry-After": "0.001" } }];
+    setup.server.fault = () => faults.pop();
+    expect((await logIn()).kind).toBe("data");
+  });
+
+  it("serves another mount while its provider hangs, and names the provider when that call ends", async () => {
+    const [mount, hanging, working] = [await openMount(type), await setUp(), await setUp()];
+    await mount.world.call("update", "sys/auth/other", { body: { type } });
+    const [blocked, free] = [await mounted(mount, "it", hanging), await mounted(mount, "other", working)];
+    const calls = hanging.server.requests.length;
+    hanging.server.beforeAnswer = () => new Promise(() => undefined);
+    const waiting = blocked().catch((error: unknown) => error);
+    await vi.waitFor(() => expect(hanging.server.requests.length).toBeGreaterThan(calls), 20_000);
+    expect((await free()).kind).toBe("data");
+    await hanging.server.close();
+    expect(await waiting).toMatchObject({
+      code: "external_error",
+      message: expect.stringContaining(hanging.server.url),
+    });
+  });
+
+  it("can be enabled only from cluster version 9", async () => {
+    const node = new TestNode(BACKENDS, { background: false });
+    onTestFinished(() => node.core.close());
+    await node.initialize();
+    const enable = () => node.call("update", `sys/auth/${type}`, { body: { type } });
+    await setClusterVersion(node, 8);
+    await expect(enable()).rejects.toThrow("version");
+    await setClusterVersion(node, 9);
+    await enable();
+  });
+});
+
+describe.each([
+  ["gcp", "credentials"],
+  ["azure", "client_secret"],
+])("a tenant's %s mount", (type, field) => {
+  it("never uses the node's credentials", async () => {
+    const { world } = await openMount(type);
+    const { rows, body } = await (SETUPS[type] as () => Promise<Setup>)();
+    // Even a broken guard must find no metadata service but the test's own.
+    const [google, azure] = [await listening(new GoogleCloud()), await listening(new AzureTenant())];
+    for (const [name, value] of Object.entries({ ...google.environment(), ...azure.environment() }))
+      vi.stubEnv(name, value);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    for (const node of world.nodes) await setClusterVersion(node, 9);
+    await world.call("update", "sys/namespaces/team", { body: {} });
+    await world.call("update", "team/sys/auth/it", { body: { type } });
+    for (const [row, fields] of Object.entries(rows))
+      await world.call("update", `team/auth/it/${row}`, {
+        body: row === "config" ? { ...fields, [field]: "" } : fields,
+      });
+    await expect(world.call("update", "team/auth/it/login", { token: null, body })).rejects.toThrow(
+      `configure ${field}`,
+    );
+  });
+});
