@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bodyOf, conflictOf } from "./values.ts";
+import { bodyOf, conflictOf, inputOf } from "./values.ts";
 
 it("a field without a type takes text, and JSON unless it is a password", () => {
   const edits = { password: '{"a": 1}', token_period: "1h", vhosts: '{"/": {}}', policy_document: "" };
@@ -16,4 +16,8 @@ it("an edit conflicts with another client's change of the same field, creation o
   expect(conflictOf(shown, { ...shown, policies: ["a", "theirs"] }, edits)).toMatch("changed policies");
   expect(conflictOf(undefined, shown, edits)).toMatch("taken meanwhile");
   expect(conflictOf(shown, undefined, edits)).toMatch("deleted");
+});
+
+it("a list that a read shows as a map is edited as its pairs", () => {
+  expect(inputOf({ type: "array" }, { team: "shop", tier: "web" })).toEqual(["team:shop", "tier:web"]);
 });

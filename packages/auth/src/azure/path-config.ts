@@ -21,6 +21,8 @@ const write: OperationDefinition<typeof FIELDS> = {
       ...updatedSettings(LOGIN_FIELDS, before, fields),
     };
     if (config.tenant_id === "" || config.resource === "") throw refusedField("tenant_id and resource are required");
+    if (Math.max(config.retry_delay, config.max_retry_delay) > 86_400)
+      throw refusedField("retry_delay and max_retry_delay are written in seconds, up to a day");
     CONFIG.write(storage, config);
     return { kind: "empty" };
   },
@@ -38,7 +40,9 @@ export const pathConfig: PathDefinition = definePath({
         const config = CONFIG.read(storage);
         if (config === undefined) return { kind: "not-found" };
         const { client_secret: _secret, ...data } = config;
-        return { kind: "data", data };
+        // Vault shows these two in nanoseconds, and Terraform depends on it.
+        const delays = { retry_delay: data.retry_delay * 1e9, max_retry_delay: data.max_retry_delay * 1e9 };
+        return { kind: "data", data: { ...data, ...delays } };
       },
     },
     delete: {

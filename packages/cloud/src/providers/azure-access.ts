@@ -18,6 +18,7 @@ export const AZURE_FIELDS = {
   },
   environment: {
     type: "string",
+    meaning: "upper-case",
     description: "AzurePublicCloud (default), AzureUSGovernmentCloud or AzureChinaCloud.",
   },
   authority_host: { type: "string", description: "The address of Entra ID, if it is not that of the environment." },

@@ -241,6 +241,14 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
     [
       loginSettings("config", {
         computed: ROOT_ROTATION,
+        // A read shows the delays in nanoseconds, and a write takes seconds.
+        body: (data) =>
+          Object.fromEntries(
+            Object.entries(data).map(([name, value]) => [
+              name,
+              name.endsWith("retry_delay") ? Number(value) / 1e9 : value,
+            ]),
+          ),
         secrets: secretsWith({ client_secret: "client_id" }),
         placeholders: true,
       }),
