@@ -2,6 +2,7 @@
 import { sign } from "node:crypto";
 import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import { asError, trimEnd } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import { ClientOptionsError } from "../errors.ts";
 import { parseObject } from "../transport/http-refusal.ts";
 import type { JsonObject } from "../types.ts";
@@ -38,7 +39,11 @@ const LIMIT_MS = 10_000;
 export async function gcpJwt(options: GcpProofOptions, keyFile: string | undefined): Promise<string> {
   const { role, serviceAccount, jwtLifetimeSeconds = 600, environment = process.env } = options;
   if (!(jwtLifetimeSeconds > 0)) throw new ClientOptionsError("the lifetime of the JWT must be a positive number");
-  const claims = { sub: serviceAccount, aud: `vault/${role}`, exp: Math.floor(Date.now() / 1000) + jwtLifetimeSeconds };
+  const claims = {
+    sub: serviceAccount,
+    aud: `vault/${role}`,
+    exp: Math.floor(nodeClock.wallMs() / 1000) + jwtLifetimeSeconds,
+  };
   if (keyFile !== undefined) return signedWithKey(keyFile, claims);
   const host = environment["GCE_METADATA_HOST"] || "metadata.google.internal";
   const metadata = (path: string): Promise<string> =>

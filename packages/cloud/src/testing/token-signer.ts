@@ -1,5 +1,6 @@
 /** The keys with which the test servers sign JWTs. */
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { nodeClock } from "@strongroom/runtime/node";
 import { algorithmFor, commonNameSubject, generateEcKey, privateKeyOf, writeCertificate } from "@strongroom/x509";
 import { toPem } from "@strongroom/x509/pem";
 
@@ -37,7 +38,7 @@ export class TokenSigner {
 
 /** Returns the claims `iat` and `exp` of a token that is issued now. */
 export function validFor(seconds: number): { readonly iat: number; readonly exp: number } {
-  const iat = Math.floor(Date.now() / 1000);
+  const iat = Math.floor(nodeClock.wallMs() / 1000);
   return { iat, exp: iat + seconds };
 }
 

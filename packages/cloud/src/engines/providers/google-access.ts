@@ -1,7 +1,7 @@
 /** A mount's credentials of Google Cloud, and the addresses of Google's APIs. */
 import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
-import { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "../tokens/google-credentials.ts";
-import { parseObject } from "../tokens/json-client.ts";
+import { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "../../tokens/google-credentials.ts";
+import { parseObject } from "../../tokens/json-client.ts";
 import { textOf } from "./json-members.ts";
 import type { CallingMount } from "./per-mount.ts";
 import { addressChanged, checkedAddress, checkNodeCredentials } from "./provider-address.ts";

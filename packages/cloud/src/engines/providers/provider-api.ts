@@ -5,8 +5,8 @@ import { isLinkLocal, type NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
-import { type AccessToken, AccessTokens } from "../tokens/access-token.ts";
-import { parseObject } from "../tokens/json-client.ts";
+import { type AccessToken, AccessTokens } from "../../tokens/access-token.ts";
+import { parseObject } from "../../tokens/json-client.ts";
 import { type Json, objectOf, textOf } from "./json-members.ts";
 
 export interface ProviderCall {

@@ -2,9 +2,9 @@
 import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { azureCloud } from "../tokens/azure-clouds.ts";
-import { AzureMountSettings, requestAzureToken } from "../tokens/azure-credentials.ts";
-import { JsonClient } from "../tokens/json-client.ts";
+import { azureCloud } from "../../tokens/azure-clouds.ts";
+import { AzureMountSettings, requestAzureToken } from "../../tokens/azure-credentials.ts";
+import { JsonClient } from "../../tokens/json-client.ts";
 import type { CallingMount } from "./per-mount.ts";
 import { addressChanged, checkedAddress, checkNodeCredentials } from "./provider-address.ts";
 import { ProviderApi, type Retries } from "./provider-api.ts";

@@ -2,7 +2,7 @@
 import { invalidField, refused, refusedField } from "@strongroom/logical";
 import { isLinkLocal } from "@strongroom/network";
 import { endpointOf, trimEnd } from "@strongroom/runtime";
-import { serverUrl } from "../server-url.ts";
+import { serverUrl } from "../../server-url.ts";
 import type { CallingMount } from "./per-mount.ts";
 
 /** Returns the address with its scheme, and without a slash at the end. Throws `LogicalError`. */
