@@ -34,6 +34,9 @@ describe("a github login", () => {
     await expect(logIn("a\nb")).rejects.toThrow("invalid character");
     github.addMember("bo-token", "bo").organizations = [{ id: 43, login: "shop" }];
     await expect(logIn("bo-token")).rejects.toThrow("not part of required org");
+    github.fault = ({ url }) => (url.pathname === "/user/orgs" ? { status: 200, text: "" } : undefined);
+    await expect(logIn()).rejects.toThrow("not part of required org");
+    github.fault = () => undefined;
     await write("map/users/ada", { value: "root" });
     await expect(logIn()).rejects.toThrow("root");
   });

@@ -22,9 +22,10 @@ export async function allPages<T>(first: string, page: (query: string) => Promis
   throw new LogicalError("external_error", `the provider's listing has more than ${MAX_PAGES} pages`);
 }
 
-/** Reads a page whose body is an array, and whose `Link` header names the next one (RFC 8288). */
-export function linkedPage<T>({ headers, json }: ProviderAnswer, keep: (item: Json) => T): Page<T> {
-  if (!Array.isArray(json)) throw new LogicalError("external_error", "the provider's listing is not a JSON array");
+/** Reads a page whose body is an array or empty, and whose `Link` header names the next one (RFC 8288). */
+export function linkedPage<T>({ headers, body, json }: ProviderAnswer, keep: (item: Json) => T): Page<T> {
+  if (body.length > 0 && !Array.isArray(json))
+    throw new LogicalError("external_error", "the provider's listing is not a JSON array");
   const links = String(headers["link"] ?? "").split("<");
   const [address = ""] = links.find((link) => link.includes('rel="next"'))?.split(">") ?? [];
   return { items: objectsOf(json).map(keep), next: queryOf(address) };
