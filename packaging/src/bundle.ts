@@ -46,7 +46,7 @@ export async function bundle(root: string): Promise<void> {
       groups: [
         {
           name: "command",
-          test: /\/apps\/cli\/src\/(http|input|output(?!\/yaml)|commands\/[^/]+\/group\.ts$|[^/]+\.ts$)/,
+          test: /\/apps\/cli\/src\/(http|input|output(?!\/yaml)|commands\/(?:[^/]+\/)+group\.ts$|[^/]+\.ts$)/,
         },
       ],
       includeDependenciesRecursively: false,
