@@ -66,6 +66,8 @@ export async function tryDrivers(command: string, home: string, address: string)
     ["postgresql", "postgresql://{{username}}:{{password}}@HOST/db?sslmode=disable"],
     ["mysql", "{{username}}:{{password}}@tcp(HOST)/"],
     ["redis", undefined],
+    ["mongodb", "mongodb://{{username}}:{{password}}@HOST/"],
+    ["cassandra", undefined],
   ] as const) {
     let calls = 0;
     const database = createServer((socket) => {
@@ -75,7 +77,7 @@ export async function tryDrivers(command: string, home: string, address: string)
     const port = await listen(database);
     const target =
       url === undefined
-        ? ["host=127.0.0.1", `port=${port}`]
+        ? [`${plugin === "redis" ? "host" : "hosts"}=127.0.0.1`, `port=${port}`]
         : [`connection_url=${url.replace("HOST", `127.0.0.1:${port}`)}`];
     const fields = [`plugin_name=${plugin}-database-plugin`, "username=admin", "password=secret", "allowed_roles=*"];
     await assert.rejects(run(command, ["write", `database/config/${plugin}`, ...fields, ...target], { env }), plugin);

@@ -5,6 +5,7 @@ services=$(dirname "$0")
 set -- . 0
 . "$services/lib.sh"
 forge kube-apiserver kubernetes-server
+forge mongod mongodb
 forge mysqld mysql-server
 forge weed seaweedfs
-for script in etcdctl grpcurl helm kubectl opentofu kubeseal sops zlint; do "$services/$script.sh"; done
+for script in cassandra-jars etcdctl grpcurl helm kubectl opentofu kubeseal sops zlint; do "$services/$script.sh"; done

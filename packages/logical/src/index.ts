@@ -4,7 +4,13 @@
  */
 
 export type { Wait } from "@strongroom/network";
-export { boundedWait, describeNetworkFailure, networkFailureOf, WAIT_LIMIT_MS } from "@strongroom/network";
+export {
+  boundedWait,
+  describeNetworkFailure,
+  NetworkError,
+  networkFailureOf,
+  WAIT_LIMIT_MS,
+} from "@strongroom/network";
 export type { LogicalErrorCode, LogicalErrorOptions } from "@strongroom/runtime";
 export { formatDuration, LOGICAL_ERROR_STATUS, LogicalError, parseDuration, parseInteger } from "@strongroom/runtime";
 export type { JsonKind, JsonLimits, JsonMember, JsonValue } from "@strongroom/runtime/json";

@@ -15,7 +15,7 @@ export type Input = string | boolean | readonly string[];
 export type Edits = Readonly<Record<string, Input>>;
 
 const SENSITIVE =
-  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|backup|_hash)$|^(?:key|keys|code|otp|credentials|url|connection_ur[il])$/;
+  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|pem_json|backup|_hash)$|^(?:key|keys|code|otp|credentials|url|connection_ur[il])$/;
 
 /** Tells by its name whether a field may hold a secret. */
 export function isSensitive(name: string): boolean {

@@ -49,6 +49,7 @@ describe("the connection_url that clients read", () => {
       fc.property(text, text, (user, start) => {
         const login = `u${user.replaceAll(/[/?#]/g, "")}:p${start}SECRET`;
         expect(shownUrl("postgresql", `postgresql://${login}@db/shop`)).not.toContain("SECRET");
+        expect(shownUrl("mongodb", `mongodb://${login}@db/shop`)).not.toContain("SECRET");
         expect(shownUrl("mysql", `${login}@tcp(db)/shop`)).not.toContain("SECRET");
         expect(shownUrl("postgresql", `user=ada password=p${start.replaceAll(" ", "")}SECRET`)).not.toContain("SECRET");
       }),
@@ -59,7 +60,12 @@ describe("the connection_url that clients read", () => {
 
 describe("shownDetails", () => {
   it("has no keys and no fields that are not declared", () => {
-    const stored = { private_key: "PEM", tls_certificate_key: "PEM", later_secret: "x" };
+    const stored = {
+      private_key: "PEM",
+      tls_certificate_key: "PEM",
+      pem_json: '{"private_key": ""}',
+      later_secret: "x",
+    };
     expect(shown("postgresql", stored)).toEqual({ username: "ada" });
   });
 });

@@ -65,6 +65,8 @@ export const DETAIL_FIELDS: FieldSchemas = {
 };
 
 const SECRET: ReadonlySet<string> = new Set(["private_key", "tls_certificate_key"]);
+/** These are secret if they contain a private key. */
+const BUNDLES: ReadonlySet<string> = new Set(["pem_bundle", "pem_json"]);
 
 /** The stored details with those that the request sets. */
 export function mergeDetails(before: ConnectionDetails, fields: Fields): ConnectionDetails {
@@ -77,7 +79,11 @@ export function mergeDetails(before: ConnectionDetails, fields: Fields): Connect
 
 /** What clients are shown: never a password or key. */
 export function shownDetails(row: ConnectionRow): { readonly [name: string]: JsonValue } {
-  const shown = Object.entries(row.details).filter(([name]) => Object.hasOwn(DETAIL_FIELDS, name) && !SECRET.has(name));
+  const isSecret = (name: string, value: unknown): boolean =>
+    SECRET.has(name) || (BUNDLES.has(name) && /PRIVATE|private_key|\\u/.test(String(value)));
+  const shown = Object.entries(row.details).filter(
+    ([name, value]) => Object.hasOwn(DETAIL_FIELDS, name) && !isSecret(name, value),
+  );
   return Object.fromEntries(
     shown.map(([name, value]) => {
       if (name === "connection_url") return [name, shownUrl(row)];

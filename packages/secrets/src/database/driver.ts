@@ -48,6 +48,8 @@ export interface DatabaseUser {
   readonly username: string;
   /** `{{expiration}}`. Undefined for a user without an end. */
   readonly expiresAtMs?: number;
+  /** The result of the driver's `databaseOf` when the user was created. */
+  readonly database?: string | undefined;
 }
 
 /** A user of a server, in one spelling. Two accounts with the same name and a common server have one password. */
@@ -73,6 +75,8 @@ export interface Change extends Wait {
 export interface DatabaseDriver {
   /** `plugin_name` in `config/:name`, such as `postgresql-database-plugin`. */
   readonly plugins: readonly string[];
+  /** The cluster version from which all members have the driver. Absent if every release has it. */
+  readonly clusterVersion?: number;
   readonly credentialTypes: readonly CredentialType[];
   /** The default of `username_template`. */
   readonly usernameTemplate: string;
@@ -82,6 +86,8 @@ export interface DatabaseDriver {
   check(settings: ConnectionSettings): void;
   /** Returns the account with this name, by default the one that the connection logs in as. Throws as `check`. */
   accountOf(settings: ConnectionSettings, username?: string): Account;
+  /** Where each database has its own users: returns the one in which the statements create theirs. Throws `LogicalError`. */
+  databaseOf?(creation: readonly string[]): string;
   /** Hides the passwords that are written out in a `connection_url` that has passed `check`. */
   redact(connectionUrl: string): string;
   /** Loads the client library. Connections are opened when they are needed. */

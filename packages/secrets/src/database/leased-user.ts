@@ -23,12 +23,17 @@ interface LeasedUser {
   readonly connection: string;
   /** Names the server that the connection led to. Absent from the leases of earlier releases. */
   readonly server?: string;
+  /** The database that has the user, if the driver names one. */
+  readonly database?: string;
   /** The role's statements when the lease was made. They count if the role was deleted or moved to another connection. */
   readonly revocation: readonly string[];
   readonly renewal: readonly string[];
 }
 
-export function grantOf(role: RoleRow, identity: Pick<LeasedUser, "role" | "username" | "server">): LeaseGrant {
+export function grantOf(
+  role: RoleRow,
+  identity: Pick<LeasedUser, "role" | "username" | "server" | "database">,
+): LeaseGrant {
   const user: LeasedUser = {
     ...identity,
     connection: role.connection,
@@ -84,12 +89,12 @@ export async function extendUser(
 
 export async function revokeUser(context: PrepareContext, lease: HeldLease, connections: Connections): Promise<void> {
   const { storage, signal } = context;
-  const { role, username, connection, revocation } = userOf(lease.internal);
+  const { role, username, database: home, connection, revocation } = userOf(lease.internal);
   const current = ROLES.read(storage, role);
   const statements = current?.connection === connection ? current.revocation : revocation;
   const hasSettings = await RETIRED.revoke(storage, lease, (row, isCurrent) =>
     connections.use(context, { name: connection, row, isRetired: !isCurrent }, (database) =>
-      database.dropUser({ username }, statements, boundedWait(signal)),
+      database.dropUser({ username, database: home }, statements, boundedWait(signal)),
     ),
   );
   if (!hasSettings) requireConnection(storage, connection);

@@ -11,6 +11,7 @@ import {
   type PrepareContext,
   PreparedStaleError,
   type RequestContext,
+  refused,
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
@@ -149,6 +150,10 @@ async function verify(context: PrepareContext, fields: Given, connections: Conne
 function configure(context: RequestContext, fields: Given): LogicalResponse {
   const name = nameOf(fields);
   const row = merge(context, fields);
+  const { clusterVersion = 0 } = driverOf(row.plugin);
+  if ((context.clusterVersion?.() ?? clusterVersion) < clusterVersion) {
+    throw refused(`${row.plugin} needs cluster version ${clusterVersion}: upgrade all members first`);
+  }
   const template = String(row.details["username_template"] ?? "");
   if (template !== "") {
     const { nowMs, entropy } = context;

@@ -51,10 +51,12 @@ function create(
   const row = requireConnection(storage, role.connection);
   requireAllowed(row, name);
   requireSupported(row, role.credential);
+  const driver = driverOf(row.plugin);
+  const home = driver.databaseOf && { database: driver.databaseOf(role.creation) };
   const template =
     role.credential.settings["common_name_template"] ||
     String(row.details["username_template"] ?? "") ||
-    driverOf(row.plugin).usernameTemplate;
+    driver.usernameTemplate;
   const displayName = request.caller?.displayName ?? "";
   const username = makeUsername(template, { displayName, roleName: name, nowMs, entropy });
   const password = role.credential.type === "password" ? newPassword(context, row, role.credential) : undefined;
@@ -74,7 +76,8 @@ function create(
       throw isWithoutEffect(error) ? new NoEffectError(error) : error;
     }
   };
-  return { kind: "effect", lease: grantOf(role, { role: name, username, ...RETIRED.markOf(context, row) }), run };
+  const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(context, row) });
+  return { kind: "effect", lease, run };
 }
 
 interface NewUser {

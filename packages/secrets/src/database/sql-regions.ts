@@ -11,8 +11,11 @@ export interface SqlDialect {
   readonly doubleQuotesEscape: boolean;
   /** Quotes an identifier outside of other quotes. */
   readonly identifierQuote: '"' | "`";
-  /** PostgreSQL's `$tag$…$tag$`, `E'…'`, `U&'…'` and nested comments. Otherwise MySQL's backticks, `#` and versioned comments. */
-  readonly postgresql: boolean;
+  /**
+   * PostgreSQL has `$tag$…$tag$`, `E'…'`, `U&'…'` and nested comments. MySQL has backticks, `#` and versioned comments.
+   * Cassandra's CQL has `$$…$$` and `//`.
+   */
+  readonly family: "postgresql" | "mysql" | "cql";
 }
 
 /** Needs `standard_conforming_strings = on`, the default of the server. */
@@ -20,7 +23,7 @@ export const POSTGRESQL: SqlDialect = {
   singleQuotesEscape: false,
   doubleQuotesEscape: false,
   identifierQuote: '"',
-  postgresql: true,
+  family: "postgresql",
 };
 
 /** The dialect of MySQL, for an `sql_mode` with neither `ANSI_QUOTES` nor `NO_BACKSLASH_ESCAPES`. */
@@ -28,8 +31,10 @@ export const MYSQL: SqlDialect = {
   singleQuotesEscape: true,
   doubleQuotesEscape: true,
   identifierQuote: "`",
-  postgresql: false,
+  family: "mysql",
 };
+
+export const CQL: SqlDialect = { ...POSTGRESQL, family: "cql" };
 
 export interface Region {
   /** `conditional`: code of MySQL that only some versions run. `unicode`: `U&'…'` and `U&"…"`. */
@@ -79,8 +84,9 @@ function regionAt(
   codeStart: number,
 ): Region | undefined {
   const quote = sql[start] ?? "";
-  if (quote === "'" || quote === '"' || (quote === "`" && !dialect.postgresql)) {
-    const prefix = dialect.postgresql ? sql.slice(Math.max(codeStart, start - 3), start) : "";
+  const { family } = dialect;
+  if (quote === "'" || quote === '"' || (quote === "`" && family === "mysql")) {
+    const prefix = family === "postgresql" ? sql.slice(Math.max(codeStart, start - 3), start) : "";
     const escapes =
       quote === "'"
         ? dialect.singleQuotesEscape ||
@@ -90,7 +96,9 @@ function regionAt(
     const kind = /(^|[^\w$\u0080-\uffff])u&$/i.test(prefix) ? "unicode" : "quoted";
     return { kind, start, text: sql.slice(start, quoteEnd(sql, start, escapes)), quote, escapes };
   }
-  if (quote === "$" && dialect.postgresql && !WORD.test(sql[start - 1] ?? "")) {
+  const mayBeTag =
+    family === "cql" ? sql[start + 1] === "$" : family === "postgresql" && !WORD.test(sql[start - 1] ?? "");
+  if (quote === "$" && mayBeTag) {
     const tag = /^\$([A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$/.exec(sql.slice(start, start + 130))?.[0];
     if (tag === undefined) return undefined;
     const close = sql.indexOf(tag, start + tag.length);
@@ -100,7 +108,7 @@ function regionAt(
   const end = commentEnd(sql, start, dialect);
   if (end === undefined) return undefined;
   const text = sql.slice(start, end);
-  const kind = !dialect.postgresql && /^\/\*M?!/.test(text) ? "conditional" : "comment";
+  const kind = family === "mysql" && /^\/\*M?!/.test(text) ? "conditional" : "comment";
   return { kind, start, text, quote: "", escapes: false };
 }
 
@@ -123,14 +131,15 @@ function quoteEnd(sql: string, start: number, escapes: boolean): number {
   return sql.length;
 }
 
-function commentEnd(sql: string, start: number, dialect: SqlDialect): number | undefined {
+function commentEnd(sql: string, start: number, { family }: SqlDialect): number | undefined {
   const two = sql.slice(start, start + 2);
-  if (two === "/*") return blockEnd(sql, start, dialect.postgresql);
-  const line = dialect.postgresql
-    ? two === "--"
-    : sql[start] === "#" || /^--([\s\p{Cc}]|$)/u.test(sql.slice(start, start + 3));
+  if (two === "/*") return blockEnd(sql, start, family === "postgresql");
+  const line =
+    family !== "mysql"
+      ? two === "--" || (family === "cql" && two === "//")
+      : sql[start] === "#" || /^--([\s\p{Cc}]|$)/u.test(sql.slice(start, start + 3));
   if (!line) return undefined;
-  const length = sql.slice(start).search(dialect.postgresql ? /[\r\n]/ : /\n/);
+  const length = sql.slice(start).search(family === "mysql" ? /\n/ : /[\r\n]/);
   return length < 0 ? sql.length : start + length;
 }
 

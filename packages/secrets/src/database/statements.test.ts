@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MYSQL, POSTGRESQL, type SqlDialect, sqlRegions } from "./sql-regions.ts";
+import { CQL, MYSQL, POSTGRESQL, type SqlDialect, sqlRegions } from "./sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "./statements.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
@@ -153,5 +153,25 @@ describe("statementValues", () => {
       expiration: "2026-02-03 04:05:06+0000",
     });
     expect([...statementValues({ username: "v" }).keys()]).toEqual(["name", "username"]);
+  });
+});
+
+describe("CQL", () => {
+  it("is not split in quotes and comments", () => {
+    const statement = "SELECT 'a\\'';', \";\", x$$;$$ // b;\n -- c;\n /* d; /* e; */ FROM t";
+    expect(readStatements([`${statement}; SELECT 2`], CQL)).toEqual([statement, "SELECT 2"]);
+  });
+
+  it("has any value as one literal, wherever its placeholder stands", () => {
+    const value = fc.string({ unit: fc.constantFrom(..."a'\"\\$;/-*\n".split("")) });
+    const place = fc.constantFrom("'{{password}}'", "$${{password}}$$", "{{password}}");
+    fc.assert(
+      fc.property(value, place, (password, placeholder) => {
+        const regions = sqlRegions(fill(`/* ' */ // '\nSET ${placeholder} END`, { password }, CQL), CQL);
+        const literals = regions.filter(({ kind }) => kind !== "code" && kind !== "comment");
+        expect(literals.map(({ text }) => text.slice(1, -1).replaceAll("''", "'"))).toEqual([password]);
+        expect(regions.at(-1)?.text.trim()).toBe("END");
+      }),
+    );
   });
 });

@@ -116,7 +116,7 @@ function fillBare(value: string, name: string, around: readonly [string, string]
 
 /**
  * A dollar quote with blanks or quotes in it is the body of a function or of `DO`, so its placeholders are quoted for
- * their place in that code. The tag changes if a value contains it.
+ * their place in that code. The tag changes if a value contains it. CQL has no other tags, and gets single quotes instead.
  */
 function fillDollar(
   region: Region,
@@ -127,10 +127,11 @@ function fillDollar(
   const tag = region.quote;
   const closed = region.text.length >= 2 * tag.length && region.text.endsWith(tag);
   const body = region.text.slice(tag.length, closed ? -tag.length : undefined);
-  const isCode = /[\s'"]/.test(body.replace(PLACEHOLDER, ""));
+  const isCode = dialect.family !== "cql" && /[\s'"]/.test(body.replace(PLACEHOLDER, ""));
   const filled = isCode
     ? fillStatement(body, values, dialect)
     : fill((value) => value).slice(tag.length, closed ? -tag.length : undefined);
+  if (dialect.family === "cql") return closed ? ` '${escapeValue(filled, "'", false)}' ` : region.text;
   let safe = tag;
   for (let n = 0; (filled + safe).indexOf(safe) !== filled.length; n += 1) safe = `$q${n}$`;
   return safe + filled + (closed ? safe : "");

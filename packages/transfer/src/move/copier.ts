@@ -13,6 +13,9 @@ import { command, differences, isSet, normal } from "./settings.ts";
 import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { mayRestrict, Writable } from "./writable.ts";
 
+/** The secrets for which a random text is no valid placeholder. */
+const PEM_FIELD = /^(?:private_key|tls_certificate_key|pem_bundle|pem_json)$/;
+
 /**
  * `default`: both ends have what every server has. `new` and `changed` occur only in a plan. `withheld`: it could move, but
  * would grant more than at the source.
@@ -264,7 +267,7 @@ export class Copier {
     const { source, target, to, record } = this.#ends;
     const isFirst = found === undefined || (item.name === "" && record.get(item.path) === undefined);
     const secrets = (kind.secrets?.(item.body) ?? []).filter(
-      (name) => isFirst && kind.placeholders && name !== "private_key",
+      (name) => isFirst && kind.placeholders && !PEM_FIELD.test(name),
     );
     const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
     let id: unknown;

@@ -54,19 +54,46 @@ const staticRoles = (path: string, credentials: string): Kind => ({
       : `The role has no credential until it rotates. After the cut-over: ${command("write", "-f", `${mount}rotate-role/${name}`)}`,
 });
 
+/** Vault stores the details of a connection as the client sent them, and its command line sends texts. */
+function typedDetail(name: string, value: unknown): unknown {
+  if (name === "socket_keep_alive") return String(value);
+  if (typeof value !== "string") return value;
+  if (/^(?:(?:insecure_)?tls|tls_skip_verify|skip_verification|disable_escaping)$/.test(name))
+    return /^[1t]/i.test(value);
+  const isNumber = /^(?:port|protocol_version|connect_timeout|max_\w+_connections)$/.test(name);
+  return isNumber && /^-?\d+$/.test(value) ? Number(value) : value;
+}
+
+/** Vault shows some private keys of a connection. Strongroom does not, so a copy could never be compared. */
+function connectionDetails(details: Body): Body {
+  const keys = ["tls_certificate_key", "pem_bundle", "pem_json"].filter((name) =>
+    /PRIVATE KEY/.test(String(details[name])),
+  );
+  const others = Object.entries(without(details, ["backend", ...keys]));
+  return {
+    ...Object.fromEntries(others.map(([name, value]) => [name, typedDetail(name, value)])),
+    // Cassandra's bundle also turns TLS on, and the password must not travel without it.
+    ...(keys.some((name) => name.startsWith("pem_")) && { tls: true }),
+    keys_to_enter: keys,
+  };
+}
+
 const DATABASE: readonly Kind[] = [
   {
     what: "connections",
     path: "config/",
-    computed: [...ROOT_ROTATION, "plugin_version", "running_plugin_version", "verify_connection"],
+    computed: [...ROOT_ROTATION, "plugin_version", "running_plugin_version", "verify_connection", "keys_to_enter"],
     body: ({ connection_details: details, root_credentials_rotate_statements: statements, ...data }) => ({
       ...data,
-      ...without((details ?? {}) as Body, ["backend"]),
+      ...connectionDetails((details ?? {}) as Body),
       root_rotation_statements: statements,
     }),
     fixed: { verify_connection: false },
     placeholders: true,
-    secrets: secretsWith({ password: "username", private_key: "tls_certificate" }),
+    secrets: (body) => [
+      ...secretsWith({ password: "username", private_key: "tls_certificate" })(body),
+      ...strings(body["keys_to_enter"]),
+    ],
     credential: ({ connection_url: url }, { path }) =>
       /:(?:\*{5}|x{5})@/.test(String(url))
         ? `The source hides the password in the URL: ${writeCommand(path, {}, ["connection_url"])}`

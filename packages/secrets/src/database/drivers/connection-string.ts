@@ -3,6 +3,11 @@ import { isIP } from "node:net";
 import { LogicalError } from "@strongroom/logical";
 import type { ConnectionSettings } from "../driver.ts";
 
+export interface HostAndPort {
+  readonly host: string;
+  readonly port: number;
+}
+
 /** Shown in place of a password. */
 export const HIDDEN = "xxxxx";
 
@@ -37,7 +42,18 @@ export function hideInQuery(query: string): string {
 
 /** Throws `LogicalError` unless the text is a host name or an IP address. */
 export function checkHost(host: string): void {
-  if (isIP(host) === 0 && !/^[\p{L}\p{N}_.-]+$/u.test(host)) throw invalidUrl("it has an invalid host");
+  if (!isHost(host)) throw invalidUrl("it has an invalid host");
+}
+
+/** Reads `host`, `host:port`, an IPv6 address or `[address]:port`. Returns undefined for any other text. */
+export function readHostAndPort(text: string, defaultPort: number): HostAndPort | undefined {
+  const [, bracketed, plain, digits] = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d{1,5}))?$/.exec(text) ?? [];
+  const [host, port] = [bracketed ?? plain ?? text, Number(digits ?? defaultPort)];
+  return isHost(host) && port >= 1 && port <= 65_535 ? { host, port } : undefined;
+}
+
+function isHost(host: string): boolean {
+  return isIP(host) !== 0 || /^[\p{L}\p{N}_.-]+$/u.test(host);
 }
 
 /** Throws `LogicalError` for a tenant's mount: a server may trust a Unix socket's peer, which is the node's system user. */
@@ -47,7 +63,7 @@ export function checkSocket({ mayUseNodeCredentials }: ConnectionSettings): void
 }
 
 /** Returns one spelling of a server's address, for comparisons. */
-export function serverName({ host, port }: { readonly host: string; readonly port: number }): string {
+export function serverName({ host, port }: HostAndPort): string {
   const name = host.startsWith("/") ? host : host.toLowerCase().replace(/\.$/, "");
   return `${LOOPBACK.has(name) ? "localhost" : name}:${port}`;
 }

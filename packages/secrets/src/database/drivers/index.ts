@@ -1,11 +1,20 @@
 /** The kinds of databases. Add a driver here. */
 import { LogicalError } from "@strongroom/logical";
 import type { DatabaseDriver } from "../driver.ts";
+import { cassandraDriver } from "./cassandra/driver.ts";
+import { mongodbDriver } from "./mongodb/driver.ts";
 import { legacyMysqlDriver, mysqlDriver } from "./mysql/driver.ts";
 import { postgresqlDriver } from "./postgresql/driver.ts";
 import { redisDriver } from "./redis/driver.ts";
 
-export const DRIVERS: readonly DatabaseDriver[] = [postgresqlDriver, mysqlDriver, legacyMysqlDriver, redisDriver];
+export const DRIVERS: readonly DatabaseDriver[] = [
+  postgresqlDriver,
+  mysqlDriver,
+  legacyMysqlDriver,
+  redisDriver,
+  mongodbDriver,
+  cassandraDriver,
+];
 
 const BY_PLUGIN: ReadonlyMap<string, DatabaseDriver> = new Map(
   DRIVERS.flatMap((driver) => driver.plugins.map((plugin) => [plugin, driver] as const)),

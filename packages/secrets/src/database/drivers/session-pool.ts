@@ -1,4 +1,5 @@
 /** Sessions with a server, for client libraries that cannot limit or abandon them by themselves. */
+import type { ConnectionSettings } from "../driver.ts";
 
 export interface SessionKind<S> {
   /** Leaves nothing open if it rejects. */
@@ -27,6 +28,14 @@ interface Pooled<S> {
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 /** An unused session ends after this time, and with it the last one of a deleted connection. */
 const IDLE_MS = 60_000;
+
+export function limitsOf(settings: ConnectionSettings): SessionLimits {
+  return {
+    maxOpen: settings.maxOpenConnections,
+    maxIdle: settings.maxIdleConnections,
+    maxLifetimeSeconds: settings.maxConnectionLifetimeSeconds,
+  };
+}
 
 export class SessionPool<S> {
   readonly #kind: SessionKind<S>;

@@ -22,6 +22,8 @@ export interface DriverSuite {
     readonly certificate: string;
     readonly settings: () => Partial<ConnectionSettings>;
   };
+  /** The sockets of one session, if the library needs more than one. */
+  readonly socketsPerSession?: number;
   readonly creation: readonly string[];
   /** Makes a user that may administer others. */
   readonly adminCreation: readonly string[];
@@ -55,7 +57,7 @@ const NONE = { creation: [], rollback: [] };
 const LONG = { signal: new AbortController().signal };
 
 export function driverContract(suite: DriverSuite): void {
-  const { driver, creation } = suite;
+  const { driver, creation, socketsPerSession = 1 } = suite;
   const databases: Database[] = [];
   const proxies: TestProxy[] = [];
 
@@ -238,10 +240,10 @@ export function driverContract(suite: DriverSuite): void {
       const database = await open({ maxOpenConnections: 2, maxIdleConnections: 1 }, port);
       const names = Array.from({ length: 6 }, (_, i) => `v-many-${i}`);
       await Promise.all(names.map((name) => database.createUser(user(name), { ...NONE, creation }, LONG)));
-      await vi.waitFor(() => expect(counted.open).toBe(1), 10_000);
+      await vi.waitFor(() => expect(counted.open).toBe(socketsPerSession), 10_000);
       await Promise.all(names.map((username) => database.dropUser({ username }, [], LONG)));
-      await vi.waitFor(() => expect(counted.open).toBe(1), 10_000);
-      expect(counted.most).toBeLessThanOrEqual(2);
+      await vi.waitFor(() => expect(counted.open).toBe(socketsPerSession), 10_000);
+      expect(counted.most).toBeLessThanOrEqual(2 * socketsPerSession);
       await database.close();
       await vi.waitFor(() => expect(counted.open).toBe(0), 10_000);
     });

@@ -7,7 +7,7 @@ import { LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
 import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
-import { SessionPool } from "../session-pool.ts";
+import { limitsOf, SessionPool } from "../session-pool.ts";
 import { readConnectionUrl } from "./connection-url.ts";
 import { isReadOnly, isRefused, MysqlError, serverErrorOf } from "./errors.ts";
 import type { MysqlSession, MysqlSessions } from "./sessions.ts";
@@ -28,11 +28,7 @@ export class MysqlDatabase implements Database {
   constructor(settings: ConnectionSettings, sessions: MysqlSessions) {
     this.#settings = settings;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, {
-      maxOpen: settings.maxOpenConnections,
-      maxIdle: settings.maxIdleConnections,
-      maxLifetimeSeconds: settings.maxConnectionLifetimeSeconds,
-    });
+    this.#pool = new SessionPool(sessions, limitsOf(settings));
   }
 
   async verify(wait: Wait): Promise<void> {

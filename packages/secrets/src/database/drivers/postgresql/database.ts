@@ -10,7 +10,7 @@ import { DatabaseError } from "../../database-error.ts";
 import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
-import { SessionPool } from "../session-pool.ts";
+import { limitsOf, SessionPool } from "../session-pool.ts";
 import { isConcurrent, isRolledBack, isStaleSession, PostgresqlError } from "./errors.ts";
 import { MAY_CONNECT, PRIVILEGES } from "./privileges.ts";
 import { DISOWN, DROP, END_SESSIONS, findRole, LOCKOUT, type Role } from "./removal.ts";
@@ -45,11 +45,7 @@ export class PostgresqlDatabase implements Database {
   constructor(settings: ConnectionSettings, sessions: PostgresqlSessions, entropy: Entropy) {
     this.#settings = settings;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, {
-      maxOpen: settings.maxOpenConnections,
-      maxIdle: settings.maxIdleConnections,
-      maxLifetimeSeconds: settings.maxConnectionLifetimeSeconds,
-    });
+    this.#pool = new SessionPool(sessions, limitsOf(settings));
     this.#entropy = entropy;
   }
 

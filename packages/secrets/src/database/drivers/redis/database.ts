@@ -7,7 +7,7 @@ import type { Redis } from "ioredis";
 import { DatabaseError } from "../../database-error.ts";
 import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { unpackTexts } from "../../statements.ts";
-import { SessionPool } from "../session-pool.ts";
+import { limitsOf, SessionPool } from "../session-pool.ts";
 import { type RedisSessions, replyCode } from "./sessions.ts";
 
 type NewUser = DatabaseUser & { readonly credential: Credential };
@@ -36,11 +36,7 @@ export class RedisDatabase implements Database {
     this.#name = settings.name;
     this.#username = settings.username;
     this.#sessions = sessions;
-    this.#pool = new SessionPool(sessions, {
-      maxOpen: settings.maxOpenConnections,
-      maxIdle: settings.maxIdleConnections,
-      maxLifetimeSeconds: settings.maxConnectionLifetimeSeconds,
-    });
+    this.#pool = new SessionPool(sessions, limitsOf(settings));
   }
 
   async verify(wait: Wait): Promise<void> {

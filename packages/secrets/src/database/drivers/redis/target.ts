@@ -4,12 +4,11 @@ import type { ConnectionOptions } from "node:tls";
 import { type FieldSchemas, invalidField } from "@strongroom/logical";
 import { tlsOptions } from "@strongroom/network/tls";
 import type { ConnectionSettings } from "../../driver.ts";
+import { HOST_FIELDS } from "../host-fields.ts";
 
 export const REDIS_FIELDS: FieldSchemas = {
   host: { type: "string", description: "The host of a Redis or Valkey server." },
-  port: { type: "int", description: "The port of a Redis or Valkey server." },
-  tls: { type: "bool", description: "Whether the connection to Redis or Valkey uses TLS." },
-  insecure_tls: { type: "bool", description: "Whether any certificate of Redis or Valkey is accepted." },
+  ...HOST_FIELDS,
   ca_cert: {
     type: "string",
     size: "large",
