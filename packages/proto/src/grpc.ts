@@ -11,7 +11,6 @@ import {
   fromBinary,
   type MessageInitShape,
   type MessageShape,
-  toBinary,
 } from "@bufbuild/protobuf";
 import {
   type CallOptions,
@@ -22,6 +21,7 @@ import {
   type MethodDefinition,
   type ServiceDefinition,
 } from "@grpc/grpc-js";
+import { serialize } from "./serialize.ts";
 
 /** The grpc-js definition of one method; requests and responses are complete messages. */
 export function methodDefinition<I extends DescMessage, O extends DescMessage>(
@@ -31,9 +31,9 @@ export function methodDefinition<I extends DescMessage, O extends DescMessage>(
     path: `/${methodName(method)}`,
     requestStream: method.methodKind === "client_streaming" || method.methodKind === "bidi_streaming",
     responseStream: method.methodKind === "server_streaming" || method.methodKind === "bidi_streaming",
-    requestSerialize: (message) => asBuffer(toBinary(method.input, message)),
+    requestSerialize: (message) => serialize(method.input, message),
     requestDeserialize: (bytes) => fromBinary(method.input, plainBytes(bytes)),
-    responseSerialize: (message) => asBuffer(toBinary(method.output, message)),
+    responseSerialize: (message) => serialize(method.output, message),
     responseDeserialize: (bytes) => fromBinary(method.output, plainBytes(bytes)),
     originalName: method.localName,
   };
@@ -42,10 +42,6 @@ export function methodDefinition<I extends DescMessage, O extends DescMessage>(
 /** Returns the name in the form `package.Service/Method`. */
 export function methodName({ parent, name }: DescMethod): string {
   return `${parent.typeName}/${name}`;
-}
-
-function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }
 
 /** Fields of bytes are views of what is parsed. A `Buffer` would make `Buffer`s of them, whose `slice` does not copy. */

@@ -113,3 +113,4 @@ export {
 } from "./gen/strongroom/v1/watch_pb.ts";
 export { GrpcClient, methodDefinition, methodName, serviceDefinition } from "./grpc.ts";
 export { reflect } from "./reflection.ts";
+export { serialize } from "./serialize.ts";

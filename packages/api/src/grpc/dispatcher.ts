@@ -23,7 +23,7 @@ import {
   type MessageShape,
   methodDefinition,
   methodName,
-  toBinary,
+  serialize,
 } from "@strongroom/proto";
 import {
   asError,
@@ -75,6 +75,8 @@ const BATCHED_RESPONSE_BYTES = GRPC_RESPONSE_BYTES - 64 * 1024;
 
 /** The charge for what a call of a batch costs before it draws on the budgets of its token. */
 const CALL_START_MS = 0.03;
+/** With more calls in progress, the memory that they keep makes each collection slow, so further ones start slowly. */
+const CROWD = { calls: 512, startMs: 0.3 } as const;
 
 export class Dispatcher {
   /** The registered services. */
@@ -89,6 +91,8 @@ export class Dispatcher {
   readonly #streams = new Set<() => void>();
   /** The methods that a batch can call, by their full names. */
   readonly #unaryMethods = new Map<string, { readonly method: DescMethod; readonly run: Run<Promise<Response>> }>();
+  /** The calls of all batches that are in progress. */
+  #batchedCalls = 0;
 
   constructor(server: Server, core: CoreCaller, parts: DispatcherParts, count: CountResponse) {
     this.#server = server;
@@ -211,7 +215,11 @@ export class Dispatcher {
       return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal, holds });
     };
     const account = { tenant: stream.remoteAddress, client: String(stream.remotePort) };
-    const pace = (calls: number): Promise<void> | undefined => this.#turns.take(account, calls * CALL_START_MS);
+    const pace = (calls: number): Promise<void> | undefined => {
+      const charge = (): void =>
+        this.#turns.spend(account, calls * (this.#batchedCalls < CROWD.calls ? CALL_START_MS : CROWD.startMs));
+      return this.#turns.isBusy(account) ? this.#turns.wait(account, charge) : void charge();
+    };
     const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, pace, run, refuse });
     const end = (): void => batch.close();
     this.#streams.add(end);
@@ -221,11 +229,12 @@ export class Dispatcher {
 
   async #batched({ id, method: name, request }: BatchedCall, call: Call): Promise<BatchResult> {
     const hold = this.#parts.bodies.hold();
+    this.#batchedCalls++;
     try {
       const { method, run } = this.#unaryMethods.get(name) ?? badBatch("the call names no unary method");
       call.method = name;
       if (!hold.take(request.length)) throw bodiesFull();
-      const response = toBinary(method.output, create(method.output, await run(parse(method, request), call)));
+      const response = serialize(method.output, create(method.output, await run(parse(method, request), call)));
       if (response.length > BATCHED_RESPONSE_BYTES) badBatch("the response is too long for a message");
       this.#count("OK");
       return { id, response, requestId: call.id };
@@ -239,6 +248,7 @@ export class Dispatcher {
       };
       return { id, error, requestId: call.id };
     } finally {
+      this.#batchedCalls--;
       hold.release();
     }
   }
