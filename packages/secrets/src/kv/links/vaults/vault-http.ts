@@ -4,7 +4,7 @@ import { type Json, textOf } from "@strongroom/cloud/providers";
 import { type AccessTokens, parseObject } from "@strongroom/cloud/tokens";
 import { isLinkLocal } from "@strongroom/network";
 import { HttpClient, type HttpResponse } from "@strongroom/network/http";
-import { asError, backoffMs, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, Slots, sleep } from "@strongroom/runtime";
 import { nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { heapBytesOf, type Listed, MAX_SECRETS, type Session, VaultError } from "./cloud-vault.ts";
 
@@ -54,6 +54,10 @@ const MAX_PAGES = 5_000;
 const THROTTLED = /^(?:Throttl|TooManyRequests|RequestLimitExceeded)/;
 const UNAUTHENTICATED =
   /^(?:UnrecognizedClient|InvalidSignature|ExpiredToken|InvalidClientTokenId|SignatureDoesNotMatch)/;
+
+/** Parsing cannot pause. So a worker parses large pages one at a time, and first serves others for about as long. */
+const largePages = new Slots(1);
+const PARSED_BYTES_PER_MS = 128 * 1024;
 
 export const vaultHttp: HttpClient = new HttpClient({ forbids: isLinkLocal });
 
@@ -132,6 +136,11 @@ export class VaultApi {
     try {
       const request = { ...call, headers, followsRedirects: false, maxResponseBytes, onBytes, signal };
       const response = await vaultHttp.send(request).catch(fail);
+      const { length } = response.body;
+      if (length > MAX_SECRET_BYTES) {
+        const pause = (): Promise<void> => sleep(nodeTimers, Math.ceil(length / PARSED_BYTES_PER_MS), session.signal);
+        await largePages.use(session.signal, pause);
+      }
       return { ...this.#answerOf(response), headers: response.headers };
     } finally {
       memory.give(drawn);
