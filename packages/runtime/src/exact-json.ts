@@ -18,8 +18,13 @@ interface JsonWithSource {
 
 const json = JSON as unknown as JsonWithSource;
 
+/** Matches wherever a number may begin whose text could change: all but short integers. */
+const INEXACT_NUMBER = /(?:^|[\s:,[])(?:-0|-?\d{16}|-?\d{1,15}[.eE])/;
+
 /** Parses JSON without rounding its numbers. Throws a `SyntaxError` when `text` is not JSON. */
 export function parseExactly(text: string): unknown {
+  // A reviver makes parsing ten times slower.
+  if (!INEXACT_NUMBER.test(text)) return JSON.parse(text);
   return json.parse(text, (_key, value, { source }) =>
     typeof value === "number" && source !== undefined && String(value) !== source ? json.rawJSON(source) : value,
   );

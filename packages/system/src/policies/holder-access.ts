@@ -25,6 +25,8 @@ export type Query = AclQuery & { readonly operation: keyof typeof NEEDED };
 export interface Question {
   /** Returns the rules that may match. Without the others, most holders have equal policies and share an answer. */
   relevantRules(policy: Policy): readonly PathRule[];
+  /** True if a glance shows that the answer is no. With templates, each holder would otherwise need an ACL of its own. */
+  rulesOut?(policies: readonly Policy[], holder: Pick<Holder, "templates" | "isShared">): boolean;
   answer(
     policies: readonly Policy[],
     holder: Pick<Holder, "templates" | "isShared">,
@@ -54,7 +56,7 @@ export class HolderAccess {
     for (const names of holder.policySets) {
       if (names.includes(ROOT_POLICY)) return OF_ROOT;
       const policies = await this.#policies.named(names);
-      if (policies.length === 0) continue;
+      if (policies.length === 0 || this.#question.rulesOut?.(policies, holder)) continue;
       const key = `${holder.isShared}${aclKeyOf(policies, holder.templates)}`;
       if (!this.#answers.has(key)) this.#answers.set(key, await this.#question.answer(policies, holder));
       const access = this.#answers.get(key);

@@ -33,6 +33,14 @@ export class PathQuestion implements Question {
     return policy.rules.filter((rule) => (isTemplated(rule) ? this.#mayBegin(rule) : matching.has(rule)));
   }
 
+  rulesOut(policies: readonly Policy[], { templates, isShared }: Pick<Holder, "templates" | "isShared">): boolean {
+    const { path, canonicalPath = path, spelling } = this.#query;
+    if (isShared || spelling !== undefined || canonicalPath !== path) return false;
+    const isElsewhere = (part: PathRule["template"][number]): boolean =>
+      typeof part !== "string" && !path.includes(part.resolve(templates) ?? "");
+    return policies.every(({ rules }) => rules.every(({ template }) => template.some(isElsewhere)));
+  }
+
   answer(
     policies: readonly Policy[],
     { templates, isShared }: Pick<Holder, "templates" | "isShared">,
