@@ -37,8 +37,8 @@ export const CONTROLLER_MUTANTS: readonly Mutant[] = [
     [
       "check-reads-any-engine",
       "a store makes the check issue a credential",
-      'type !== "kv" && type !== "generic"',
-      "false",
+      "mount?.isKv !== true",
+      "mount === undefined",
     ],
     ["check-rotates-key", "the check rotates a sealing key", "return isHarmless", "return true"],
   ]),

@@ -34,7 +34,7 @@ export interface Report {
   readonly stopping: number;
 }
 
-const OBJECTS_AT_ONCE = 32;
+const OBJECTS_AT_ONCE = 128;
 const SOURCE_KINDS = ["SecretStore", "ClusterSecretStore", "VaultDynamicSecret", "Password"];
 const SERVED_VERSIONS = [EXTERNAL_SECRETS.resource.apiVersion, ...(EXTERNAL_SECRETS.olderApiVersions ?? [])];
 

@@ -101,7 +101,7 @@ async function fetchStored({ sources, rehearsal: { upstream } }: Work): Promise<
   for (const [entry, source] of sources) {
     if (entry.kind === "generate") continue;
     try {
-      fetched.set(entry.field, await upstream.of(source.provider).read((reader) => fetchEntry(reader, entry, source)));
+      fetched.set(entry.field, await fetchEntry(upstream.of(source.provider).reader, entry, source));
     } catch (error) {
       if (notSeenIn(error) === undefined) throw failureAt(entry.field, error);
       if (!(notSeen instanceof UnreadError)) notSeen = notSeenIn(error);

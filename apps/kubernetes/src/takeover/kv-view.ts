@@ -6,13 +6,21 @@ import { isRecord } from "@strongroom/cloud/kubernetes";
 import { CallError, type Delivery, type Reader, replyOf } from "@strongroom/delivery";
 import { asError } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
+import { BatchedReads } from "./batched-reads.ts";
 import { NotSeenError, UnreadError } from "./finding.ts";
+import { memberAt } from "./inventory.ts";
+
+interface Mount {
+  readonly path: string;
+  readonly isKv: boolean;
+  readonly isVersioned: boolean;
+}
 
 /** The methods throw `UnreadError` if the token may not look or the server is away. */
 export class KvView {
   readonly #delivery: Delivery;
-  /** The types of the engines, by their mounts. */
-  readonly #engines = new Map<string, string>();
+  readonly #batches: BatchedReads;
+  readonly #mounts: Mount[] = [];
   readonly #answers = new Map<string, Promise<Readonly<Record<string, unknown>> | undefined>>();
   /** A failure that all further requests would have too, so that thousands of them need not wait for it. */
   #outage: UnreadError | undefined;
@@ -20,22 +28,23 @@ export class KvView {
   /** The delivery must not follow its secrets. */
   constructor(delivery: Delivery) {
     this.#delivery = delivery;
+    this.#batches = new BatchedReads(delivery);
   }
 
-  /** Runs `work` once, with a reader that reaches only KV. */
-  async read<Result>(work: (reader: Reader) => Promise<Result>): Promise<Result> {
-    const { promise, resolve, reject } = Promise.withResolvers<Result>();
-    const subscription = this.#delivery.subscribe({
-      render: (reader) => work(this.#guarded(reader)),
-      deliver: resolve,
-      failed: reject,
-    });
-    try {
-      return await promise;
-    } finally {
-      await subscription.close();
-    }
-  }
+  /** A reader that reaches only KV. */
+  readonly reader: Reader = {
+    secret: async (path, query, options) => {
+      const { isVersioned } = await this.#kvMountOf(path);
+      const isPlain = isVersioned && query === undefined && options?.exact === true && options.isName === true;
+      const batched = isPlain && this.#outage === undefined ? await this.#batches.read(path) : undefined;
+      return batched ?? this.#once(path, (reader) => reader.secret(path, query, { ...options, method: "GET" }));
+    },
+    list: async (path, options) => {
+      await this.#kvMountOf(path);
+      return this.#once(path, (reader) => reader.list(path, options));
+    },
+    certificate: () => Promise.reject(new NotSeenError("the check issues no certificate")),
+  };
 
   /** Returns the data at a path that describes the server, such as a role, or undefined if nothing is there. */
   describe(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
@@ -75,27 +84,29 @@ export class KvView {
     }
   }
 
-  #guarded(reader: Reader): Reader {
-    const inKv = async <Result>(path: string, request: () => Promise<Result>): Promise<Result> => {
-      const type = await this.#engineOf(path);
-      if (type !== "kv" && type !== "generic") throw new NotSeenError(`a read of ${path} might issue a credential`);
-      return this.looking(path, request);
-    };
-    return {
-      secret: (path, query, options) => inKv(path, () => reader.secret(path, query, { ...options, method: "GET" })),
-      list: (path, options) => inKv(path, () => reader.list(path, options)),
-      certificate: () => Promise.reject(new NotSeenError("the check issues no certificate")),
-    };
+  /** Makes a read in the way of the controller. */
+  #once<Result>(path: string, read: (reader: Reader) => Promise<Result>): Promise<Result> {
+    return this.looking(path, () => {
+      const { promise, resolve, reject } = Promise.withResolvers<Result>();
+      const subscription = this.#delivery.subscribe({ render: read, deliver: resolve, failed: reject });
+      return promise.finally(() => subscription.close());
+    });
   }
 
-  async #engineOf(path: string): Promise<string | undefined> {
-    const known = (): string | undefined => [...this.#engines].find(([mount]) => `${path}/`.startsWith(mount))?.[1];
-    if (known() !== undefined || /^(?:sys|auth)\//.test(path)) return known();
-    const mount = await this.#get(`sys/internal/ui/mounts/${path}`).catch((error: unknown) =>
-      this.#explain(path, error),
-    );
-    if (typeof mount?.["path"] === "string") this.#engines.set(mount["path"], String(mount["type"]));
-    return known();
+  async #kvMountOf(path: string): Promise<Mount> {
+    const known = (): Mount | undefined => this.#mounts.find((mount) => `${path}/`.startsWith(mount.path));
+    if (known() === undefined && !/^(?:sys|auth)\//.test(path)) {
+      const found = await this.#get(`sys/internal/ui/mounts/${path}`).catch((error: unknown) =>
+        this.#explain(path, error),
+      );
+      const { path: at, type } = found ?? {};
+      const isVersioned = memberAt(found, "options", "version") === "2";
+      if (typeof at === "string")
+        this.#mounts.push({ path: at, isKv: type === "kv" || type === "generic", isVersioned });
+    }
+    const mount = known();
+    if (mount?.isKv !== true) throw new NotSeenError(`a read of ${path} might issue a credential`);
+    return mount;
   }
 
   /** The server answers alike for a missing mount and a hidden one. Only the list of mounts tells them apart. */
