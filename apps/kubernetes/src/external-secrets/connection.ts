@@ -115,13 +115,14 @@ export class Connection {
 
   async #check(delivery: Delivery): Promise<void> {
     await this.#readTls();
-    const { tokenSecretRef, kubernetes, jwt } = this.#provider.auth ?? {};
+    const { tokenSecretRef, kubernetes, jwt, gcp, azure } = this.#provider.auth ?? {};
     if (tokenSecretRef && (await this.#references.credential(tokenSecretRef)) !== delivery.token) delivery.logInAgain();
     // A token keeps the policies that it began with. A new login replaces all leases, and may use up a secret ID.
     this.#deniedChecks = this.#wasDenied ? this.#deniedChecks + 1 : 0;
     this.#wasDenied = false;
     const isDue = Number.isInteger(Math.log2(this.#deniedChecks % MAX_CHECKS_BETWEEN_LOGINS));
-    if (isDue && (kubernetes ?? jwt) !== undefined && delivery.status.leases === 0) delivery.logInAgain();
+    if (isDue && (kubernetes ?? jwt ?? gcp ?? azure) !== undefined && delivery.status.leases === 0)
+      delivery.logInAgain();
   }
 
   #report(error: Error): void {

@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { AzureTenant, GoogleCloud } from "@strongroom/cloud/testing";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { MemoryApi, objectOf } from "../testing/memory-api.ts";
 import type { Source } from "./catalog.ts";
 import { homeOf, loginOf } from "./login.ts";
 import { References } from "./references.ts";
-import type { KeyReference, Provider } from "./specs.ts";
+import type { Auth, KeyReference, Provider } from "./specs.ts";
 
 type Part = Omit<Provider, "server" | "version">;
 
@@ -61,6 +62,25 @@ describe("homeOf", () => {
 
 describe("loginOf", () => {
   const loginWith = (part: Part) => () => loginOf(providerOf(part), new References(new MemoryApi(), "shop"));
+
+  it("signs for gcp with the key in a Secret, and exchanges the token of a service account for azure", async () => {
+    const [google, azure] = [new GoogleCloud(), new AzureTenant()];
+    await azure.listen();
+    vi.stubEnv("AZURE_AUTHORITY_HOST", azure.url);
+    onTestFinished(() => azure.close().finally(() => vi.unstubAllEnvs()));
+    const accountToken = vi.fn(async () => azure.federatedToken);
+    const from = { credential: async () => google.addKey(google.instance.account.email), accountToken };
+    const claimsOf = async (auth: Auth): Promise<unknown> => {
+      const login = await loginOf(providerOf({ auth }), from)();
+      const [, claims = ""] = String("data" in login && login.data["jwt"]).split(".");
+      return JSON.parse(Buffer.from(claims, "base64url").toString());
+    };
+    const gcp = { path: "gcp", role: "r", secretRef: { secretAccessKeySecretRef: OWN } };
+    expect(await claimsOf({ gcp })).toMatchObject({ sub: google.instance.account.email, aud: "vault/r" });
+    const identity = { tenantId: azure.fields()["tenant_id"] ?? "", clientId: azure.machine.clientId };
+    expect(await claimsOf({ azure: { ...AZURE, ...identity } })).toHaveProperty("oid", azure.machine.principalId);
+    expect(accountToken).toHaveBeenCalledWith({ ...OWN, audiences: ["api://AzureADTokenExchange"] });
+  });
 
   it("never falls back to the controller's own account", () => {
     expect(loginWith({ auth: { kubernetes: { mountPath: "k", role: "r" } } })).toThrow("sends no token of its own");
