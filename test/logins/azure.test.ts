@@ -155,7 +155,7 @@ describe("the renewal of an azure login", () => {
       url.pathname.startsWith("/v1.0/") ? azureFailure(403, "Authorization_RequestDenied") : undefined;
     const { token } = await logIn({}, { exp: Math.floor(Date.now() / 1000) + 5 });
     await renew({ token });
-    await time.advance(60_000);
+    time.advance(60_000);
     await expect(renew({ token })).rejects.toThrow("log in again");
   });
 });

@@ -24,7 +24,7 @@ async function open(role: object, config: object = {}) {
       withJwt(google.sign({ ...google.instanceClaims("http://vault/web"), ...changes })),
     asAccount: (changes: object = {}, signer = account) =>
       withJwt(google.sign({ sub: WEB, aud: "vault/web", exp: inSeconds(600), ...changes }, signer)),
-    async withMethod(method: LoginMethod) {
+    withMethod: async (method: LoginMethod) => {
       const given = await method();
       return mount.login("login", { body: "data" in given ? given.data : {} });
     },
