@@ -6,6 +6,18 @@ export {
   connectionBody,
   connectionFor,
 } from "./aws-settings.ts";
+export { type Assignment, AzureAssignments } from "./azure-assignments.ts";
+export {
+  type AzureApplication,
+  AzureDirectory,
+  applicationOf,
+  azureRootRotation,
+  ROOT_PASSWORD_SECONDS,
+} from "./azure-directory.ts";
+export { type GoogleAccount, GoogleAccounts, googleRootRotation } from "./google-accounts.ts";
+export { GooglePolicies, parseResource } from "./google-policies.ts";
 export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";
 export { callApi, checkCaCert, selectsNamespace } from "./kubernetes-calls.ts";
 export { apiServerOf, type KubernetesConnection } from "./kubernetes-connection.ts";
+export { boundedWork, CLAIM_MS, firstStep, newMark, WORK_MS, type Work } from "./provider-calls.ts";
+export type { RotationState } from "./root-rotation.ts";

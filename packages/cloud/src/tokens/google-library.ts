@@ -22,6 +22,8 @@ import { parseObject } from "./json-client.ts";
 interface CredentialsFile {
   readonly type?: string;
   readonly token_uri?: string;
+  /** Limits the token of a service account. The caller adds it: no file has it. */
+  readonly requestedScopes?: readonly string[];
   readonly source_credentials?: CredentialsFile;
   readonly service_account_impersonation_url?: string;
   readonly delegates?: readonly string[];
@@ -103,7 +105,11 @@ async function fetchToken(file: CredentialsFile, options: OAuth2ClientOptions) {
 function clientOf(file: CredentialsFile, options: OAuth2ClientOptions): AuthClient {
   switch (file.type ?? "") {
     case "service_account": {
-      const client = new JWT({ ...options, scopes, additionalClaims: { aud: file.token_uri ?? TOKEN_URL } });
+      const client = new JWT({
+        ...options,
+        scopes: [...(file.requestedScopes ?? scopes)],
+        additionalClaims: { aud: file.token_uri ?? TOKEN_URL },
+      });
       client.fromJSON(file);
       return client;
     }

@@ -15,7 +15,7 @@ export const GOOGLE_FIELDS = {
   },
   custom_endpoint: {
     type: "kv-pairs",
-    description: "Addresses in place of Google's public ones, by service: api, compute, crm, iam and iamcredentials.",
+    description: "Addresses in place of Google's public ones, by service, such as api, crm and iam.",
   },
 } as const;
 
@@ -23,10 +23,14 @@ export type GoogleAccess = SettingsOf<typeof GOOGLE_FIELDS>;
 
 const ENDPOINTS = {
   api: "https://www.googleapis.com",
+  artifactregistry: "https://artifactregistry.googleapis.com",
+  cloudkms: "https://cloudkms.googleapis.com",
   compute: "https://compute.googleapis.com",
   crm: "https://cloudresourcemanager.googleapis.com",
   iam: "https://iam.googleapis.com",
   iamcredentials: "https://iamcredentials.googleapis.com",
+  pubsub: "https://pubsub.googleapis.com",
+  secretmanager: "https://secretmanager.googleapis.com",
 };
 
 type KeyMember = "client_email" | "client_id" | "private_key" | "private_key_id" | "project_id" | "token_uri" | "type";

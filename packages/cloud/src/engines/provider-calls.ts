@@ -1,0 +1,116 @@
+/** Calls that change a cloud, whose objects become visible only some time after their creation. */
+import { boundedWait, type EngineTransactions, LogicalError, NoEffectError } from "@strongroom/logical";
+import { HttpCallError } from "@strongroom/logical/http";
+import { backoffMs, type Entropy, randomUuid, sleep } from "@strongroom/runtime";
+import { nodeRandom } from "@strongroom/runtime/node";
+import type { Json } from "./providers/json-members.ts";
+import type { ProviderAnswer, ProviderApi, ProviderCall } from "./providers/provider-api.ts";
+
+/** An object that is not visible this long after the call that may have created it does not exist. */
+const SETTLE_MS = 120_000;
+/** The limit for all calls of one request or job. It is below the default duration of a request. */
+export const WORK_MS = 80_000;
+/** After this time the node that began a change makes no more calls, and their results are visible. */
+export const CLAIM_MS: number = WORK_MS + SETTLE_MS;
+
+export type Work = Pick<EngineTransactions, "mount" | "signal" | "timers">;
+
+interface Call extends ProviderCall {
+  /** Returns true for a refusal that passes, such as one of a new object. The call is then repeated. */
+  readonly waitsOn?: ((answer: ProviderAnswer) => boolean) | undefined;
+}
+
+/** The provider has refused a call, which therefore has had no effect. */
+export class ProviderRefusal extends LogicalError {
+  constructor(message: string) {
+    super("external_error", message);
+  }
+}
+
+export function boundedWork({
+  mount,
+  timers,
+  signal,
+}: Omit<Work, "signal"> & { signal: AbortSignal | undefined }): Work {
+  const limit = AbortSignal.timeout(WORK_MS);
+  return { mount, timers, signal: signal === undefined ? limit : AbortSignal.any([signal, limit]) };
+}
+
+/** Returns a name for an object. It is stored before the object is created, and finds the object after a crash. */
+export function newMark(entropy: Entropy): string {
+  return `vault-${randomUuid(entropy)}`;
+}
+
+/** Repeats `attempt` while its result is too early. Returns the last result when the work's time is over. */
+export async function settled<T>(work: Work, attempt: () => Promise<T>, isEarly: (result: T) => boolean): Promise<T> {
+  for (let failures = 0; ; failures++) {
+    const result = await attempt();
+    if (!isEarly(result)) return result;
+    await sleep(work.timers, backoffMs({ random: nodeRandom }, { failures, minMs: 20, maxMs: 4000 }), work.signal);
+    if (work.signal.aborted) return result;
+  }
+}
+
+/** Repeats `attempt` while it fails with a message that matches `early`. */
+export async function accepted<T>(work: Work, attempt: () => Promise<T>, early: RegExp): Promise<T> {
+  const [outcome] = await settled(
+    work,
+    () => Promise.allSettled([attempt()]),
+    ([last]) => last.status === "rejected" && early.test(String(last.reason)),
+  );
+  if (outcome.status === "rejected") throw outcome.reason;
+  return outcome.value;
+}
+
+/** Returns true for the error of a call that certainly has changed nothing. */
+export function hadNoEffect(error: unknown): error is LogicalError {
+  if (error instanceof HttpCallError) return error.unsent;
+  return error instanceof ProviderRefusal || (error instanceof LogicalError && error.code !== "external_error");
+}
+
+/** Marks the first call of a lease's effect: if the provider refuses it, the lease has nothing to revoke. */
+export function firstStep<T>(call: Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => {
+    throw hadNoEffect(error) ? new NoEffectError(error) : error;
+  });
+}
+
+/** The calls of one request or job to one API. `action` completes "cannot …" in an error. Each throws `LogicalError`. */
+export class ProviderCalls {
+  readonly #api: ProviderApi;
+  readonly #work: Work;
+
+  constructor(api: ProviderApi, work: Work) {
+    this.#api = api;
+    this.#work = work;
+  }
+
+  /** Returns the body of a success. */
+  async require(action: string, call: Call): Promise<Json> {
+    return this.bodyOf(action, await this.send(call));
+  }
+
+  /** Works like `require`, but returns undefined if the object does not exist. */
+  async find(action: string, call: Call): Promise<Json | undefined> {
+    const answer = await this.send(call);
+    return answer.status === 404 ? undefined : this.bodyOf(action, answer);
+  }
+
+  /** Returns the last answer, whatever its status. */
+  send({ waitsOn = () => false, ...call }: Call): Promise<ProviderAnswer> {
+    return settled(this.#work, () => this.#api.send(call, boundedWait(this.#work.signal).signal), waitsOn);
+  }
+
+  bodyOf(action: string, answer: ProviderAnswer): Json {
+    if (answer.status < 300) return answer.json;
+    const message = `cannot ${action}: ${this.#api.failure(answer).message}`;
+    throw answer.status < 500 ? new ProviderRefusal(message) : new LogicalError("external_error", message);
+  }
+}
+
+/** Returns a text of a successful answer. Throws `LogicalError` if the server has left it out. */
+export function requiredText(json: Json, member: string): string {
+  const value = json[member];
+  if (typeof value === "string" && value !== "") return value;
+  throw new LogicalError("external_error", `the provider's answer has no ${member}: check the configured addresses`);
+}

@@ -1,0 +1,195 @@
+/**
+ * Replaces the credential with which a mount calls Google or Azure. The configuration names the surplus credential: the
+ * new one, by its mark, until the switch, and the old one after it. Wherever the node dies, the stored credential works
+ * and a job deletes the other.
+ */
+import { createHash } from "node:crypto";
+import {
+  definePath,
+  type EffectContext,
+  type EffectResult,
+  type EngineTransactions,
+  type JobContext,
+  type JobKind,
+  LogicalError,
+  type PathDefinition,
+  refused,
+  type SingleRow,
+} from "@strongroom/logical";
+import { boundedWork, CLAIM_MS, hadNoEffect, newMark, WORK_MS, type Work } from "./provider-calls.ts";
+
+/** The members of a configuration that belong to its rotation. A write of the settings keeps them. */
+export interface RotationState {
+  readonly rotation?: Rotation | undefined;
+  /** The end of the rotated credential that has this digest. */
+  readonly expiry?: { readonly timeMs: number; readonly digest: string } | undefined;
+}
+
+interface Rotation {
+  readonly identity: string;
+  readonly busyUntilMs: number;
+  /** The mark or the ID of the credential to delete. */
+  readonly surplus: string;
+  /** After the switch, the digest of the old credential. An operator may configure that one again. */
+  readonly oldDigest?: string;
+  /** The job has taken over from the request. */
+  readonly isAbandoned?: true;
+}
+
+export interface RootCredential<Config> {
+  readonly pattern: string;
+  /** The field that holds the credential. */
+  readonly field: string;
+  secretOf(config: Config): string;
+  /** Names the account or application that the credential belongs to. */
+  identityOf(config: Config): string;
+  /** Returns the provider's ID of the configured credential. */
+  find(work: Work, config: Config): Promise<string>;
+  create(work: Work, config: Config, made: { mark: string; nowMs: number }): Promise<NewCredential<Config>>;
+  /** Resolves when the provider accepts the credential of `config`. */
+  verify(work: Work, config: Config): Promise<void>;
+  /** Deletes the credential with this mark or ID. Returns false if there is none. */
+  remove(work: Work, config: Config, selector: string): Promise<boolean>;
+}
+
+interface NewCredential<Config> {
+  readonly change: Partial<Config>;
+  readonly endMs?: number;
+  readonly response: EffectResult;
+}
+
+const DAY_MS = 86_400_000;
+
+export class RootRotation<Config extends RotationState> {
+  readonly path: PathDefinition;
+  /** Ends an interrupted rotation, and reports it and the credential's end to `sys/expiring`. */
+  readonly job: JobKind;
+  readonly #row: SingleRow<Config>;
+  readonly #credential: RootCredential<Config>;
+
+  constructor(row: SingleRow<Config>, credential: RootCredential<Config>) {
+    this.#row = row;
+    this.#credential = credential;
+    const { pattern, field } = credential;
+    this.path = definePath({
+      pattern,
+      fields: {},
+      operations: {
+        update: {
+          summary: `Replace the configured ${field}. The new secret is never shown.`,
+          handler: ({ storage, nowMs, entropy }) => {
+            const config = this.#rotatable(row.read(storage));
+            const identity = credential.identityOf(config);
+            const rotation = { identity, busyUntilMs: nowMs + CLAIM_MS, surplus: newMark(entropy) };
+            row.write(storage, { ...config, rotation });
+            return { kind: "effect", run: (effect) => this.#rotate(effect, config, rotation) };
+          },
+        },
+      },
+      synopsis: "Rotates the credential of the mount.",
+      description: "The old credential is deleted when the new one works.",
+    });
+    this.job = {
+      rows: row.path,
+      limitMs: WORK_MS + 10_000,
+      plan: (storage) => {
+        const config = row.read(storage);
+        const dueMs = config?.rotation?.busyUntilMs ?? this.#endOf(config);
+        return dueMs === undefined ? undefined : { dueMs };
+      },
+      subject: (storage) => {
+        const config = row.read(storage);
+        const dueMs = config?.rotation === undefined ? this.#endOf(config) : undefined;
+        return {
+          paths: ["config"],
+          ...(dueMs !== undefined && { dueMs, detail: `${field} expires: write ${pattern}` }),
+        };
+      },
+      run: (context) => this.#recover(context),
+    };
+  }
+
+  #endOf(config: Config | undefined): number | undefined {
+    return config?.expiry && config.expiry.digest === this.#digestOf(config) ? config.expiry.timeMs : undefined;
+  }
+
+  #rotatable(config: Config | undefined): Config {
+    if (config === undefined || this.#credential.secretOf(config) === "")
+      throw refused(`there is nothing to rotate: configure ${this.#credential.field}`);
+    if (config.rotation === undefined) return config;
+    throw new LogicalError("overloaded", "a rotation has not ended: try again in a few minutes", { fromState: true });
+  }
+
+  async #rotate(context: EffectContext, before: Config, rotation: Rotation): Promise<EffectResult> {
+    const credential = this.#credential;
+    const work = boundedWork(context);
+    const end = () => this.#advance(context, rotation, (stored) => ({ ...stored, rotation: undefined }));
+    const oldId = await credential.find(work, before).catch(async (error: unknown) => {
+      await end();
+      throw error;
+    });
+    const { change, endMs, response } = await credential
+      .create(work, before, { mark: rotation.surplus, nowMs: context.nowMs() })
+      .catch(async (error: unknown) => {
+        if (hadNoEffect(error)) await end();
+        throw error;
+      });
+    const after = { ...before, ...change };
+    await credential.verify(work, after);
+    const oldDigest = this.#digestOf(before);
+    const expiry = endMs === undefined ? undefined : { timeMs: endMs, digest: this.#digestOf(after) };
+    const hasSwitched = await this.#advance(context, rotation, (stored) =>
+      this.#digestOf(stored) === oldDigest
+        ? { ...stored, ...change, expiry, rotation: { ...rotation, surplus: oldId, oldDigest } }
+        : undefined,
+    );
+    if (!hasSwitched) {
+      if (await credential.remove(work, before, rotation.surplus)) await end();
+      throw refused("the configuration was changed during the rotation");
+    }
+    // The client of the old credential has a token, and a server that does not know the new one yet would refuse that.
+    if (await credential.remove(work, before, oldId)) await end();
+    return response;
+  }
+
+  async #recover(context: JobContext): Promise<number | undefined> {
+    const config = await context.read((storage) => this.#row.read(storage));
+    const abandoned = config?.rotation;
+    if (config === undefined || abandoned === undefined) return context.nowMs() + DAY_MS;
+    if (abandoned.busyUntilMs > context.nowMs()) return undefined;
+    // The flag keeps a slow node from storing the credential that is about to be deleted.
+    const rotation = { ...abandoned, isAbandoned: true } as const;
+    const isFenced =
+      abandoned.isAbandoned ??
+      (await this.#advance(context, abandoned, (stored) =>
+        stored.rotation?.surplus === abandoned.surplus ? { ...stored, rotation } : undefined,
+      ));
+    if (!isFenced) return undefined;
+    if (this.#credential.identityOf(config) !== rotation.identity)
+      context.warn(`the mount has other credentials now: delete ${rotation.surplus} of ${rotation.identity} by hand`);
+    else if (this.#digestOf(config) !== rotation.oldDigest)
+      await this.#credential.remove(boundedWork(context), config, rotation.surplus);
+    await this.#advance(context, rotation, (stored) => ({ ...stored, rotation: undefined }));
+    return undefined;
+  }
+
+  /** Stores a change, unless the claim is no longer that of `held` or `change` returns undefined. */
+  #advance(
+    context: EngineTransactions,
+    held: Rotation,
+    change: (stored: Config) => Config | undefined,
+  ): Promise<boolean> {
+    return context.write((storage) => {
+      const stored = this.#row.read(storage);
+      const holds =
+        stored?.rotation?.busyUntilMs === held.busyUntilMs && stored.rotation.isAbandoned === held.isAbandoned;
+      const changed = holds ? change(stored) : undefined;
+      if (changed !== undefined) this.#row.write(storage, changed);
+      return changed !== undefined;
+    });
+  }
+
+  #digestOf(config: Config): string {
+    return createHash("sha256").update(this.#credential.secretOf(config)).digest("hex");
+  }
+}
