@@ -12,6 +12,7 @@ const WITH_SERVICES = [
   "packages/api/src/grpc/grpcurl.test.ts",
   "packages/audit/src/consumer/devices.test.ts",
   "packages/backup/src/store/{bucket-store,hesitating-bucket}.test.ts",
+  "packages/cloud/src/testing/engine-servers.test.ts",
   "packages/cloud/src/tokens/azure-credentials.test.ts",
   "packages/system/src/rekey/pgp-keys.test.ts",
   "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
@@ -30,6 +31,7 @@ const WITH_SERVICES = [
 /** These run agents, or clusters of processes or of simulated nodes, through faults, for minutes in all. */
 const LONG = [
   "apps/agent/src/health.test.ts",
+  "packages/secrets/src/{azure,gcp}/crash-safety.test.ts",
   "test/e2e/**/*.test.ts",
   "test/guarantees/{audit,certificates,init,process}.test.ts",
   "test/simulation/{campaign,replica-simulation}.test.ts",

@@ -33,7 +33,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   cluster: ["runtime", "x509", "raft", "storage", "proto"],
   audit: ["runtime", "network", "storage", "logical"],
   ldap: ["runtime", "x509", "network", "logical"],
-  secrets: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap", "template"],
+  secrets: ["runtime", "x509", "network", "storage", "logical", "cloud", "hcl", "ldap", "template"],
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "client", "cloud"],

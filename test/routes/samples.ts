@@ -98,6 +98,25 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   },
   "rabbitmq/roles/:name": { tags: "management" },
   "aws/roles/:name": { credential_type: "assumed_role", role_arns: ["arn:aws:iam::123456789012:role/r"] },
+  "azure/config": {
+    tenant_id: "t",
+    client_id: "c",
+    client_secret: "s",
+    authority_host: "http://127.0.0.1:1",
+    graph_endpoint: "http://127.0.0.1:1",
+    resource_manager_endpoint: "http://127.0.0.1:1",
+  },
+  "gcp/config": {
+    credentials: JSON.stringify({
+      type: "service_account",
+      client_email: "a@b",
+      private_key: "k",
+      token_uri: "http://127.0.0.1:1",
+    }),
+    custom_endpoint: Object.fromEntries(
+      ["api", "crm", "iam", "iamcredentials"].map((api) => [api, "http://127.0.0.1:1"]),
+    ),
+  },
   "kubernetes/roles/:name": { allowed_kubernetes_namespaces: ["*"], service_account_name: "app" },
   "ldap/config": DIRECTORY,
   "ldap/role/*name": { creation_ldif: "dn: cn={{.Username}}\ncn: a", deletion_ldif: "dn: cn=a\nchangetype: delete" },

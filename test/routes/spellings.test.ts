@@ -29,6 +29,7 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   /\/id\/:id$|:method_id$|:key_ref$|^identity\/mfa\/login-enforcement\//,
   // The object needs another system, or a name or document of one.
   /^database\/static-roles\/|^ldap\/(static-role|library)\/|^auth\/aws\/config\/sts\/|^auth\/cert\/crls\//,
+  /^azure\/roles\/|^gcp\/(roleset|(static|impersonated)-account)\//,
   // The sample's name is taken by a mount.
   /^sys\/namespaces\//,
   // This route only explains the paths of version 2.

@@ -18,8 +18,10 @@ import {
 import type { BackendFactory } from "@strongroom/logical";
 import {
   awsFactory,
+  azureFactory,
   cubbyholeFactory,
   databaseFactory,
+  gcpFactory,
   kubernetesFactory,
   kvFactory,
   ldapFactory,
@@ -51,7 +53,7 @@ export const BACKENDS: readonly BackendFactory[] = [
     kerberosFactory,
     radiusFactory,
   ]),
-  ...since(9, [gcpAuthFactory, azureAuthFactory, githubFactory, oktaFactory]),
+  ...since(9, [gcpFactory, azureFactory, gcpAuthFactory, azureAuthFactory, githubFactory, oktaFactory]),
 ];
 
 function since(clusterVersion: number, factories: readonly BackendFactory[]): readonly BackendFactory[] {

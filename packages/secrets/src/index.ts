@@ -1,8 +1,10 @@
 /** The secrets engines, one folder each. */
 
 export { awsFactory } from "./aws/backend.ts";
+export { azureFactory } from "./azure/backend.ts";
 export { cubbyholeFactory } from "./cubbyhole/backend.ts";
 export { databaseFactory } from "./database/backend.ts";
+export { gcpFactory } from "./gcp/backend.ts";
 export { kubernetesFactory } from "./kubernetes/backend.ts";
 export { kvFactory } from "./kv/backend.ts";
 export { ldapFactory } from "./ldap/backend.ts";

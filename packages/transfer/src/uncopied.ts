@@ -94,7 +94,16 @@ const JWT = listed({ roles: "role", "CEL roles": "cel/role" });
 /** The secrets engines that Strongroom has and that are not copied, by type. */
 export const ENGINES: ReadonlyMap<string, readonly Collection[]> = new Map([
   ["aws", listed({ roles: "roles", "static roles": "static-roles" })],
+  ["azure", ROLES],
   ["database", listed({ connections: "config", roles: "roles", "static roles": "static-roles" })],
+  [
+    "gcp",
+    listed({
+      rolesets: "rolesets",
+      "static accounts": "static-accounts",
+      "impersonated accounts": "impersonated-accounts",
+    }),
+  ],
   ["kubernetes", ROLES],
   ["ldap", LDAP],
   ["openldap", LDAP],

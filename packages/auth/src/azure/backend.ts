@@ -1,4 +1,5 @@
 /** The azure auth method: managed identities and other principals log in with an access token of Entra ID. */
+import { azureRootRotation } from "@strongroom/cloud/engines";
 import { PerMount } from "@strongroom/cloud/providers";
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { workloadLogin } from "../common/workload-login.ts";
@@ -21,10 +22,12 @@ function create(): Backend {
     identify: (attempt, fields) => identify(tenant.of(attempt.config, attempt.mount), attempt, fields),
     admit: (attempt, subject: Subject) => admit(tenant.of(attempt.config, attempt.mount), attempt, subject),
   });
+  const rotation = azureRootRotation(CONFIG);
   return defineBackend({
     type: "azure",
     help: 'The "azure" method lets managed identities and other principals of Entra ID log in.',
-    paths: [pathConfig, ROLES.listPath("role", { paged: true }), pathRole, login.path],
+    jobs: [rotation.job],
+    paths: [pathConfig, rotation.path, ROLES.listPath("role", { paged: true }), pathRole, login.path],
     ...login.hooks,
     release: () => tenant.clear(),
   });

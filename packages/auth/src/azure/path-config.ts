@@ -39,7 +39,7 @@ export const pathConfig: PathDefinition = definePath({
       handler: ({ storage }) => {
         const config = CONFIG.read(storage);
         if (config === undefined) return { kind: "not-found" };
-        const { client_secret: _secret, ...data } = config;
+        const { client_secret: _secret, rotation: _rotation, expiry: _expiry, ...data } = config;
         // Vault shows these two in nanoseconds, and Terraform depends on it.
         const delays = { retry_delay: data.retry_delay * 1e9, max_retry_delay: data.max_retry_delay * 1e9 };
         return { kind: "data", data: { ...data, ...delays } };

@@ -1,4 +1,5 @@
 /** The rows of an azure mount. Their settings have the names of the API. */
+import type { RotationState } from "@strongroom/cloud/engines";
 import type { AzureAccess } from "@strongroom/cloud/providers";
 import { NamedRows, type SettingsOf, type SingleRow } from "@strongroom/logical";
 import { configRow } from "../common/config-row.ts";
@@ -11,7 +12,7 @@ export const LOGIN_FIELDS = {
   max_retry_delay: { type: "duration", default: 60, description: "The longest pause before a repetition." },
 } as const;
 
-export type AzureConfig = AzureAccess & SettingsOf<typeof LOGIN_FIELDS>;
+export type AzureConfig = AzureAccess & RotationState & SettingsOf<typeof LOGIN_FIELDS>;
 
 export const BOUND_FIELDS = {
   bound_service_principal_ids: { type: "comma-string-slice", description: "Object IDs of principals, or * for all." },

@@ -220,7 +220,7 @@ export class Copier {
     }
     if (!this.#plans && kind !== POLICY && missing.length > 0)
       return leftOut("It refers to an object that did not arrive");
-    if (found === undefined && kind.pauses && this.#waiting.has(item.mount))
+    if (found === undefined && (kind.pauses || kind.isLookedUp) && this.#waiting.has(item.mount))
       return leftOut(this.#waiting.get(item.mount));
     return leftOut(kind.obstacle?.(body, item));
   }
@@ -291,6 +291,7 @@ export class Copier {
       id = data["id"] ?? data["method_id"];
     }
     if (secrets.includes("bindpass")) this.#waiting.set(item.mount, "Enter the directory's bindpass, and import again");
+    if (isFirst && kind.connects) this.#waiting.set(item.mount, "Enter the mount's credentials, and import again");
     const name = kind.byId === undefined ? item.name : (found?.name ?? String(id));
     const stored = await readItem(target, kind, { ...item, name, path: item.mount + kind.path + name }, true);
     if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };

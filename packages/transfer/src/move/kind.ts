@@ -52,6 +52,10 @@ export interface Kind {
   readonly fixed?: Body;
   /** Its credentials stay at the source, where the bridge can check them. */
   readonly bridged?: true;
+  /** The mount cannot call its provider until an operator has entered the secrets of this object. */
+  readonly connects?: true;
+  /** A write asks the mount's provider, so the object waits for the next import if the credentials are still missing. */
+  readonly isLookedUp?: true;
   /** Another server rotates the password until the cut-over. */
   readonly pauses?: true;
   /** Without the object, the logins of its mount, or of its namespace for `sys/`, would have more access. */

@@ -117,6 +117,46 @@ const LDAP: readonly Kind[] = [
   },
 ];
 
+/** Writing such an object creates others in the cloud, next to those that the source still uses. */
+const provisioned = (body: Body, { path }: Place): string =>
+  `Creating it changes the cloud. When the mount has its credentials: ${writeCommand(path, body)}`;
+
+const googleAccounts = (what: string, path: string, computed: string): Kind => ({
+  ...manual(what, path, provisioned),
+  body: ({ bindings, ...data }) => {
+    const resources = Object.entries((bindings ?? {}) as Body).map(([name, roles]) => [name, { roles }]);
+    const text = JSON.stringify({ resource: Object.fromEntries(resources) });
+    return { ...without(data, [computed]), ...(resources.length > 0 && { bindings: text }) };
+  },
+});
+
+const GCP: readonly Kind[] = [
+  settings("config", { computed: ROOT_ROTATION, secrets: () => ["credentials"], connects: true }),
+  roles("impersonated-account/", {
+    what: "impersonated accounts",
+    computed: ["service_account_project"],
+    isLookedUp: true,
+  }),
+  googleAccounts("static accounts", "static-account/", "service_account_project"),
+  googleAccounts("rolesets", "roleset/", "service_account_email"),
+];
+
+const AZURE: readonly Kind[] = [
+  settings("config", {
+    computed: [...ROOT_ROTATION, "root_password_expiration_date"],
+    secrets: secretsWith({ client_secret: "client_id" }),
+    placeholders: true,
+    connects: true,
+  }),
+  roles("roles/", {
+    isLookedUp: true,
+    // Vault shows the application of such a role as if an operator had named it.
+    body: (data) =>
+      without(data, data["persist_app"] ? ["application_object_id", "managed_application_object_id"] : []),
+    obstacle: (body, item) => (body["persist_app"] ? provisioned(body, item) : undefined),
+  }),
+];
+
 const ISSUER_SETTINGS = [
   "issuer_name",
   "leaf_not_after_behavior",
@@ -186,7 +226,9 @@ export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
       manual("static roles", "static-roles/", () => "Strongroom's AWS engine has none"),
     ],
   ],
+  ["azure", AZURE],
   ["database", DATABASE],
+  ["gcp", GCP],
   [
     "kubernetes",
     [

@@ -56,6 +56,8 @@ export const ENGINES: MountKind = {
     ssh: "SSH certificates",
     totp: "One-time codes",
     aws: "AWS credentials",
+    azure: "Azure credentials",
+    gcp: "Google Cloud credentials",
     kubernetes: "Kubernetes tokens",
     ldap: "LDAP accounts",
     rabbitmq: "RabbitMQ users",

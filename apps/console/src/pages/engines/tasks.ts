@@ -25,9 +25,17 @@ export const TASKS: Readonly<Record<string, readonly Task[]>> = {
     post("Create a secret ID", "role/{role_name}/secret-id", "role"),
   ],
   aws: [get("Get credentials", "creds/{name}", "roles")],
+  azure: [get("Get credentials", "creds/{name}", "roles")],
   database: [
     get("Get a database user", "creds/{name}", "roles"),
     get("Get a static password", "static-creds/{name}", "static-roles"),
+  ],
+  gcp: [
+    get("Impersonate an account", "impersonated-account/{name}/token", "impersonated-account"),
+    get("Get a roleset's token", "roleset/{name}/token", "roleset"),
+    get("Get a roleset's key", "roleset/{name}/key", "roleset"),
+    get("Get a static account's token", "static-account/{name}/token", "static-account"),
+    get("Get a static account's key", "static-account/{name}/key", "static-account"),
   ],
   kubernetes: [post("Get a token", "creds/{name}", "roles", "kubernetes_namespace", "ttl")],
   ldap: [

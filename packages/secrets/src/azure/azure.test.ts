@@ -1,0 +1,147 @@
+import { AzureGraph, azureFailure } from "@strongroom/cloud/testing";
+import { describe, expect, it } from "vitest";
+import { CloudWorld } from "../testing/cloud-world.ts";
+import { azureFactory } from "./backend.ts";
+
+const world = new CloudWorld(azureFactory, () => new AzureGraph());
+const roles = (...names: string[]) =>
+  JSON.stringify(names.map((role_name) => ({ role_name, scope: world.cloud.scope })));
+const kindsSince = (before: readonly string[]) =>
+  world.cloud.objects().flatMap((object) => (before.includes(object) ? [] : object.split(" ", 1)));
+const works = ({ client_id = "", client_secret = "" }: Readonly<Record<string, string>>) =>
+  world.cloud.secrets.get(client_id)?.has(client_secret) === true;
+
+describe("a role", () => {
+  it("completes the names and IDs of its roles and groups", async () => {
+    const { id } = world.cloud.add("group", "ada's");
+    await world.must("POST roles/App", {
+      azure_roles: roles("Reader"),
+      azure_groups: [{ group_name: "ada's" }],
+      ttl: "1h",
+    });
+    const role = await world.must("GET roles/app");
+    expect(role).toMatchObject({
+      azure_roles: [{ role_name: "Reader", role_id: expect.stringContaining("/roleDefinitions/") }],
+      azure_groups: [{ group_name: "ada's", object_id: id }],
+      ttl: 3600,
+    });
+    await world.must("POST roles/copy", role);
+    expect(await world.must("GET roles/copy")).toEqual(role);
+  });
+
+  it.each<[() => object, string]>([
+    [() => ({}), "a role needs"],
+    [() => ({ azure_roles: "{" }), "must be a JSON list"],
+    [() => ({ azure_roles: [{ role_name: "Reader", scope: "/", condition: "a" }] }), "must be a JSON list"],
+    [() => ({ azure_roles: [{ role_name: "Reader", scope: "/a/../b" }] }), "needs a scope"],
+    [() => ({ azure_roles: roles("Twin") }), "more than one role Twin"],
+    [() => ({ azure_roles: roles("Reader", "Reader") }), "twice"],
+    [() => ({ azure_groups: [{ group_name: "a' or displayName ne 'b" }] }), "Azure has no group"],
+    [() => ({ application_object_id: "../groups" }), "must be a UUID"],
+    [() => ({ application_object_id: "ab" }), "Azure has no application"],
+    [() => ({ azure_roles: roles("Reader"), ttl: 9, explicit_max_ttl: 8 }), "explicit_max_ttl"],
+  ])("is refused with the settings of case %#", async (body, message) => {
+    expect(await world.mount.ask("POST roles/app", body())).toMatchObject({
+      status: 400,
+      error: expect.stringContaining(message),
+    });
+    expect([...world.mount.storage.rows.keys()].filter((path) => path.includes("roles/"))).toEqual([]);
+  });
+
+  it.each([
+    ["has no end", () => `${world.cloud.url}/subscriptions/more`],
+    ["leads to another server", () => "http://127.0.0.1:1/more"],
+  ])("is refused if a list %s", async (_title, link) => {
+    world.cloud.fault = ({ method }) =>
+      method === "GET" ? { status: 200, json: { value: [], nextLink: link() } } : undefined;
+    expect(await world.errorOf("POST roles/app", { azure_roles: roles("Reader") })).toContain(
+      "has no end, or leads to",
+    );
+  });
+});
+
+describe("a password of an existing application", () => {
+  it("ends with its lease, also after the configuration is deleted, and no other password does", async () => {
+    const application = world.cloud.add("application", "orders");
+    await world.must("POST roles/app", { application_object_id: application.id, explicit_max_ttl: "2h" });
+    const conflicts = [azureFailure(409, "Directory_ConcurrencyViolation")];
+    world.cloud.fault = () => conflicts.pop();
+    const [first, second] = [await world.must("GET creds/app"), await world.must("GET creds/app")];
+    expect(application.passwords[0]?.endDateTime).toBe("2030-01-01T14:00:00.000Z");
+    await world.must("DELETE config");
+    await world.mount.revoke(world.mount.lease);
+    expect([works(first), works(second)]).toEqual([true, false]);
+  });
+
+  it("does not count as revoked while Azure may not show it yet", async () => {
+    await world.must("POST roles/app", { application_object_id: world.cloud.add("application", "orders").id });
+    world.cloud.replication.lag = 100;
+    const credentials = await world.must("GET creds/app");
+    await expect(world.mount.revoke(world.mount.lease)).rejects.toThrow("does not show the new credential yet");
+    await world.recover();
+    expect([world.mount.leases.size, works(credentials)]).toEqual([0, false]);
+  });
+});
+
+describe("a new application", () => {
+  it.each([
+    [false, ["deleted", "deleted"]],
+    [true, []],
+  ])("waits for its objects, and ends with its lease (permanently_delete: %s)", async (permanently_delete, left) => {
+    const azure_groups = [{ object_id: world.cloud.add("group", "shop").id }];
+    await world.must("POST roles/app", { azure_roles: roles("Reader"), azure_groups, permanently_delete });
+    const before = world.cloud.objects();
+    world.cloud.replication.lag = 2;
+    const credentials = await world.must("GET creds/app");
+    expect(kindsSince(before)).toEqual(["application", "assignment", "member", "password", "servicePrincipal"]);
+    expect(works(credentials)).toBe(true);
+    await world.mount.revoke(world.mount.lease);
+    expect([works(credentials), kindsSince(before)]).toEqual([false, left]);
+  });
+
+  it("is deleted if the mount may not assign its role", async () => {
+    const azure_roles = [{ role_name: "Owner", scope: "/subscriptions/other" }];
+    await world.must("POST roles/app", { azure_roles, permanently_delete: true });
+    const before = world.cloud.objects();
+    expect(await world.errorOf("GET creds/app")).toContain("cannot assign a role at /subscriptions/other");
+    await world.mount.revoke();
+    expect([world.mount.leases.size, world.cloud.objects()]).toEqual([0, before]);
+  });
+});
+
+describe("a persisted application", () => {
+  it("serves all leases, follows its role, and ends with it", async () => {
+    const azure_groups = [{ object_id: world.cloud.add("group", "shop").id }];
+    const before = world.cloud.objects();
+    const settings = { persist_app: true, permanently_delete: true };
+    await world.must("POST roles/app", { ...settings, azure_roles: roles("Reader", "Owner"), azure_groups });
+    const first = await world.must("GET creds/app");
+    await world.must("POST roles/app", { ttl: 60 });
+    await world.must("POST roles/app", { azure_roles: roles("Reader"), azure_groups: "[]" });
+    expect(kindsSince(before)).toEqual(["application", "assignment", "password", "servicePrincipal"]);
+    expect(await world.must("GET creds/app")).toMatchObject({ client_id: first["client_id"] });
+    await world.must("DELETE roles/app");
+    await world.mount.revoke(world.mount.lease);
+    expect(world.cloud.objects()).toEqual(before);
+  });
+});
+
+describe("rotate-root", () => {
+  it("deletes the old secret when the new one works, and keeps the application's other passwords", async () => {
+    const { client_id = "", client_secret = "" } = world.cloud.fields();
+    const [own] = world.cloud.directory.values();
+    own?.passwords.push({ keyId: "1", displayName: "other", hint: "abc", endDateTime: "", secretText: "abcd" });
+    world.cloud.replication.lag = 2;
+    await world.must("POST rotate-root");
+    expect(works({ client_id, client_secret })).toBe(false);
+    expect(own?.passwords.map(({ displayName }) => displayName.slice(0, 6))).toEqual(["other", "vault-"]);
+    await world.must("POST roles/app", { azure_roles: roles("Reader") });
+  });
+
+  it("keeps a secret that an operator writes meanwhile, and deletes its own", async () => {
+    const before = world.cloud.objects();
+    world.mount.beforeEffect = () => world.must("POST config", { client_secret: "another" });
+    expect(await world.errorOf("POST rotate-root")).toContain("was changed during the rotation");
+    expect(world.cloud.objects()).toEqual(before);
+  });
+});

@@ -1,0 +1,36 @@
+/** Service principals of Azure and their passwords, which end with their leases. The API is that of Vault's engine. */
+import { AzureAssignments, AzureDirectory, azureRootRotation } from "@strongroom/cloud/engines";
+import { type AzureAccess, azureApi, PerMount } from "@strongroom/cloud/providers";
+import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
+import { pathConfig } from "./path-config.ts";
+import { pathCreds, renewCredential, revokeCredential } from "./path-creds.ts";
+import { pathRoles } from "./path-roles.ts";
+import { persistedObjects } from "./principals.ts";
+import { ROLES } from "./role-row.ts";
+
+export const azureFactory: BackendFactory = { type: "azure", category: "secret", create };
+
+function create(): Backend {
+  const apis = new PerMount((access: AzureAccess, mount) => ({
+    graph: azureApi(access, mount, "graph"),
+    management: azureApi(access, mount, "management"),
+  }));
+  const connect: Connect = (access, work) => {
+    const { graph, management } = apis.of(access, work.mount);
+    return {
+      directory: new AzureDirectory(graph, access, work),
+      assignments: new AzureAssignments(management, access, work),
+    };
+  };
+  const [rotation, persisted] = [azureRootRotation(CONFIG), persistedObjects(connect)];
+  return defineBackend({
+    type: "azure",
+    help: "This backend creates service principals of Azure, and passwords of existing ones, for clients.",
+    paths: [pathConfig(), rotation.path, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
+    renew: renewCredential,
+    revoke: (context, lease) => revokeCredential(context, lease, connect),
+    jobs: [rotation.job, persisted.job, RETIRED.job],
+    release: () => apis.clear(),
+  });
+}

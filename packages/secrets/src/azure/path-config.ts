@@ -1,0 +1,65 @@
+/** `config`: the credentials with which the engine calls Azure. */
+import { ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
+import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
+import { definePath, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import { CONFIG, RETIRED } from "./config-row.ts";
+
+const FIELDS = {
+  ...AZURE_FIELDS,
+  subscription_id: { type: "string", description: "The ID of the subscription." },
+  root_password_ttl: {
+    type: "duration",
+    description: "The lifetime of the secret that rotate-root creates (default 4380h).",
+  },
+} as const;
+
+const write: OperationDefinition<typeof FIELDS> = {
+  summary: "Configure the credentials with which the engine calls Azure.",
+  handler: (context, _request, fields) => {
+    const before = CONFIG.read(context.storage);
+    const row = {
+      ...before,
+      ...changedAzureAccess(before, fields),
+      subscription_id: fields.get("subscription_id") ?? before?.subscription_id ?? "",
+      root_password_ttl: (fields.get("root_password_ttl") ?? before?.root_password_ttl) || ROOT_PASSWORD_SECONDS,
+    };
+    return RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+  },
+};
+
+export function pathConfig(): PathDefinition {
+  return definePath({
+    pattern: "config",
+    fields: FIELDS,
+    existence: ({ storage }) => CONFIG.read(storage) !== undefined,
+    operations: {
+      create: write,
+      update: write,
+      read: {
+        summary: "Show the configuration, without the secret.",
+        handler: ({ storage }) => {
+          // Without a configuration, Vault's clients expect empty settings.
+          const row = CONFIG.read(storage);
+          const {
+            subscription_id = "",
+            tenant_id = "",
+            client_id = "",
+            environment = "",
+            root_password_ttl = 0,
+          } = row ?? {};
+          const addresses = (["authority_host", "graph_endpoint", "resource_manager_endpoint"] as const).flatMap(
+            (name) => (row?.[name] ? [[name, row[name]] as const] : []),
+          );
+          const settings = { subscription_id, tenant_id, client_id, environment, root_password_ttl };
+          return { kind: "data", data: { ...settings, ...Object.fromEntries(addresses) } };
+        },
+      },
+      delete: {
+        summary: "Delete the configuration. It is kept out of sight while leases need it.",
+        handler: (context) => RETIRED.replace(context, () => context.storage.delete(CONFIG.path)),
+      },
+    },
+    synopsis: "Configures the connection to Azure.",
+    description: "Omitted settings are kept.",
+  });
+}

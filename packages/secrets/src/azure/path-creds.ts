@@ -1,0 +1,107 @@
+/** `creds/:name`: a password of the role's application, or a new application, with a lease that ends it. */
+import { boundedWork, firstStep, newMark } from "@strongroom/cloud/engines";
+import {
+  definePath,
+  type EffectResponse,
+  type HeldLease,
+  type LeaseGrant,
+  type PathDefinition,
+  type RequestContext,
+  type RevokeContext,
+  refused,
+} from "@strongroom/logical";
+import { requireSettled } from "../common/cloud-objects.ts";
+import { nameOf } from "../common/name-field.ts";
+import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
+import { type AzureObject, applicationSettings, equip, objectsOf, remove } from "./principals.ts";
+import { ROLES, type RoleRow } from "./role-row.ts";
+
+/** What a lease stores. */
+type Leased = {
+  readonly role: string;
+  /** The first is the password, or the application that has it. */
+  readonly objects: readonly AzureObject[];
+  /** The mark of the role's own application, or "". */
+  readonly persisted: string;
+  /** The time after which Azure refuses the password. */
+  readonly lifetimeSeconds: number;
+};
+
+const TEN_YEARS_SECONDS = 3650 * 86_400;
+
+export function pathCreds(connect: Connect): PathDefinition {
+  return definePath({
+    pattern: "creds/:name",
+    caseless: true,
+    fields: { name: { type: "string", description: "The name of the role." } },
+    operations: {
+      read: {
+        summary: "Create a client ID and a client secret.",
+        writes: true,
+        handler: (context, _request, fields) => create(context, nameOf(fields), connect),
+      },
+    },
+    synopsis: "Creates credentials of Azure.",
+    description: "The password, or the whole application if it is new, is deleted when the lease ends.",
+  });
+}
+
+export function renewCredential({ storage }: RequestContext, lease: HeldLease): LeaseGrant {
+  const leased = lease.internal as Leased;
+  const role = ROLES.require(storage, leased.role);
+  if (hasLostApplication(role, leased)) throw refused("the role has another application now: request new credentials");
+  return grantFor(role, leased);
+}
+
+export async function revokeCredential(context: RevokeContext, lease: HeldLease, connect: Connect): Promise<void> {
+  const [leased, work] = [lease.internal as Leased, boundedWork(context)];
+  const deletions: boolean[] = [];
+  await RETIRED.revoke(context.storage, lease, async (config) => {
+    const removed: boolean[] = [];
+    for (const object of leased.objects) removed.push(await remove(connect(config, work), object));
+    deletions.push(removed[0] === true);
+    return deletions.includes(true);
+  });
+  // The passwords of a role's former application are deleted with it.
+  const endsWithApplication = hasLostApplication(ROLES.read(context.storage, leased.role), leased);
+  if (!deletions.includes(true) && !endsWithApplication) requireSettled(lease, context.nowMs);
+}
+
+function create(context: RequestContext, name: string, connect: Connect): EffectResponse {
+  const { storage, entropy, nowMs } = context;
+  const [role, config, mark] = [ROLES.require(storage, name), CONFIG.require(storage), newMark(entropy)];
+  const shared = role.existing ?? role.persisted;
+  const objects: readonly AzureObject[] = shared
+    ? [{ kind: "password", mark, objectId: shared.objectId, id: `password ${mark}` }]
+    : // Memberships end with the application.
+      objectsOf({ ...role, azure_groups: [] }, mark);
+  const lifetimeSeconds = Math.min(role.explicit_max_ttl || Infinity, TEN_YEARS_SECONDS);
+  const leased = { role: name, objects, persisted: role.persisted?.mark ?? "", lifetimeSeconds };
+  return {
+    kind: "effect",
+    lease: grantFor(role, { ...leased, ...RETIRED.markOf(context, config) }),
+    run: async (effect) => {
+      const azure = connect(config, boundedWork(effect));
+      const password = { mark, endMs: nowMs + 1000 * lifetimeSeconds };
+      if (shared !== undefined) {
+        const client_secret = await firstStep(azure.directory.addPassword(shared.objectId, password));
+        return { kind: "data", data: { client_id: shared.clientId, client_secret } };
+      }
+      const application = await firstStep(azure.directory.createApplication(mark, applicationSettings(role)));
+      await equip(azure, role, { ...application, mark });
+      const client_secret = await azure.directory.addPassword(application.objectId, { ...password, isNew: true });
+      return { kind: "data", data: { client_id: application.clientId, client_secret } };
+    },
+  };
+}
+
+function hasLostApplication(role: RoleRow | undefined, { persisted }: Leased): boolean {
+  return persisted !== "" && persisted !== role?.persisted?.mark;
+}
+
+/** A lease never outlives its password. */
+function grantFor({ ttl, max_ttl }: RoleRow, leased: Leased): LeaseGrant {
+  const endSeconds = leased.lifetimeSeconds < TEN_YEARS_SECONDS ? leased.lifetimeSeconds : 0;
+  const maxTtlSeconds = max_ttl > 0 && endSeconds > 0 ? Math.min(max_ttl, endSeconds) : max_ttl || endSeconds;
+  return { ttlSeconds: ttl, maxTtlSeconds, renewable: true, internal: leased };
+}

@@ -1,0 +1,184 @@
+/** `roles/:name`: the application whose passwords are leased, or the roles and groups of new applications. */
+import { applicationOf, newMark } from "@strongroom/cloud/engines";
+import { objectOf, textOf } from "@strongroom/cloud/providers";
+import {
+  checkChoice,
+  definePath,
+  type Fields,
+  invalidField,
+  type JsonNode,
+  type OperationDefinition,
+  type PathDefinition,
+  refused,
+  refusedField,
+  updatedSettings,
+} from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
+import { nameOf } from "../common/name-field.ts";
+import { type Azure, CONFIG, type Connect } from "./config-row.ts";
+import { applicationSettings, equip, objectsOf, type PersistedObjects } from "./principals.ts";
+import { ROLE_SETTINGS, ROLES, type RoleSettings } from "./role-row.ts";
+
+const LIST = { type: "json", meaning: "document", size: "medium" } as const;
+
+const FIELDS = {
+  name: { type: "string", description: "The name of the role." },
+  ...ROLE_SETTINGS,
+  azure_roles: {
+    ...LIST,
+    description: "A JSON list of the roles to assign, each with a scope and a role_id or role_name.",
+  },
+  azure_groups: { ...LIST, description: "A JSON list of the groups to join, each with an object_id or group_name." },
+} as const;
+
+const AUDIENCES = [
+  "AzureADMyOrg",
+  "AzureADMultipleOrgs",
+  "AzureADandPersonalMicrosoftAccount",
+  "PersonalMicrosoftAccount",
+];
+const MAX_ENTRIES = 100;
+const UNUSED = "azure_roles and azure_groups have no effect: the application of application_object_id keeps its own";
+
+export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefinition {
+  const write: OperationDefinition<typeof FIELDS> = {
+    summary: "Create or change the role. Its roles, groups and application must exist in Azure.",
+    handler: (context, _request, fields) => {
+      const name = nameOf(fields);
+      const given = checked(changedSettings(ROLES.read(context.storage, name), fields));
+      const [config, freshMark] = [CONFIG.require(context.storage), newMark(context.entropy)];
+      const effect = objects.change(context, name, async ({ work, before, announce }) => {
+        const azure = connect(config, work);
+        const role = await resolved(azure, given);
+        if (role.application_object_id !== "") {
+          const found = await azure.directory.find("applications", role.application_object_id);
+          return { ...role, existing: applicationOf(theOnly(`application ${role.application_object_id}`, [found])) };
+        }
+        if (!role.persist_app) return role;
+        const [kept, settings] = [before?.persisted, applicationSettings(role)];
+        const mark = kept?.mark ?? freshMark;
+        await announce(objectsOf(role, mark));
+        if (kept !== undefined) await azure.directory.updateApplication(kept, settings);
+        const application = kept ?? { ...(await azure.directory.createApplication(mark, settings)), mark };
+        return { ...role, persisted: await equip(azure, role, application) };
+      });
+      return given.application_object_id !== "" && hasGrants(given) ? { ...effect, warnings: [UNUSED] } : effect;
+    },
+  };
+  return definePath({
+    pattern: "roles/:name",
+    caseless: true,
+    fields: FIELDS,
+    emptyIsAbsent: "duration",
+    existence: ROLES.existence(nameOf),
+    operations: {
+      create: write,
+      update: write,
+      read: ROLES.readOperation("Show the role.", nameOf, ({ existing: _existing, persisted, ...settings }) => ({
+        ...settings,
+        ...(persisted && { managed_application_object_id: persisted.objectId }),
+      })),
+      delete: {
+        summary: "Delete the role, and the application of persist_app. Other credentials live until their leases end.",
+        handler: (context, _request, fields) => objects.delete(context, nameOf(fields)),
+      },
+    },
+    synopsis: "Manages the roles for which credentials are created.",
+    description: "Reading creds/ with the name of the role creates credentials. Omitted settings are kept.",
+  });
+}
+
+function changedSettings(before: RoleSettings | undefined, fields: Fields<typeof FIELDS>): RoleSettings {
+  const [roles, groups] = [fields.get("azure_roles"), fields.get("azure_groups")];
+  return {
+    ...updatedSettings(ROLE_SETTINGS, before, fields),
+    azure_roles: roles
+      ? entriesOf("azure_roles", roles, ["role_id", "role_name", "scope"])
+      : (before?.azure_roles ?? []),
+    azure_groups: groups
+      ? entriesOf("azure_groups", groups, ["group_name", "object_id"])
+      : (before?.azure_groups ?? []),
+  };
+}
+
+/** Clients send the list itself, or its JSON in a string. Another member, such as a condition, would have no effect. */
+function entriesOf<Member extends string>(
+  field: string,
+  node: JsonNode,
+  members: readonly Member[],
+): Record<Member, string>[] {
+  const refusal = invalidField(
+    `${field} must be a JSON list of at most ${MAX_ENTRIES} objects with ${members.join(", ")}`,
+  );
+  let list: unknown;
+  try {
+    list = JSON.parse((node.asString() ?? fromUtf8(node.bytes())) || "[]") ?? [];
+  } catch {
+    throw refusal;
+  }
+  if (!Array.isArray(list) || list.length > MAX_ENTRIES) throw refusal;
+  return list.map(objectOf).map((entry) => {
+    const isKnown = ([name, value]: [string, unknown]) =>
+      members.some((each) => each === name) && typeof value === "string";
+    if (!Object.entries(entry).every(isKnown)) throw refusal;
+    return Object.fromEntries(members.map((name) => [name, textOf(entry[name])])) as Record<Member, string>;
+  });
+}
+
+function checked(role: RoleSettings): RoleSettings {
+  const { application_object_id: objectId, ttl, max_ttl, explicit_max_ttl } = role;
+  if (max_ttl > 0 && ttl > max_ttl) throw refusedField("ttl must not be greater than max_ttl");
+  if (explicit_max_ttl > 0 && Math.max(ttl, max_ttl) > explicit_max_ttl)
+    throw refusedField("ttl and max_ttl must not be greater than explicit_max_ttl");
+  if (objectId === "" && !hasGrants(role))
+    throw refusedField("a role needs application_object_id, azure_roles or azure_groups");
+  if (objectId !== "" && (role.persist_app || role.permanently_delete))
+    throw refusedField("persist_app and permanently_delete are not valid with application_object_id");
+  if (role.sign_in_audience !== "") checkChoice(role, "sign_in_audience", AUDIENCES);
+  if (![objectId, ...role.azure_groups.map((group) => group.object_id)].every((id) => /^[\da-f-]*$/i.test(id)))
+    throw refusedField("an object ID must be a UUID");
+  for (const { role_id, role_name, scope } of role.azure_roles) {
+    if (!isPath(scope) || !(role_id === "" ? role_name !== "" : isPath(role_id)))
+      throw refusedField(
+        "each of azure_roles needs a scope and a role_name or role_id; scope and role_id begin with /",
+      );
+  }
+  if (role.azure_groups.some((group) => group.object_id + group.group_name === ""))
+    throw refusedField("each of azure_groups needs an object_id or a group_name");
+  return role;
+}
+
+function hasGrants({ azure_roles, azure_groups }: RoleSettings): boolean {
+  return azure_roles.length + azure_groups.length > 0;
+}
+
+function isPath(text: string): boolean {
+  return text.startsWith("/") && !/\/\.\.?(?:\/|$)/.test(text);
+}
+
+/** Completes the IDs and names of the roles and groups. An ID takes precedence over a name. */
+async function resolved({ directory, assignments }: Azure, role: RoleSettings): Promise<RoleSettings> {
+  const [roles, groups] = [new Map<string, RoleSettings["azure_roles"][number]>(), new Map<string, string>()];
+  for (const { role_id, role_name, scope } of role.azure_roles) {
+    const found = await assignments.definitions({ id: role_id, name: role_name, scope });
+    const { id, name } = theOnly(`role ${role_id || role_name}`, found);
+    roles.set(`${id} ${scope}`.toLowerCase(), { role_id: id, role_name: name, scope });
+  }
+  for (const { object_id, group_name } of role.azure_groups) {
+    const found = object_id
+      ? [await directory.find("groups", object_id)]
+      : await directory.search("groups", ["displayName", group_name]);
+    const { id, displayName } = theOnly(`group ${object_id || group_name}`, found);
+    groups.set(textOf(id), textOf(displayName));
+  }
+  if (roles.size < role.azure_roles.length || groups.size < role.azure_groups.length)
+    throw refused("azure_roles or azure_groups has the same entry twice");
+  const azure_groups = [...groups].map(([object_id, group_name]) => ({ group_name, object_id }));
+  return { ...role, azure_roles: [...roles.values()], azure_groups };
+}
+
+function theOnly<T>(what: string, [found, other]: readonly (T | undefined)[]): T {
+  if (found === undefined) throw refused(`Azure has no ${what}`);
+  if (other !== undefined) throw refused(`Azure has more than one ${what}: give its ID`);
+  return found;
+}

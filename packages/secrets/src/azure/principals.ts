@@ -1,0 +1,75 @@
+/** What a lease or a role with `persist_app` owns in Azure, and the calls that create and delete it. */
+import type { Assignment, AzureApplication } from "@strongroom/cloud/engines";
+import { refused } from "@strongroom/logical";
+import { CloudObjects } from "../common/cloud-objects.ts";
+import { type Azure, CONFIG, type Connect } from "./config-row.ts";
+import { type Principal, ROLES, type RoleRow, type RoleSettings } from "./role-row.ts";
+
+export type AzureObject = { readonly id: string; readonly mark: string } & (
+  | { readonly kind: "application"; readonly purges: boolean }
+  | { readonly kind: "password"; readonly objectId: string }
+  | { readonly kind: "membership"; readonly group: string }
+  | ({ readonly kind: "assignment" } & Assignment)
+);
+
+export type PersistedObjects = CloudObjects<RoleRow, AzureObject>;
+
+export function persistedObjects(connect: Connect): PersistedObjects {
+  return new CloudObjects<RoleRow, AzureObject>({
+    rows: ROLES,
+    objectsOf: (role) => (role.persisted === undefined ? [] : objectsOf(role, role.persisted.mark)),
+    remover(storage, work) {
+      const config = CONFIG.read(storage);
+      return async (object) => {
+        if (config === undefined) throw refused("the mount is not configured: write its config again");
+        return remove(connect(config, work), object);
+      };
+    },
+  });
+}
+
+/** The application comes first, because deleting it ends the logins. Its role assignments would outlive it. */
+export function objectsOf(role: RoleSettings, mark: string): readonly AzureObject[] {
+  return [
+    { kind: "application", mark, purges: role.permanently_delete, id: `application ${mark}` },
+    ...role.azure_roles.map(({ role_id: roleId, scope }) => {
+      const id = `assignment of ${roleId} at ${scope} to ${mark}`.toLowerCase();
+      return { kind: "assignment", mark, roleId, scope, id } as const;
+    }),
+    ...role.azure_groups.map(
+      ({ object_id: group }) =>
+        ({ kind: "membership", mark, group, id: `member ${mark} of the group ${group}` }) as const,
+    ),
+  ];
+}
+
+export function applicationSettings({ sign_in_audience, tags }: RoleSettings): object {
+  return { tags, signInAudience: sign_in_audience || "AzureADMyOrg" };
+}
+
+/** Gives a new application its principal, and a principal the roles and groups of the role. */
+export async function equip(
+  { directory, assignments }: Azure,
+  role: RoleSettings,
+  application: AzureApplication & { readonly mark: string; readonly principalId?: string },
+): Promise<Principal> {
+  const { mark, principalId = await directory.createPrincipal(application) } = application;
+  for (const { role_id: roleId, scope } of role.azure_roles)
+    await assignments.assign({ mark, roleId, scope }, principalId);
+  for (const { object_id: group } of role.azure_groups) await directory.addMember({ group, principalId });
+  return { ...application, principalId };
+}
+
+/** Returns false if Azure does not show the object. */
+export function remove({ directory, assignments }: Azure, object: AzureObject): Promise<boolean> {
+  switch (object.kind) {
+    case "application":
+      return directory.deleteApplication(object.mark, object);
+    case "password":
+      return directory.removePassword(object.objectId, object.mark);
+    case "membership":
+      return directory.removeMember(object);
+    case "assignment":
+      return assignments.remove(object);
+  }
+}

@@ -1,0 +1,39 @@
+/** `config`: the credentials with which the engine calls Google Cloud. */
+import { changedGoogleAccess, GOOGLE_FIELDS } from "@strongroom/cloud/providers";
+import { definePath, type PathDefinition, refusedField } from "@strongroom/logical";
+import { CONFIG, configOf, RETIRED } from "./config-row.ts";
+
+export function pathConfig(): PathDefinition {
+  return definePath({
+    pattern: "config",
+    fields: {
+      ...GOOGLE_FIELDS,
+      ttl: { type: "duration", description: "The lifetime of a leased key; 0 for the mount's." },
+      max_ttl: { type: "duration", description: "The lifetime of a leased key with all renewals; 0 for the mount's." },
+    },
+    operations: {
+      update: {
+        summary: "Configure the credentials with which the engine calls Google Cloud.",
+        handler: (context, _request, fields) => {
+          const before = configOf(context.storage);
+          const [ttl, max_ttl] = [fields.get("ttl") ?? before.ttl, fields.get("max_ttl") ?? before.max_ttl];
+          if (max_ttl > 0 && ttl > max_ttl) throw refusedField("ttl must not be greater than max_ttl");
+          const row = { ...before, ...changedGoogleAccess(before, fields), ttl, max_ttl };
+          return RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+        },
+      },
+      read: {
+        summary: "Show the configuration, without the credentials.",
+        handler: ({ storage }) => {
+          const row = CONFIG.read(storage);
+          if (row === undefined) return { kind: "not-found" };
+          const { ttl, max_ttl, custom_endpoint } = row;
+          const endpoints = Object.keys(custom_endpoint).length > 0 && { custom_endpoint };
+          return { kind: "data", data: { ttl, max_ttl, ...endpoints } };
+        },
+      },
+    },
+    synopsis: "Configures the connection to Google Cloud.",
+    description: "Omitted settings are kept.",
+  });
+}

@@ -1,0 +1,95 @@
+/** `impersonated-account/:name`: access tokens of an existing account, without a key. There is nothing to undo. */
+import { boundedWork, type GoogleAccount } from "@strongroom/cloud/engines";
+import {
+  definePath,
+  invalidField,
+  type OperationDefinition,
+  type PathDefinition,
+  PreparedStaleError,
+} from "@strongroom/logical";
+import { nodeTimers } from "@strongroom/runtime/node";
+import { nameOf } from "../common/name-field.ts";
+import {
+  ACCOUNT_FIELDS,
+  checkedScopes,
+  EMAIL_FIELD,
+  emailOf,
+  existingAccount,
+  IMPERSONATIONS,
+  NAME_FIELD,
+} from "./account-rows.ts";
+import { type Connect, configOf } from "./config-row.ts";
+import { tokenPath } from "./path-tokens.ts";
+
+const FIELDS = {
+  ...NAME_FIELD,
+  ...EMAIL_FIELD,
+  token_scopes: ACCOUNT_FIELDS.token_scopes,
+  ttl: { type: "duration", description: "The lifetime of a token, at most 12h (default: ttl of config, at most 1h)." },
+} as const;
+
+/** Google allows more only to the accounts that a policy of the organization names. */
+const USUAL_SECONDS = 3600;
+const MAX_SECONDS = 12 * 3600;
+
+export function impersonationPaths(connect: Connect): readonly PathDefinition[] {
+  const write: OperationDefinition<typeof FIELDS> = {
+    summary: "Create or change the impersonated account.",
+    prepare: async (context, _request, fields) => {
+      const before = IMPERSONATIONS.read(context.storage, nameOf(fields));
+      const email = emailOf(before, fields);
+      const { accounts } = connect(configOf(context.storage), boundedWork({ ...context, timers: nodeTimers }));
+      return before?.account ?? existingAccount(accounts, email);
+    },
+    handler: ({ storage, prepared }, _request, fields) => {
+      const [name, account] = [nameOf(fields), prepared as GoogleAccount];
+      const before = IMPERSONATIONS.read(storage, name);
+      if (account.email !== emailOf(before, fields)) throw new PreparedStaleError();
+      const token_scopes = checkedScopes(fields.get("token_scopes") ?? before?.token_scopes ?? []);
+      const ttl = fields.get("ttl") ?? before?.ttl ?? 0;
+      if (ttl > MAX_SECONDS) throw invalidField("ttl can be at most 12h");
+      IMPERSONATIONS.write(storage, name, { account, token_scopes, ttl });
+      return { kind: "empty" };
+    },
+  };
+  return [
+    IMPERSONATIONS.listPath("impersonated-account"),
+    IMPERSONATIONS.listPath("impersonated-accounts"),
+    definePath({
+      pattern: "impersonated-account/:name",
+      fields: FIELDS,
+      emptyIsAbsent: "duration",
+      existence: IMPERSONATIONS.existence(nameOf),
+      operations: {
+        create: write,
+        update: write,
+        read: IMPERSONATIONS.readOperation(
+          "Show the impersonated account.",
+          nameOf,
+          ({ account, token_scopes, ttl }) => ({
+            service_account_email: account.email,
+            service_account_project: account.project,
+            token_scopes,
+            ttl,
+          }),
+        ),
+        delete: IMPERSONATIONS.deleteOperation("Stop issuing tokens of the account.", nameOf),
+      },
+      synopsis: "Manages service accounts that the engine impersonates.",
+      description: "The engine's own account must be allowed to create tokens for them. Omitted settings are kept.",
+    }),
+    tokenPath("impersonated-account/:name/token", connect, ({ storage, mount }, name) => {
+      const { account, token_scopes: scopes, ttl } = IMPERSONATIONS.require(storage, name);
+      const config = configOf(storage);
+      const ttlSeconds = Math.min(
+        ttl || Math.min(config.ttl || USUAL_SECONDS, USUAL_SECONDS),
+        config.max_ttl || Infinity,
+        mount.config.maxLeaseTtlSeconds || Infinity,
+      );
+      return async (accounts) => ({
+        token: await accounts.impersonate(account.email, { scopes, ttlSeconds }),
+        lifetimeSeconds: ttlSeconds,
+      });
+    }),
+  ];
+}

@@ -1,0 +1,109 @@
+/** The paths that return keys of a service account, which end with their leases. */
+import { boundedWork, firstStep, newMark } from "@strongroom/cloud/engines";
+import {
+  definePath,
+  type HeldLease,
+  invalidField,
+  type LeaseGrant,
+  type NamedRows,
+  type OperationDefinition,
+  type PathDefinition,
+  type RequestContext,
+  type RevokeContext,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
+import { requireSettled } from "../common/cloud-objects.ts";
+import { nameOf } from "../common/name-field.ts";
+import { type AccountRow, NAME_FIELD, ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
+import { type Connect, configOf, RETIRED } from "./config-row.ts";
+import { requireSecretType } from "./path-tokens.ts";
+
+const FORMAT = { key_algorithm: "KEY_ALG_RSA_2048", key_type: "TYPE_GOOGLE_CREDENTIALS_FILE" } as const;
+
+const FIELDS = {
+  ...NAME_FIELD,
+  key_algorithm: { type: "string", description: `The only algorithm is ${FORMAT.key_algorithm}.` },
+  key_type: { type: "string", description: `The only type is ${FORMAT.key_type}.` },
+  ttl: { type: "duration", description: "The lifetime of the lease (default: ttl of config)." },
+} as const;
+
+/** What a lease stores. */
+type LeasedKey = {
+  readonly name: string;
+  readonly isRoleset: boolean;
+  readonly email: string;
+  readonly project: string;
+  readonly mark: string;
+  readonly ttl: number;
+};
+
+export function keyPaths(connect: Connect): readonly PathDefinition[] {
+  return [
+    keyPath("roleset/:name/key", ROLESETS, connect),
+    keyPath("key/:name", ROLESETS, connect),
+    keyPath("static-account/:name/key", STATIC_ACCOUNTS, connect),
+  ];
+}
+
+export function renewKey({ storage }: RequestContext, lease: HeldLease): LeaseGrant {
+  const key = lease.internal as LeasedKey;
+  if (!isServed(storage, key)) throw refused(`${key.name} was deleted or has another account now: request a new key`);
+  return grantFor(storage, key);
+}
+
+export async function revokeKey(context: RevokeContext, lease: HeldLease, connect: Connect): Promise<void> {
+  const [key, work] = [lease.internal as LeasedKey, boundedWork(context)];
+  const deletions: boolean[] = [];
+  await RETIRED.revoke(context.storage, lease, async (config) => {
+    deletions.push(await connect(config, work).accounts.deleteKey(key, key.mark));
+    return deletions.includes(true);
+  });
+  // The keys of a roleset's former account are deleted with it.
+  const endsWithAccount = key.isRoleset && !isServed(context.storage, key);
+  if (!deletions.includes(true) && !endsWithAccount) requireSettled(lease, context.nowMs);
+}
+
+function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect): PathDefinition {
+  const operation: OperationDefinition<typeof FIELDS> = {
+    summary: "Create a key of the service account.",
+    handler: (context, _request, fields) => {
+      const { storage, entropy } = context;
+      for (const field of ["key_algorithm", "key_type"] as const) {
+        const given = fields.get(field) ?? FORMAT[field];
+        if (given !== FORMAT[field] && !given.endsWith("_UNSPECIFIED"))
+          throw invalidField(`${field} must be ${FORMAT[field]}`);
+      }
+      const name = nameOf(fields);
+      const [row, config, mark] = [rows.require(storage, name), configOf(storage), newMark(entropy)];
+      requireSecretType(row, "service_account_key");
+      const { email, project } = row.account;
+      const key = { name, isRoleset: rows === ROLESETS, email, project, mark, ttl: fields.get("ttl") ?? 0 };
+      return {
+        kind: "effect",
+        lease: grantFor(storage, { ...key, ...RETIRED.markOf(context, config) }),
+        run: async (effect) => {
+          const file = await firstStep(connect(config, boundedWork(effect)).accounts.createKey(row.account, { mark }));
+          return { kind: "data", data: { private_key_data: Buffer.from(file).toString("base64"), ...FORMAT } };
+        },
+      };
+    },
+  };
+  return definePath({
+    pattern,
+    fields: FIELDS,
+    emptyIsAbsent: true,
+    operations: { read: { ...operation, writes: true }, update: operation },
+    synopsis: "Creates keys of a service account.",
+    description: "The key is deleted when its lease ends. Google allows ten keys for an account.",
+  });
+}
+
+function isServed(storage: RowReader, { name, isRoleset, email }: LeasedKey): boolean {
+  return (isRoleset ? ROLESETS : STATIC_ACCOUNTS).read(storage, name)?.account.email === email;
+}
+
+function grantFor(storage: RowReader, key: LeasedKey): LeaseGrant {
+  const { ttl, max_ttl } = configOf(storage);
+  return { ttlSeconds: key.ttl || ttl, maxTtlSeconds: max_ttl, renewable: true, internal: key };
+}
