@@ -35,6 +35,7 @@ import { parsersBench } from "./parsers.ts";
 import { pkiBench } from "./pki.ts";
 import { policyBench } from "./policy-bench.ts";
 import { raftBench } from "./raft.ts";
+import { referencesBench } from "./references.ts";
 import { soakBench } from "./soak.ts";
 import { tenantsBench } from "./tenants.ts";
 import { transitBench } from "./transit.ts";
@@ -74,6 +75,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   pki: pkiBench,
   policy: policyBench,
   raft: raftBench,
+  references: referencesBench,
   soak: soakBench,
   tenants: tenantsBench,
   transit: transitBench,

@@ -16,6 +16,7 @@ export const WAYS = {
   recover: ["kv2/data/*path"],
   link: [],
   webhook: [],
+  reference: [],
 } as const satisfies Record<string, readonly string[]>;
 
 export type Way = keyof typeof WAYS;

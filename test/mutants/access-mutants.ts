@@ -233,7 +233,7 @@ const CONSUMER_MUTANTS = [
     ],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/consumers/consumers.ts`, test: CONSUMERS }, [
-    ["folder-shows-all-consumers", "a folder lists the consumers of a denied secret", "if (allowed.get(name)) "],
+    ["folder-shows-all-consumers", "a folder lists the consumers of a denied secret", "if (allowed.get(secret)) "],
   ]),
   ...mutantsOf({ file: `${SYSTEM}/consumers/unreported-readers.ts`, test: CONSUMERS }, [
     [

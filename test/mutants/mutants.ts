@@ -12,6 +12,7 @@ import { LOGIN_MUTANTS } from "./login-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
+import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
 import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
 import { STANDING_MUTANTS } from "./standing-mutants.ts";
@@ -24,6 +25,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,
   ...ACCESS_MUTANTS,
+  ...REFERENCE_MUTANTS,
   ...STANDING_MUTANTS,
   ...BRIDGE_MUTANTS,
   ...LOGIN_MUTANTS,

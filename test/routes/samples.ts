@@ -57,6 +57,7 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   "cubbyhole/*path": { a: "b" },
   "kv2/data/*path": { data: { a: "b" } },
   "kv2/rotation/*path": { period: "720h" },
+  "kv2/references/*path": { keys: { c: "kv2/sample#a" } },
   "kv2/links/:name": {
     direction: "mirror",
     service: "aws",

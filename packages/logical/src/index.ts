@@ -104,7 +104,9 @@ export type {
   JsonObject,
   LogicalRequest,
   MountConfig,
+  Mounted,
   MountInfo,
+  MountWith,
   OtherPaths,
   RequestContext,
   UserLockout,
@@ -135,9 +137,12 @@ export { isScan, scanNames } from "./scan.ts";
 export type {
   AuditedStep,
   DelegatedWork,
+  Follower,
+  SecretSelection,
   StandingAccess,
   StandingContext,
   StandingHooks,
+  StandingScope,
 } from "./standing.ts";
 export type { ListOptions, LogicalStorage } from "./storage.ts";
 export { STORED_JSON_LIMITS } from "./stored-json.ts";

@@ -39,14 +39,24 @@ export interface UserLockout {
   readonly disabled?: boolean;
 }
 
+/** A mount with its rows in the current transaction. Its engine checks nothing of what is written. */
+export interface Mounted {
+  readonly mount: MountInfo;
+  readonly storage: LogicalStorage;
+}
+
+/** Finds a mount of the namespace by its UUID, which outlasts a move. */
+export type MountWith = (uuid: string) => Mounted | undefined;
+
 /** The server's other paths, for an operation that involves more than one: as far as the request's token may use them. */
 export interface OtherPaths {
   /** Whether the request's token has a capability on a path, which includes the mount's. */
   permission(path: string, capability: Operation | "sudo"): Permission;
   /** False if a list filter hides `entry`, a key or a folder with its slash, in the list of `folder`. */
   shows(folder: string, entry: string): boolean;
-  /** The mount that serves `path`, with its rows in the same transaction. Its engine checks nothing of what is written. */
-  mountAt(path: string): { readonly mount: MountInfo; readonly storage: LogicalStorage } | undefined;
+  /** The mount that serves `path`. */
+  mountAt(path: string): Mounted | undefined;
+  readonly mountWith: MountWith;
   /** Audits that the request takes the value of another path, which includes the mount's, as a read of that path. */
   recordRead(path: string): void;
 }

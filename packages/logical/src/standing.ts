@@ -1,10 +1,10 @@
 /**
- * Standing access: work that sends or takes values while no token is present, such as a link or a webhook. The engine stores
+ * Standing access: work that sends or takes values while no token is present, such as a link or a reference. The engine stores
  * a delegation with it, and the core evaluates that delegation before each use (ADR 34).
  */
 import type { Delegation, Mandate } from "./delegation.ts";
 import type { Operation } from "./operation.ts";
-import type { RequestContext } from "./request.ts";
+import type { MountWith, RequestContext } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 /** A step of a job, described as the request that would do the same. */
@@ -14,6 +14,8 @@ export interface AuditedStep {
   readonly operation: Operation;
   /** The path below the mount. */
   readonly path: string;
+  /** Set for a step in another mount than that of the job. */
+  readonly mountUuid?: string;
   /** The records name its policies and its owner. */
   readonly delegation?: Delegation | undefined;
   /** The entity of the records, for a step without a delegation that a client has asked for. */
@@ -24,7 +26,7 @@ export interface AuditedStep {
   readonly isDenied?: boolean;
 }
 
-type DelegatedBody<T> = (storage: LogicalStorage, mandate: Mandate) => Promise<T> | T;
+type DelegatedBody<T> = (storage: LogicalStorage, mandate: Mandate, mountWith: MountWith) => Promise<T> | T;
 
 /** The steps of work that has no token. Each throws while the namespace, or one above it, is locked. */
 export interface DelegatedWork {
@@ -46,9 +48,9 @@ interface StandingUse {
   readonly capabilities: readonly Operation[];
 }
 
-/** One link or webhook, as its engine describes it. All paths include that of the mount. */
+/** One link, webhook or reference, as its engine describes it. All paths include that of the mount. */
 export interface StandingAccess {
-  readonly kind: "link" | "webhook";
+  readonly kind: "link" | "webhook" | "reference";
   /** The path of its settings in the API. */
   readonly path: string;
   readonly name: string;
@@ -59,16 +61,37 @@ export interface StandingAccess {
   readonly delegation: Delegation | undefined;
   /** Returns the reason why it cannot run with these permissions at all, or undefined. */
   obstacle?(mandate: Mandate): string | undefined;
+  /** Returns the reason why a reference that may run cannot follow its sources, or undefined. */
+  fault?(): string | undefined;
   /** Returns false if it leaves out a path although the mandate has the capability there. */
   reaches?(mandate: Mandate, path: string): boolean;
 }
 
 export type StandingContext = Pick<RequestContext, "storage" | "mount" | "nowMs">;
 
+/** A mount, and the others of its namespace. */
+export type StandingScope = StandingContext & { readonly mountWith: MountWith };
+
+/** A secret that takes values from another one. */
+export interface Follower {
+  readonly mountUuid: string;
+  readonly name: string;
+  /** False while it lacks a change of a source. */
+  isCurrent(): boolean;
+}
+
+/** Selects secrets of a mount: those among `name` and the secrets below it that `covers` accepts. */
+export interface SecretSelection {
+  readonly name: string;
+  covers(name: string): boolean;
+}
+
 /** The standing access of a mount. `path` is below the mount, and the result is false if there is nothing at it. */
 export interface StandingHooks {
   /** Awaits `pause` after each row, so that the worker can serve other requests. */
-  list(context: StandingContext, pause: () => Promise<void>): Promise<readonly StandingAccess[]>;
+  list(context: StandingScope, pause: () => Promise<void>): Promise<readonly StandingAccess[]>;
+  /** The secrets that follow the selected ones, directly or through others. Awaits `pause` like `list`. */
+  followers(context: StandingScope, of: SecretSelection, pause: () => Promise<void>): Promise<readonly Follower[]>;
   rebind(context: StandingContext, path: string, change: (before: Delegation | undefined) => Delegation): boolean;
   remove(context: StandingContext, path: string): boolean;
 }

@@ -1,4 +1,4 @@
-/** `sys/standing`: lists, stops and deletes links and webhooks, also in a locked namespace below the request's. */
+/** `sys/standing`: lists, stops and deletes links, webhooks and references, also in a locked namespace below the request's. */
 import { isBehindSeal, type Namespace, namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
@@ -12,10 +12,10 @@ export function standingPaths(services: Services): readonly SystemPath[] {
   const { standing } = services;
   return [
     listPath(services),
-    changePath(services, "stop", "Stop a link or a webhook until a token adopts it.", (...place) =>
+    changePath(services, "stop", "Stop a link, a webhook or a reference until a token adopts it.", (...place) =>
       standing.stop(...place, "an operator has stopped it"),
     ),
-    changePath(services, "delete", "Delete a link, or a webhook with its rotation.", (...place) =>
+    changePath(services, "delete", "Delete a link, a reference, or a webhook with its rotation.", (...place) =>
       standing.remove(...place),
     ),
   ];
@@ -30,7 +30,7 @@ function listPath({ namespaces, standing }: Services): SystemPath {
     fields: {},
     operations: {
       read: {
-        summary: "List the links and webhooks, with their owners.",
+        summary: "List the links, webhooks and references, with their owners.",
         async handler({ transaction: tx, namespace }) {
           const items: JsonValue[] = [];
           const warnings: string[] = [];
@@ -65,7 +65,7 @@ function changePath({ namespaces }: Services, verb: string, summary: string, cha
           const given = fields.get("path");
           const { namespace, path } = namespaces.tree(tx, "write").resolve(namespaceOf(tx), given);
           if (!namespace.closing && change(tx, namespace, path)) return { kind: "empty" };
-          throw refused(`there is no link or webhook at ${JSON.stringify(given)}: sys/standing lists them`);
+          throw refused(`there is no link, webhook or reference at ${JSON.stringify(given)}: sys/standing lists them`);
         },
       },
     },

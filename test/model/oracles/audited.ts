@@ -25,5 +25,6 @@ function names(cluster: Cluster, { request, auth }: AuditRecord, recipient: Reci
   if (recipient.kind !== "standing") return request?.client_token === cluster.hash(recipient.id);
   const link = recipient.path.split("/links/")[1];
   const isOwners = (auth?.entity_id ?? "") === (recipient.owner.entity?.id ?? "");
-  return isOwners && auth?.display_name === (link === undefined ? "webhook" : `link-${link}`);
+  const other = recipient.path.includes("/references/") ? "reference" : "webhook";
+  return isOwners && auth?.display_name === (link === undefined ? other : `link-${link}`);
 }

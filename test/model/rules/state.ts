@@ -41,7 +41,7 @@ export interface Token {
   isRevoked: boolean;
 }
 
-/** A link or a webhook. It acts for the token that last wrote it, and outlives that token. */
+/** A link, a webhook or a reference. It acts for the token that last wrote it, and outlives that token. */
 export interface Standing {
   readonly kind: "standing";
   /** The path of its settings in the root namespace. */

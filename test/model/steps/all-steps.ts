@@ -6,6 +6,7 @@ import { COPY_STEPS } from "./copies.ts";
 import { PEOPLE_STEPS } from "./people.ts";
 import { POLICY_STEPS } from "./policies.ts";
 import { READ_STEPS } from "./reads.ts";
+import { REFERENCE_STEPS } from "./references.ts";
 import { SNAPSHOT_STEPS } from "./snapshots.ts";
 import { STANDING_STEPS } from "./standing.ts";
 import type { StepKind } from "./step.ts";
@@ -25,4 +26,5 @@ export const ALL_STEPS: readonly StepKind[] = [
   ...WRAPPING_STEPS,
   ...WATCH_STEPS,
   ...STANDING_STEPS,
+  ...REFERENCE_STEPS,
 ];

@@ -16,7 +16,7 @@ type Grants = Readonly<Record<string, keyof typeof LEVELS>>;
 
 export const GENEROUS: Grants = { "secret/data/*": "all", "secret/metadata/*": "all", "plain/*": "all" };
 
-/** The endpoints that move values, but no value. Every user has this policy. */
+/** The endpoints that move values, but no value other than the follower's. Every user has this policy. */
 export const TOOLS = "tools";
 
 const PATTERN = fc.constantFrom(
@@ -34,6 +34,7 @@ export async function writeTools(world: World): Promise<void> {
   await writeRules(world, TOOLS, [
     ...["copy", "copy/*", "move", "move/*", "rotate/*"].map((each) => inPlace(world, `secret/${each}`, ["update"])),
     ...["links/*", "rotation/*"].map((each) => inPlace(world, `secret/${each}`, ["create", "update", "sudo"])),
+    inPlace(world, "followers/*", ["create", "read", "update", "sudo"]),
     { pattern: "auth/token/create", capabilities: ["update"] },
     { pattern: "cubbyhole/*", capabilities: ["create", "read", "update"] },
   ]);

@@ -1,4 +1,4 @@
-/** The state in which every run begins: users who may do everything, their tokens, some secrets, a webhook and a link. */
+/** The state in which every run begins: users who may do everything, their tokens, some secrets, a webhook, a link and a reference. */
 
 import { present } from "@strongroom/runtime";
 import { authOf } from "@strongroom/system/testing";
@@ -9,6 +9,7 @@ import { Deliveries } from "./deliveries.ts";
 import { writeUser } from "./people.ts";
 import { GENEROUS, writePolicy, writeTools } from "./policies.ts";
 import { writePlain, writeSecret } from "./reads.ts";
+import { writeReference } from "./references.ts";
 import { loadSnapshot } from "./snapshots.ts";
 import { writeLink, writeWebhook } from "./standing.ts";
 import { KEYS, USERS } from "./step.ts";
@@ -22,6 +23,7 @@ export async function setUp(world: World): Promise<void> {
   await createTeam(world);
   await world.operate("update", "team/sys/namespaces/app", {});
   await world.operate("update", `${place}sys/mounts/secret`, { type: "kv-v2" });
+  await world.operate("update", `${place}sys/mounts/followers`, { type: "kv-v2" });
   await world.operate("update", `${place}sys/mounts/plain`, { type: "kv" });
   await world.operate("update", `${place}sys/policies/password/marker`, { policy: MARKER_POLICY });
   await world.operate("update", `${home}sys/auth/userpass`, { type: "userpass" });
@@ -37,6 +39,9 @@ export async function setUp(world: World): Promise<void> {
   await loadSnapshot(world);
   await writeWebhook(world, { client: "t1", key: "app/deep/key" });
   await writeLink(world, { client: "t3", link: "app", chosen: ["p1"] });
+  await writeReference(world, { client: "t1", key: "app/db" });
+  // The reference has taken a value, which the first step must not make look forbidden.
+  await world.judge();
 }
 
 /** The operator has the root token. The stranger may do everything in a namespace beside `team/`. */

@@ -8,6 +8,7 @@ export type EntryKind =
   | "failed_rotation"
   | "waiting_rotation"
   | "failed_link"
+  | "broken_reference"
   | "stopped_access"
   | "stopped_rollout"
   | "unowned_access"

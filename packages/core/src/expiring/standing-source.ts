@@ -1,4 +1,4 @@
-/** Finds the links and webhooks that are stopped, or that have no owner. */
+/** Finds the standing access that is stopped or has no owner, and the references that have lost a source. */
 import { isBehindSeal } from "../common/namespace.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
@@ -7,7 +7,7 @@ import { pathTo, type Source } from "./entry.ts";
 
 export function standingSource(standing: StandingService, namespaces: NamespaceStore, keys: NamespaceKeys): Source {
   return {
-    kinds: ["stopped_access", "unowned_access"],
+    kinds: ["stopped_access", "unowned_access", "broken_reference"],
     countEveryMs: 60_000,
     async search(survey) {
       const { tx, nowMs, viewer } = survey;
@@ -16,7 +16,11 @@ export function standingSource(standing: StandingService, namespaces: NamespaceS
         if (prefix === undefined || isBehindSeal(namespace) || !keys.isOpen(namespace)) continue;
         for await (const each of standing.list(tx, namespace, (mount) => viewer.reaches(prefix + mount))) {
           const isStopped = each.state === "stopped";
-          if ((!isStopped && each.owner !== undefined) || !viewer.may("read", prefix + each.path)) continue;
+          if (!viewer.may("read", prefix + each.path)) continue;
+          const fault = isStopped ? undefined : each.fault?.();
+          if (fault !== undefined)
+            survey.add({ kind: "broken_reference", name: prefix + each.path, timeMs: nowMs, detail: fault });
+          if (!isStopped && each.owner !== undefined) continue;
           survey.add({
             kind: isStopped ? "stopped_access" : "unowned_access",
             name: prefix + each.path,

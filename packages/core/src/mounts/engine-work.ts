@@ -93,11 +93,11 @@ export class EngineWork implements EngineTransactions {
     return this.#parts.mounts.storage(tx, this.current(tx));
   }
 
-  /** The mount as it is in the transaction. Throws `LogicalError` if it is gone. */
-  current(tx: Transaction): Mount {
+  /** The mount, or another one of its namespace, as it is in the transaction. Throws `LogicalError` if it is gone. */
+  current(tx: Transaction, uuid: string = this.mount.uuid): Mount {
     const { mounts, mount } = this.#parts;
     const table = mounts.table(tx, "read");
-    const current = table.uuids.has(mount.uuid) ? table.byUuid.get(mount.uuid) : undefined;
+    const current = table.uuids.has(uuid) ? table.byUuid.get(uuid) : undefined;
     if (current === undefined) {
       throw refused(`the mount ${mount.path} was disabled`);
     }

@@ -9,6 +9,7 @@ import {
   LogicalError,
   type LogicalStorage,
   type MountInfo,
+  type MountWith,
   type RequestContext,
   type UserLockout,
 } from "@strongroom/logical";
@@ -23,7 +24,7 @@ import {
   mountTableEpoch,
   raiseEpochs,
 } from "../common/epochs.ts";
-import { type Namespace, namespaceOf, ownedBy, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { inNamespace, type Namespace, namespaceOf, ownedBy, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import { SYSTEM_LEASE_TTL_SECONDS } from "../common/ttl.ts";
@@ -302,6 +303,16 @@ export class Mounts {
     const announce: LogicalStorage["announce"] = (changes, nowMs) =>
       this.recordings.record(tx, mount.entry.uuid, changes, nowMs);
     return Object.assign(view, { announce });
+  }
+
+  /** Finds the mounts of a namespace by their UUIDs, whichever namespace the transaction is in by then. */
+  finder(tx: Transaction, namespace: Namespace = namespaceOf(tx)): MountWith {
+    return (uuid) =>
+      inNamespace(tx, namespace, () => {
+        const { uuids, byUuid } = this.table(tx, "read");
+        const mount = uuids.has(uuid) ? byUuid.get(uuid) : undefined;
+        return mount && { mount: mount.info, storage: this.storage(tx, mount) };
+      });
   }
 
   onInvalidation(event: Invalidation): void {

@@ -22,6 +22,7 @@ export function otherPaths(
   };
   return {
     recordRead,
+    mountWith: (uuid) => mounts.finder(tx)(uuid),
     permission: (path, capability) => permissionIn(acl(), path, capability),
     shows: (folder, entry) => shows(acl(), folder, entry),
     mountAt(path) {

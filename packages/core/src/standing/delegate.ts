@@ -39,7 +39,7 @@ export async function delegate(
   if (parts.clusterVersion.of(tx) < 9) return { policies, grantor };
   const delegation = { policies, grantor, origin: await originOf(parts, tx, token) };
   const { gone } = checkOwner(parts, tx, delegation);
-  if (gone !== undefined) throw refused(`this token cannot own a link or a webhook: ${gone}`);
+  if (gone !== undefined) throw refused(`this token cannot own a link, a webhook or a reference: ${gone}`);
   return delegation;
 }
 
@@ -50,7 +50,7 @@ async function originOf(parts: MandateParts, tx: Transaction, token: TokenEntry)
     const parent = parts.tokens.store.lookup(tx, oldest.parentHash, "read");
     if (parent === undefined) break;
     if (lineage.length > MOST_ANCESTORS) {
-      throw refused(`a token with more than ${MOST_ANCESTORS} ancestors cannot own a link or a webhook`);
+      throw refused(`a token with more than ${MOST_ANCESTORS} ancestors cannot own a link, a webhook or a reference`);
     }
     lineage.push(parent);
     oldest = parent;

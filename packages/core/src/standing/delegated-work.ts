@@ -25,13 +25,13 @@ export function delegatedWork(
     (delegation, body) =>
       commands[mode]((tx) => {
         requireUnlockedNow(parts.namespaces, tx, namespace);
-        return body(work.storage(tx), mandateOf(parts, tx, delegation, mode));
+        return body(work.storage(tx), mandateOf(parts, tx, delegation, mode), parts.mounts.finder(tx));
       });
   return {
     async audited(step, perform) {
       const mount = await commands.read((tx) => {
         requireUnlockedNow(parts.namespaces, tx, namespace);
-        return work.current(tx).entry;
+        return work.current(tx, step.mountUuid).entry;
       });
       return auditStep(parts.dependencies, { namespace, mount }, step, perform);
     },

@@ -1,4 +1,4 @@
-/** Lists, stops and deletes the standing access of a namespace: the links and webhooks of its mounts. */
+/** Lists, stops and deletes the standing access of a namespace: the links, webhooks and references of its mounts. */
 import { NamespaceSealedError } from "@strongroom/barrier";
 import {
   type Delegation,
@@ -9,6 +9,7 @@ import {
   type StandingContext,
   type StandingHooks,
   type StandingOwner,
+  type StandingScope,
 } from "@strongroom/logical";
 import type { Clock, Timers } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -25,7 +26,7 @@ const TURN_MS = 5;
 /** Stands for the grantor of a webhook that is stopped before it had one. */
 const NOBODY: Delegation = { policies: [], grantor: { policies: [], entityId: "" } };
 
-export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" | "destination" | "uses"> {
+export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" | "destination" | "uses" | "fault"> {
   readonly namespace: Namespace;
   /** The policies that were chosen for it, or else those of the token that made it. */
   readonly policies: readonly string[];
@@ -139,9 +140,10 @@ export class StandingService {
     });
   }
 
-  #contextOf(tx: Transaction, mount: Mount): StandingContext {
+  #contextOf(tx: Transaction, mount: Mount): StandingScope {
     const { mounts, dependencies } = this.#parts;
-    return { storage: mounts.storage(tx, mount), mount: mount.info, nowMs: dependencies.store.logTimeMs() };
+    const nowMs = dependencies.store.logTimeMs();
+    return { storage: mounts.storage(tx, mount), mount: mount.info, nowMs, mountWith: mounts.finder(tx) };
   }
 
   #evaluate(tx: Transaction, namespace: Namespace, access: StandingAccess): Standing {
@@ -157,6 +159,7 @@ export class StandingService {
       destination,
       uses,
       policies: delegation.policies.length > 0 ? delegation.policies : delegation.grantor.policies,
+      fault: () => access.fault?.(),
       owner: mandate.owner(),
       state: (stopped && "stopped") || (waiting && "waiting") || "running",
       reason: stopped ?? waiting ?? "",

@@ -13,7 +13,9 @@ export async function runDueJobs(
 ): Promise<void> {
   const withoutPolicies: JobContext["readAs"] = async (delegation, body) => {
     if (delegation !== undefined) throw new Error("a job with a delegation needs a whole core");
-    return body(storage, UNBOUND_MANDATE);
+    return body(storage, UNBOUND_MANDATE, (uuid) =>
+      uuid === work.mount.uuid ? { mount: work.mount, storage } : undefined,
+    );
   };
   const context: JobContext = {
     ...work,

@@ -25,6 +25,8 @@ import { pathRotation } from "./path-rotation.ts";
 import { pathSubkeys } from "./path-subkeys.ts";
 import { pathUndelete } from "./path-undelete.ts";
 import { pathUnversioned } from "./path-unversioned.ts";
+import { pathReferences } from "./references/path-references.ts";
+import { REFERENCE_JOBS } from "./references/reference-jobs.ts";
 import { ROTATION_JOB } from "./rotate-secret.ts";
 import { KV_STANDING } from "./standing.ts";
 
@@ -66,12 +68,13 @@ const versioned: Backend = defineBackend({
     pathRestore,
     pathRotation,
     pathRotate,
+    pathReferences,
     ...LINK_PATHS,
     pathUnversioned,
   ],
   watchable: WATCH_VERSIONED,
   exposures: exposureHooks(EXPOSED_VERSIONED),
-  jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED), REPORTS_JOB],
+  jobs: [ROTATION_JOB, ...LINK_JOBS, exposureJob(EXPOSED_VERSIONED), REPORTS_JOB, ...REFERENCE_JOBS],
   currentVersion: currentVersioned,
   standing: KV_STANDING,
   release: forgetClients,

@@ -14,6 +14,8 @@ import { type Route, requireEndpoint, requireSource, type TransferKind, takesDel
 import { isDeleted } from "./find-version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import { deletionWarnings, hasReferences } from "./references/followers.ts";
+import { referenceOf } from "./references/reference-rows.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { limitWarnings, requireCreate, type StoredVersion, storeVersions } from "./store-versions.ts";
 
@@ -53,7 +55,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const [from, to] = [KvRows.of(context), KvRows.of(target)];
   const size = new CommandSize(kind);
   const counts = { secrets: 0, versions: 0, skipped: 0 };
-  const changed = { dropped: 0, shortened: 0, withheld: 0, rotations: 0 };
+  const changed = { dropped: 0, shortened: 0, withheld: 0, rotations: 0, references: 0 };
   const written: SecretChange[] = [];
   const removed: SecretChange[] = [];
   for (const [name, key] of transfer.names) {
@@ -100,6 +102,8 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
         // The row of the rotation, and those of its job.
         for (const _pair of [1, 2]) size.add(name, 0);
       }
+      const follows = hasReferences(context.storage) && referenceOf(context.storage, name) !== undefined;
+      if (follows || deletionWarnings(context, name).length > 0) changed.references++;
       for (const number of numbers) from.deleteData(name, number);
       from.deleteMetadata(name);
       removed.push(changeOf({ name, operation: "metadata-delete", before: metadata, after: undefined }, nowMs));
@@ -121,6 +125,8 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   }
   if (changed.rotations > 0)
     warnings.push(`Rotations and due dates do not move; set them again: ${changed.rotations}.`);
+  if (changed.references > 0)
+    warnings.push(`References do not move; set them again. Moved sources and followers: ${changed.references}.`);
   return { counts, warnings };
 }
 

@@ -14,8 +14,9 @@ import {
 import { assert, compareBytes, present, utf8 } from "@strongroom/runtime";
 import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./config.ts";
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
-import { queueForPushes } from "./links/link-rows.ts";
+import { FOLDERS, queueForPushes } from "./links/link-rows.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
+import { endReference, type Reference, wakeReferences } from "./references/reference-rows.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { checkSize } from "./size.ts";
 import { VersionTable } from "./version-table.ts";
@@ -65,15 +66,16 @@ export class KvRows {
     return plain === undefined ? undefined : metadataOfPlain(plain.createdMs);
   }
 
-  putMetadata(key: string, metadata: KeyMetadata): void {
+  /** Returns the secret's reference, if it has one. */
+  putMetadata(key: string, metadata: KeyMetadata): Reference | undefined {
     this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));
-    queueForPushes(this.#storage, key);
+    return wakeJobs(this.#storage, key);
   }
 
-  /** Deletes the secret's rotation too, so that a later secret with this name has none. */
+  /** Ends the secret's rotation and reference too, so that a later secret with this name has neither. */
   deleteMetadata(key: string): void {
     this.#storage.delete(`metadata/${key}`);
-    queueForPushes(this.#storage, key);
+    if (wakeJobs(this.#storage, key) !== undefined) endReference(this.#storage, key);
     if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
   }
 
@@ -124,6 +126,14 @@ export class KvRows {
 /** The metadata row of a secret. A secret that was last written before its mount had versions has none. */
 export function storedMetadata(storage: RowReader, key: string): KeyMetadata | undefined {
   return storage.decoded(`metadata/${key}`, decodeKeyMetadata);
+}
+
+/** Tells links and references of a changed secret, and returns its own reference. */
+function wakeJobs(storage: LogicalStorage, key: string): Reference | undefined {
+  const row = FOLDERS.read(storage);
+  if (row === undefined) return undefined;
+  queueForPushes(storage, key, row.links);
+  return row.hasReferences && wakeReferences(storage, key);
 }
 
 function pageOf(names: readonly string[], { after, limit }: ListOptions): string[] {

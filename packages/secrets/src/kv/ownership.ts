@@ -1,4 +1,4 @@
-/** What links and webhooks share: the evaluation of their delegation, and the owner in their status. */
+/** What links, webhooks and references share: the evaluation of their delegation, and the owner in their status. */
 import {
   type Delegation,
   formatTimestamp,
@@ -8,7 +8,7 @@ import {
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 
-/** A stopped link or webhook looks this often whether it may run again. */
+/** Standing access that is stopped looks this often whether it may run again. */
 export const STOPPED_CHECK_MS = 60_000;
 
 export function mandateIn({ mandateOf }: RequestContext, delegation: Delegation | undefined): Mandate {

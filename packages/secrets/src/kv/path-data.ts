@@ -10,6 +10,7 @@ import {
   type PathDefinition,
   RawJson,
   type RequestContext,
+  withWarnings,
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { announce } from "./changes.ts";
@@ -17,6 +18,7 @@ import { findVersion, isDeleted } from "./find-version.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { recoverIf } from "./recovery.ts";
+import { deletionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 import { VERSION_FIELD, wantedVersion } from "./version-fields.ts";
 import { checkAndSet, writeVersion } from "./write-version.ts";
@@ -133,7 +135,7 @@ function softDelete(context: RequestContext, given: DataFields): LogicalResponse
   const after = { ...metadata, versions };
   rows.putMetadata(key, after);
   announce(context, { name: key, operation: "data-delete", before: metadata, after });
-  return { kind: "empty" };
+  return withWarnings({ kind: "empty" }, deletionWarnings(context, key));
 }
 
 function requireData(given: DataFields): JsonNode {

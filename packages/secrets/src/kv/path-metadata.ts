@@ -12,11 +12,13 @@ import {
   listResponse,
   type PathDefinition,
   type RequestContext,
+  withWarnings,
 } from "@strongroom/logical";
 import { announce } from "./changes.ts";
 import { patchCustomMetadata, replaceCustomMetadata } from "./custom-metadata.ts";
 import { type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import { deletionWarnings } from "./references/followers.ts";
 import { customMetadataReply, versionTimes } from "./replies.ts";
 import { checkMaxVersions } from "./retention.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
@@ -160,5 +162,5 @@ function remove(context: RequestContext, given: MetadataFields): LogicalResponse
   for (const number of metadata.versions.versions()) rows.deleteData(key, number);
   rows.deleteMetadata(key);
   announce(context, { name: key, operation: "metadata-delete", before: metadata, after: undefined });
-  return { kind: "empty" };
+  return withWarnings({ kind: "empty" }, deletionWarnings(context, key));
 }

@@ -19,6 +19,7 @@ import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
 import { mandateIn, shownOwner } from "./ownership.ts";
+import { referenceOf } from "./references/reference-rows.ts";
 import { maySeeKeys, requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
 import { checkWebhookSecret, checkWebhookUrl, newWebhookSecret } from "./rotation-webhook.ts";
@@ -99,6 +100,9 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   if (metadata === undefined || metadata.currentVersion === 0)
     throw refused("the secret has no version: write it first");
   const merged = merge(context, before, given);
+  if (referenceOf(storage, name)?.keys.some(({ key }) => key === merged.key)) {
+    throw refused(`the key ${JSON.stringify(merged.key)} follows another secret: rotate its source instead`);
+  }
   const isKept = merged.webhook !== undefined && given.get("webhook_url") === undefined;
   if (isKept && before?.webhook !== undefined && given.get("adopt") !== true)
     requireRunning(context, name, before.webhook);

@@ -2,16 +2,16 @@
  * Stores versions of a secret. Every endpoint that adds a version does so here, so that none can skip the token's policies
  * or the mount's limits.
  */
-import type { OtherPaths, RequestContext } from "@strongroom/logical";
+import type { Mounted, OtherPaths, RequestContext } from "@strongroom/logical";
 import { requireCapability } from "./capabilities.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import type { Reference } from "./references/reference-rows.ts";
 import { deletionTimeMs, historyKept, versionsKept } from "./retention.ts";
 import { authorOf, NO_AUTHORS, type WriteOperation, withAuthor } from "./version-authors.ts";
 import { type VersionMetadata, VersionTable } from "./version-table.ts";
 
 type Writer = Pick<RequestContext, "others" | "nowMs" | "client" | "clusterVersion">;
-type Mounted = Pick<RequestContext, "mount" | "storage">;
 
 export interface StoredVersion {
   readonly record: VersionMetadata;
@@ -58,6 +58,8 @@ export interface Stored {
   readonly dropped: number;
   /** The number of given versions that the mount's `delete_version_after` deletes sooner. */
   readonly shortened: number;
+  /** Set if keys of the secret follow other secrets. */
+  readonly reference: Reference | undefined;
 }
 
 /**
@@ -148,6 +150,5 @@ function append(rows: KvRows, key: string, before: KeyMetadata, added: readonly 
   const lastDropped = Math.min(oldestVersion - 1, before.currentVersion);
   for (let number = before.versions.first; number <= lastDropped; number++) rows.deleteData(key, number);
   const metadata = { ...before, currentVersion, oldestVersion, versions };
-  rows.putMetadata(key, metadata);
-  return { metadata, dropped, shortened: 0 };
+  return { metadata, dropped, shortened: 0, reference: rows.putMetadata(key, metadata) };
 }

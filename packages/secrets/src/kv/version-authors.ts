@@ -7,7 +7,7 @@ import type { RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
 import { hasVersion8 } from "../common/version.ts";
 
-export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore";
+export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore" | "reference";
 
 export interface Author {
   /** The display name of the token, or the name of a job. */

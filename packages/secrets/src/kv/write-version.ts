@@ -5,12 +5,14 @@ import {
   type LogicalResponse,
   parseInteger,
   type RequestContext,
+  withWarnings,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { noteOverwrite } from "./owned-key.ts";
+import { overwriteWarnings } from "./references/overwrite.ts";
 import { versionReply } from "./replies.ts";
 import { storeVersions } from "./store-versions.ts";
 import type { WriteOperation } from "./version-authors.ts";
@@ -54,9 +56,14 @@ export function writeVersion(
 ): LogicalResponse {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
   const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
-  const after = storeVersions(context, context, { kind: "next", key, metadata, json, how: how ?? plain }).metadata;
+  const next = { kind: "next", key, metadata, json, how: how ?? plain } as const;
+  const { metadata: after, reference } = storeVersions(context, context, next);
   announce(context, { name: key, operation, before: metadata, after });
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");
   const data = versionReply(after, after.currentVersion, record);
-  return warning === undefined ? { kind: "data", data } : { kind: "data", data, warnings: [warning] };
+  const response: LogicalResponse =
+    warning === undefined ? { kind: "data", data } : { kind: "data", data, warnings: [warning] };
+  return reference === undefined || how === "reference"
+    ? response
+    : withWarnings(response, overwriteWarnings(reference, json));
 }

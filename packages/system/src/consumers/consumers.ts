@@ -15,8 +15,10 @@ import {
   type SecretVersion,
   withWarnings,
 } from "@strongroom/logical";
+import { followersOf } from "../followers.ts";
 import { policyCheckOf } from "../policies/policy-body.ts";
-import { type Consumed, consumedAt, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
+import { STEPS_OF_A_ROW } from "../policies/review.ts";
+import { type Consumed, consumedAt, covers, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
 
 type Services = Pick<CoreServices, "budgets" | "clusterVersion" | "mounts" | "namespaces" | "policies">;
 
@@ -24,30 +26,44 @@ type Services = Pick<CoreServices, "budgets" | "clusterVersion" | "mounts" | "na
 const STATES = ["outdated", "silent", "current", "stopped"] as const;
 type State = (typeof STATES)[number];
 
+/** The secret of a report. `lags` is true for a follower that lacks a change of its source. */
+type Visited = Consumed & { readonly lags: (() => boolean) | undefined };
+
 const ITEMS_MAX = 20_000;
 const FORGOTTEN_MAX = 256;
 
 export function consumersPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
-  /** A folder leaves out the secrets for which the token could not make the same request. */
-  const visit = async (context: SystemContext, path: string, each: (found: FoundReport, of: Consumed) => void) => {
+  /**
+   * Visits the reports on the secrets and on their followers. It leaves out the secrets for which the token could not make
+   * the same request, and returns false if there are any.
+   */
+  const visit = async (context: SystemContext, path: string, each: (found: FoundReport, of: Visited) => void) => {
     const { transaction: tx, token, nowMs, request } = context;
     if (services.clusterVersion.of(tx) < REPORTS_VERSION) {
       throw refused(`consumers report from cluster version ${REPORTS_VERSION} on: upgrade all members first`);
     }
-    const consumed = consumedAt(services, tx, path.slice(context.followedPrefix.length), nowMs);
+    const asked = consumedAt(services, tx, path.slice(context.followedPrefix.length), nowMs);
     const operation = request.operation === "delete" ? "delete" : "read";
     const allowed = new Map<string, boolean>();
-    const isAllowed = (name: string): boolean => {
-      const own = `sys/consumers/${consumed.mount.info.path}${name}`;
-      const { acl, asked } = policyCheckOf(services, systems(), tx, { token, path: own });
-      return acl.checkParameters({ ...asked, operation }, request.query).outcome === "allowed";
+    const isAllowed = (secret: string): boolean => {
+      const check = policyCheckOf(services, systems(), tx, { token, path: `sys/consumers/${secret}` });
+      return check.acl.checkParameters({ ...check.asked, operation }, request.query).outcome === "allowed";
     };
-    await visitReports(services, { tx, nowMs, pacer: services.budgets.pacer(context) }, consumed, (found) => {
-      const { name } = found.place;
-      if (!allowed.has(name)) allowed.set(name, isAllowed(name));
-      if (allowed.get(name)) each(found, consumed);
-    });
-    return { consumed, isComplete: ![...allowed.values()].includes(false) };
+    const review = { tx, nowMs, pacer: services.budgets.pacer(context) };
+    const followers = await followersOf(services, review, { ...asked, covers: (name) => covers(asked, name) });
+    const lags = new Map(followers.map((one) => [one.mount.info.path + one.name, () => !one.isCurrent()]));
+    const outside = followers.filter(
+      ({ mount, name }) => mount.info.uuid !== asked.mount.info.uuid || !covers(asked, name),
+    );
+    for (const consumed of [asked, ...outside.map(({ mount, name }) => ({ ...asked, mount, name, isSecret: true }))]) {
+      await review.pacer.step(STEPS_OF_A_ROW);
+      await visitReports(services, review, consumed, (found) => {
+        const secret = consumed.mount.info.path + found.place.name;
+        if (!allowed.has(secret)) allowed.set(secret, isAllowed(secret));
+        if (allowed.get(secret)) each(found, { ...consumed, name: found.place.name, lags: lags.get(secret) });
+      });
+    }
+    return ![...allowed.values()].includes(false);
   };
   return defineSystemPath({
     pattern: "consumers/*path",
@@ -71,10 +87,12 @@ export function consumersPath(services: Services, systems: () => readonly System
           const limitOf = (state: State): number => (state === "current" || state === "stopped" ? limit : ITEMS_MAX);
           const counts = { outdated: 0, silent: 0, current: 0, stopped: 0 };
           const listed = new Map<State, JsonValue[]>(STATES.map((state) => [state, []]));
-          const { isComplete } = await visit(context, fields.get("path") ?? "", (found, consumed) => {
-            const { name } = found.place;
-            if (!currents.has(name)) currents.set(name, currentVersionOf(services, tx, { ...consumed, name }, nowMs));
-            const current = currents.get(name);
+          const isComplete = await visit(context, fields.get("path") ?? "", (found, consumed) => {
+            const secret = consumed.mount.info.path + consumed.name;
+            // The current version of a follower that lags is yet to be written.
+            if (!currents.has(secret))
+              currents.set(secret, consumed.lags?.() ? undefined : currentVersionOf(services, tx, consumed, nowMs));
+            const current = currents.get(secret);
             const state = stateOf(found, current);
             if (++counts[state] > limitOf(state)) return;
             listed.get(state)?.push(itemOf(found, followedPrefix + consumed.mount.info.path, state, current));
@@ -86,7 +104,9 @@ export function consumersPath(services: Services, systems: () => readonly System
           const data = { consumers: items.slice(0, ITEMS_MAX), counts, complete: isComplete };
           return withWarnings({ kind: "data", data }, [
             ...(isCut ? [`At most ${ITEMS_MAX} consumers are listed; the counts include all.`] : []),
-            ...(isComplete ? [] : ["The token may not see the consumers of some secrets in the folder."]),
+            ...(isComplete
+              ? []
+              : ["The token may not see the consumers of some secrets in the folder, or of some followers."]),
           ]);
         },
       },
@@ -95,13 +115,14 @@ export function consumersPath(services: Services, systems: () => readonly System
         async handler(context, fields) {
           const name = fields.get("consumer");
           if (name === "") throw refused("name the consumer to forget: HOST or HOST/INSTANCE");
-          const found: FoundReport[] = [];
-          const { consumed } = await visit(context, fields.get("path") ?? "", (each) => {
+          const found: (Pick<FoundReport, "place"> & Pick<Consumed, "mount">)[] = [];
+          await visit(context, fields.get("path") ?? "", (each, { mount }) => {
             const { host, instance } = each.report;
-            if (each.state !== "stopped" && (name === host || name === `${host}/${instance}`)) found.push(each);
+            if (each.state !== "stopped" && (name === host || name === `${host}/${instance}`))
+              found.push({ place: each.place, mount });
           });
-          const storage = services.mounts.storage(context.transaction, consumed.mount);
-          for (const { place } of found.slice(0, FORGOTTEN_MAX)) {
+          for (const { place, mount } of found.slice(0, FORGOTTEN_MAX)) {
+            const storage = services.mounts.storage(context.transaction, mount);
             const report = place.read(storage);
             if (report) place.write(storage, { ...report, stopped: true, reportedMs: Math.floor(context.nowMs) });
           }
@@ -113,7 +134,7 @@ export function consumersPath(services: Services, systems: () => readonly System
     synopsis: "The consumers of a secret, and the version that each has delivered.",
     description:
       "A consumer is current, outdated, silent if it had an old version and has stopped reporting, or stopped. " +
-      "Clients that only read are not listed: sys/unreported-readers finds them.",
+      "The consumers of its followers are included. Clients that only read are not listed: sys/unreported-readers finds them.",
   });
 }
 

@@ -13,6 +13,7 @@ import type { Standing } from "@strongroom/core/standing";
 import type { LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
+import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
 import { HolderAccess } from "./holder-access.ts";
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import { PathQuestion } from "./path-question.ts";
@@ -53,7 +54,8 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         handler: ({ prepared }) => prepared as LogicalResponse,
       },
     },
-    synopsis: "The entities, groups, tokens, login roles, links and webhooks that have an operation on a path.",
+    synopsis:
+      "The entities, groups, tokens, login roles, links, webhooks and references that have an operation on a path.",
     description:
       "Each comes with the rules that grant the operation, and for a pattern with the parts that it reaches. The warnings " +
       "name what is not listed, such as the holders of namespaces that enclose the request's.",
@@ -75,13 +77,22 @@ async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promi
   for (const home of homesOf(services.namespaces.tree(tx, "read"), context.namespace, asked)) {
     if (isBehindSeal(home.namespace))
       list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`);
-    else await addHome(parts, home, asked);
+    else {
+      const followers = await followerPaths(review, home, asked);
+      await addHome(parts, home, asked, followers);
+      await addFollowerReaders({ review, list, within: context.namespace, asked }, home.namespace, followers);
+    }
   }
   if (context.namespace.parent !== undefined)
     list.warn("tokens of the enclosing namespaces may have this access too, and are not listed");
 }
 
-async function addHome({ review, systems, list }: Parts, { namespace, path }: Home, asked: Asked): Promise<void> {
+async function addHome(
+  { review, systems, list }: Parts,
+  { namespace, path }: Home,
+  asked: Asked,
+  followers: readonly string[],
+): Promise<void> {
   const { services, tx } = review;
   const { operation } = asked;
   const resolve = (below: string) =>
@@ -117,7 +128,9 @@ async function addHome({ review, systems, list }: Parts, { namespace, path }: Ho
   await list.addStanding(
     namespace,
     standingAccess,
-    (mount) => commonPath(pattern, parsePattern(`${mount}*`)) !== undefined,
+    // A reference lies in the mount of its follower.
+    (mount) =>
+      commonPath(pattern, parsePattern(`${mount}*`)) !== undefined || followers.some((each) => each.startsWith(mount)),
   );
   if (question instanceof PathQuestion && question.hasRulesBelow && !path.endsWith("/"))
     list.warn(`some rules name paths below this one: to ask about all of them, use the folder ${asked.path}/`);

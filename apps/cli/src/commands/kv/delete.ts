@@ -24,9 +24,10 @@ export const kvDelete: Command = defineCommand({
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, versions.length === 0 ? undefined : "versions");
     const path = endpoint(target, versions.length === 0 ? "data" : "delete");
-    await api.call(
+    const { json } = await api.call(
       versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
     );
+    for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
     return printDone(context, format, `Success! Data deleted (if it existed) at: ${endpoint(target, "data")}`);
   },
 });

@@ -75,6 +75,18 @@ export const KV_COMMANDS: Commands = {
     summary: "Write a new version of a secret",
     load: async () => (await import("./put.ts")).kvPut,
   },
+  "kv reference delete": {
+    summary: "Stop keys from following other secrets",
+    load: async () => (await import("./references.ts")).kvReferenceDelete,
+  },
+  "kv reference set": {
+    summary: "Make keys follow other secrets",
+    load: async () => (await import("./references.ts")).kvReferenceSet,
+  },
+  "kv references": {
+    summary: "Show a secret's sources and followers",
+    load: async () => (await import("./references.ts")).kvReferences,
+  },
   "kv rollback": {
     summary: "Restore an old version as the newest",
     load: async () => (await import("./rollback.ts")).kvRollback,

@@ -12,7 +12,8 @@ export const kvMetadataDelete: Command = defineCommand({
   async run(context, { flags, positional }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "metadata");
-    await api.call({ method: "DELETE", path });
+    const { json } = await api.call({ method: "DELETE", path });
+    for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
     context.terminal.out(`Success! Data deleted (if it existed) at: ${path}\n`);
     return EXIT.ok;
   },

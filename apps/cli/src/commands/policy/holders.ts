@@ -13,6 +13,8 @@ export interface Holder {
   readonly login_path?: string;
   readonly expire_time?: string;
   readonly destination?: string;
+  /** The followers through which it reads the asked secret. */
+  readonly via?: readonly string[];
   readonly owner?: {
     readonly name: string;
     readonly entity_id: string;
@@ -31,7 +33,7 @@ export const CLIENT_FLAG = {
 
 export const HOLDER_HEADER: readonly string[] = ["Kind", "Name", "ID or accessor", "Details"];
 
-const KINDS = ["entity", "group", "token", "batch", "role", "link", "webhook"];
+const KINDS = ["entity", "group", "token", "batch", "role", "link", "webhook", "reference"];
 
 export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
   return holders.toSorted(
@@ -42,7 +44,7 @@ export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
 /** Returns the cells under `HOLDER_HEADER`. The id of a role is its name, and batch tokens have none that a command takes. */
 export function holderCells(holder: Holder): readonly string[] {
   const { kind, namespace = "", id, name } = holder;
-  const place = kind === "link" || kind === "webhook" ? namespace : "";
+  const place = kind === "link" || kind === "webhook" || kind === "reference" ? namespace : "";
   return [kind, namespace + name, id === name || kind === "batch" ? "" : place + id, detailsOf(holder)].map(
     withoutControls,
   );
@@ -59,6 +61,7 @@ function detailsOf({
   expire_time,
   destination,
   owner,
+  via,
 }: Holder): string {
   const details = [
     ...logins.map((login) => namespace + login).filter((login) => login !== namespace + name && login !== role),
@@ -70,6 +73,7 @@ function detailsOf({
     owner === null ? "no owner" : owner && `owner ${owner.name || owner.entity_id}`,
     owner?.login && !`/${owner.name}`.endsWith(`/${owner.login}`) && `created by ${owner.login}`,
     owner?.role,
+    via && `via ${via.slice(0, 3).join(", ")}${via.length > 3 ? ` and ${via.length - 3} more` : ""}`,
   ];
   return details.filter(Boolean).join(", ");
 }

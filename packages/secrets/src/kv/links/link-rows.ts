@@ -99,16 +99,17 @@ export const QUEUE: NamedRows<Queued> = new NamedRows({
 });
 /** The ids of deleted links whose rows are still to be removed. */
 export const LEFTOVERS: NamedRows<object> = new NamedRows({ folder: "link-leftovers/", noun: "link", format: 1 });
-/** All links of the mount. Every write of a secret reads this row. */
-export const FOLDERS: SingleRow<{ readonly links: readonly LinkedFolder[] }> = new SingleRow({
-  path: "link-folders",
-  format: 1,
-  cached: true,
-});
+/** All links of the mount, and whether it has ever had a source or a follower. Every write of a secret reads this row. */
+export const FOLDERS: SingleRow<{ readonly links: readonly LinkedFolder[]; readonly hasReferences?: true }> =
+  new SingleRow({
+    path: "link-folders",
+    format: 1,
+    cached: true,
+  });
 
 /** Queues a changed secret for each push of its folder, in the transaction of the change. */
-export function queueForPushes(storage: LogicalStorage, key: string): void {
-  for (const { id, name, direction, folder } of FOLDERS.read(storage)?.links ?? []) {
+export function queueForPushes(storage: LogicalStorage, key: string, links: readonly LinkedFolder[]): void {
+  for (const { id, name, direction, folder } of links) {
     if (direction !== "push" || !key.startsWith(folder)) continue;
     const row = `${id}/${digestOf(key)}`;
     QUEUE.write(storage, row, { key, changes: (QUEUE.read(storage, row)?.changes ?? 0) + 1 });

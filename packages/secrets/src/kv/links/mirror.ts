@@ -5,6 +5,7 @@ import { asError, equalBytes } from "@strongroom/runtime";
 import { changeVersions } from "../change-versions.ts";
 import { newKeyMetadata } from "../key-metadata.ts";
 import { KvRows } from "../kv-rows.ts";
+import { referenceOf } from "../references/reference-rows.ts";
 import { checkKey } from "../secret-key.ts";
 import { checkSize } from "../size.ts";
 import { writeVersion } from "../write-version.ts";
@@ -44,7 +45,7 @@ export class Mirror implements Direction {
     const run = this.#run;
     asProblem(() => checkPath(checkKey(pair.key)));
     const isDone = await run.withSecret("readAs", pair, (seen) => {
-      this.#admit(seen);
+      this.#admit(seen, pair);
       return isInStep(run, seen, listing);
     });
     if (isDone) return "unchanged";
@@ -55,7 +56,7 @@ export class Mirror implements Direction {
     const stamp = remote.stamp ?? listing?.stampOf(pair.remoteName);
     const operation = await run.withSecret("writeAs", pair, (seen) => {
       const { metadata, local, linked } = seen;
-      const needed = this.#admit(seen);
+      const needed = this.#admit(seen, pair);
       if (metadata === undefined || local === undefined) return needed;
       if (!equalBytes(KvRows.of(seen).data(pair.key, metadata.currentVersion), json)) return needed;
       seen.remember({ local, stamp, written: linked?.written });
@@ -64,7 +65,7 @@ export class Mirror implements Direction {
     if (operation === undefined) return "unchanged";
     await run.audited(pair, operation, "store", () =>
       run.withSecret("writeAs", pair, (seen) => {
-        this.#admit(seen);
+        this.#admit(seen, pair);
         const metadata = seen.metadata ?? newKeyMetadata(seen.nowMs);
         writeVersion(seen, { key: pair.key, json, metadata, operation: "data-write" });
         const local = localVersion(KvRows.of(seen).metadata(pair.key), seen.nowMs);
@@ -75,10 +76,13 @@ export class Mirror implements Direction {
   }
 
   /** Returns the operation that a write would be. Throws unless the link may do it. */
-  #admit(seen: Seen): "create" | "update" {
+  #admit(seen: Seen, { key }: Pair): "create" | "update" {
     const { metadata, linked } = seen;
     const operation = metadata === undefined ? "create" : "update";
     seen.require(operation);
+    if (referenceOf(seen.storage, key) !== undefined) {
+      throw new SecretProblem("the secret follows another one: remove its reference to let the link write it");
+    }
     if (linked !== undefined || (metadata?.currentVersion ?? 0) === 0 || this.#run.link.overwrites) return operation;
     throw new SecretProblem(
       "the folder has a secret of this name that the link has not written: set overwrite to replace it",

@@ -111,7 +111,8 @@ export function deleteLink(storage: LogicalStorage, name: string, link: Link): v
   LINKS.delete(storage, name);
   STATES.delete(storage, name);
   LEFTOVERS.write(storage, link.id, {});
-  FOLDERS.write(storage, { links: FOLDERS.require(storage).links.filter(({ id }) => id !== link.id) });
+  const row = FOLDERS.require(storage);
+  FOLDERS.write(storage, { ...row, links: row.links.filter(({ id }) => id !== link.id) });
 }
 
 /** No mirrored secret is ever pushed, so links cannot form a circle, not even through other mounts or clusters. */
@@ -126,7 +127,7 @@ function addFolder({ storage }: RequestContext, name: string, { id, direction, f
       );
     }
   }
-  FOLDERS.write(storage, { links: [...links, { name, id, direction, folder }] });
+  FOLDERS.write(storage, { ...FOLDERS.read(storage), links: [...links, { name, id, direction, folder }] });
 }
 
 /** A new time also ends the pause after a failure. */

@@ -1,0 +1,109 @@
+/** `kv references`, and `kv reference set` and `delete`. */
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError, RemoteError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { type ApiBody, ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print, printDone, table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+
+const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
+
+interface Status {
+  readonly keys: readonly Readonly<Record<"key" | "follows" | "state" | "problem", string>>[];
+  readonly followers: readonly { readonly path: string; readonly keys: readonly string[] }[];
+  readonly hidden_followers: number;
+  readonly owner?: string;
+}
+
+const NONE: Status = { keys: [], followers: [], hidden_followers: 0 };
+
+export const kvReferences: Command = defineCommand({
+  usage: "[options] PATH",
+  description: `Shows the keys of a secret that follow other secrets, each with its state, and the secrets that follow this one.
+
+  strongroom kv references secret/db`,
+  flags: FLAGS,
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [given = ""] }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
+    const body = (await send(api, { method: "GET", path })) ?? { data: { ...NONE } };
+    return print(context, format, { body, table: () => statusText(body) });
+  },
+});
+
+export const kvReferenceSet: Command = defineCommand({
+  usage: "[options] PATH KEY=SOURCE...",
+  description: `Makes keys of a secret follow other secrets. Each change of a source becomes a new version of the secret, which is created if it does not exist. SOURCE is MOUNT/PATH#KEY in the secret's namespace, or a text with such sources in {{ and }}. A source that ends in |url is percent-encoded.
+
+The token needs "update" and "sudo" on references/PATH, "read" on each source, and "update" or "patch" on the secret. It then owns the reference, which stops when that owner loses its access. All who may read the secret get the values.
+
+  strongroom kv reference set secret/app password=secret/db#password
+  strongroom kv reference set secret/app \\
+    'url=postgres://app:{{secret/db#password|url}}@db/app'`,
+  flags: {
+    ...FLAGS,
+    adopt: { kind: "switch", help: "Start a stopped reference again, with this token as its owner." },
+  },
+  positional: { min: 1, max: Number.POSITIVE_INFINITY },
+  async run(context, { flags, positional: [given = "", ...pairs] }) {
+    const format = formatFrom(context, flags.format);
+    if (pairs.length === 0 && !flags.adopt) throw new LocalError("Give at least one KEY=SOURCE, or -adopt.");
+    const keys = pairs.map((pair) => {
+      const equals = pair.indexOf("=");
+      if (equals <= 0) throw new LocalError("Each argument after PATH has the form KEY=MOUNT/PATH#KEY.");
+      return [pair.slice(0, equals), pair.slice(equals + 1)];
+    });
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
+    const sent = JSON.stringify({ keys: Object.fromEntries(keys), adopt: flags.adopt || undefined });
+    const body = (await send(api, { method: "PUT", path, body: sent })) ?? {};
+    return print(context, format, { body, table: () => statusText(body) });
+  },
+});
+
+export const kvReferenceDelete: Command = defineCommand({
+  usage: "[options] PATH [KEY...]",
+  description: `Stops the given keys of a secret, or all of them, from following other secrets. They keep their values.
+
+  strongroom kv reference delete secret/app password`,
+  flags: FLAGS,
+  positional: { min: 1, max: Number.POSITIVE_INFINITY },
+  async run(context, { flags, positional: [given = "", ...keys] }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = endpoint(await kvPath(api, given, flags.mount, "versions"), "references");
+    const body = JSON.stringify({ keys: Object.fromEntries(keys.map((key) => [key, null])) });
+    await send(api, keys.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body });
+    return printDone(context, format, `Success! References deleted (if they existed) at: ${path}`);
+  },
+});
+
+/** Returns undefined if the secret has no references. A server that does not know the path explains its 404. */
+async function send(api: ServerApi, request: Parameters<ServerApi["call"]>[0]): Promise<ApiBody | undefined> {
+  const { status, json } = await api.call(request, [404]);
+  if (status !== 404) return json;
+  if (request.method === "GET" && (json?.warnings ?? json?.errors ?? []).length === 0) return undefined;
+  throw new RemoteError("The server has no references. They need release 0.4.0 or later.", status);
+}
+
+function statusText({ data }: ApiBody): string {
+  const { keys, followers, hidden_followers: hidden, owner }: Status = { ...NONE, ...data };
+  const clean = (rows: readonly string[][]): string[][] => rows.map((row) => row.map((cell) => withoutControls(cell)));
+  const own = keys.map(({ key, follows, state, problem }) => [
+    key,
+    follows,
+    problem === "" ? state : `${state}: ${problem}`,
+  ]);
+  const others = followers.map((each) => [each.path, each.keys.join(", ")]);
+  return [
+    own.length === 0 ? "No key follows another secret.\n" : table(["Key", "Follows", "State"], clean(own)),
+    ...(owner === undefined ? [] : [`The owner is ${withoutControls(owner)}.\n`]),
+    ...(others.length === 0 ? [] : [table(["Follower", "Keys"], clean(others))]),
+    ...(hidden === 0 ? [] : [`Followers that this token may not see: ${hidden}.\n`]),
+    ...(others.length + hidden === 0 ? ["No secret follows this one.\n"] : []),
+  ].join("\n");
+}

@@ -1,0 +1,240 @@
+/** `references/<path>`: the keys of a secret that follow other secrets, and the secrets that follow it. */
+import {
+  checkPath,
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  invalidField,
+  type JsonValue,
+  type LogicalResponse,
+  type OtherPaths,
+  type PathDefinition,
+  type RequestContext,
+  refused,
+  type StandingScope,
+  withWarnings,
+} from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { hasVersion9 } from "../../common/version.ts";
+import { isGranted, requireCapability } from "../capabilities.ts";
+import { versionedMountAt } from "../copy-secrets.ts";
+import { KvRows } from "../kv-rows.ts";
+import { FOLDERS } from "../links/link-rows.ts";
+import { mandateIn, shownOwner } from "../ownership.ts";
+import { ROTATIONS } from "../rotation-row.ts";
+import { checkKey, PATH_FIELD, readableKey, secretKey } from "../secret-key.ts";
+import { checkChains } from "./chains.ts";
+import { compare } from "./compare.ts";
+import { follow } from "./follow.ts";
+import { directFollowers, markMount, reindex } from "./followers.ts";
+import { sourcePaths, whyStopped } from "./reference-access.ts";
+import {
+  endReference,
+  type FollowedKey,
+  idOf,
+  type Place,
+  placesOf,
+  REFERENCES,
+  type Reference,
+  referenceOf,
+  sourcesOf,
+} from "./reference-rows.ts";
+import { formatTemplate, parseTemplate, pathOf } from "./template.ts";
+
+const MAX_KEYS = 32;
+const MAX_SOURCES = 16;
+
+const fields = {
+  path: PATH_FIELD,
+  keys: {
+    type: "object",
+    description:
+      "Maps keys of the secret to what they follow: MOUNT/PATH#KEY, or a text with such sources in {{ and }}. " +
+      "A source that ends in |url is percent-encoded. null ends the reference of a key.",
+  },
+  adopt: { type: "bool", description: "Starts a stopped reference again, with this token as its owner." },
+} as const satisfies FieldSchemas;
+
+type Given = Fields<typeof fields>;
+type Context = RequestContext & StandingScope & { readonly others: OtherPaths };
+
+export const pathReferences: PathDefinition = definePath({
+  pattern: "references/*path",
+  fields,
+  operations: {
+    read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },
+    update: { summary: "Make keys follow other secrets, or end that.", handler: (c, _r, f) => write(scoped(c), f) },
+    delete: {
+      summary: "End all references of a secret. Its values stay.",
+      handler: (c, _r, f) => remove(scoped(c), f),
+    },
+  },
+  synopsis: "Makes keys of a secret follow keys of other secrets.",
+  description:
+    "Each change of a source becomes a new version of the secret. A change needs sudo on this path, read on data/ of each " +
+    "source, and update or patch on data/ of the secret. The token then owns the reference, which stops when that owner " +
+    "loses its access.",
+});
+
+function scoped(context: RequestContext): Context {
+  const others = present(context.others, "a request asks for a reference");
+  return { ...context, others, mountWith: others.mountWith };
+}
+
+function read(context: Context, given: Given): LogicalResponse {
+  const name = readableKey(given);
+  return name === undefined ? { kind: "not-found" } : status(context, name);
+}
+
+async function write(context: Context, given: Given): Promise<LogicalResponse> {
+  const name = secretKey(given);
+  requireSudo(context, name);
+  if (!hasVersion9(context)) throw refused("references need cluster version 9: upgrade all members first");
+  const before = referenceOf(context.storage, name);
+  const { named, kept } = changedKeys(context, before, given);
+  const adopts = given.get("adopt") === true;
+  if (named.length === 0 && (before === undefined || (!adopts && kept.length === before.keys.length))) {
+    throw invalidField("keys names no key to follow, and none that follows now");
+  }
+  if (named.length + kept.length === 0) return remove(context, given);
+  if (before !== undefined && named.length === 0 && !adopts) {
+    store(context, name, { ...before, keys: kept });
+    return status(context, name);
+  }
+  const stopped = before && kept.length > 0 && whyStopped(context, name, before, mandateIn(context, before.delegation));
+  if (stopped && !adopts) {
+    throw refused(
+      `the reference is stopped: ${stopped}. Set adopt to let its other keys follow again, with this token as its owner`,
+    );
+  }
+  await bind(context, name, { named, kept });
+  const sources = placesOf(kept).map((source) => pathOf(source, context.mountWith));
+  const warning = `This token now owns the reference, which continues to take values from ${sources.join(", ")}.`;
+  return withWarnings(status(context, name), kept.length === 0 ? [] : [warning]);
+}
+
+/** Makes the request's token the owner of all keys, and gives the secret their values. Throws `LogicalError`. */
+async function bind(context: Context, name: string, { named, kept }: ReturnType<typeof changedKeys>): Promise<void> {
+  const { others, mount } = context;
+  const keys = [...kept, ...named];
+  if (keys.length > MAX_KEYS) throw refused(`at most ${MAX_KEYS} keys of a secret may follow others`);
+  if (placesOf(keys).length > MAX_SOURCES) throw refused(`a secret may follow at most ${MAX_SOURCES} secrets`);
+  const sources = sourcePaths(context, { keys });
+  for (const path of sources) requireCapability(others, "read", { folder: "", name: path, shownAs: path });
+  const data = { folder: `${mount.path}data/`, name, shownAs: name };
+  if (!isGranted(others, "patch", data)) requireCapability(others, "update", data);
+  const metadata = KvRows.of(context).metadata(name);
+  if (metadata === undefined) requireCapability(others, "create", data);
+  requireUnowned(context, name, named);
+  const reference = { keys, delegation: await present(context.delegate, "a request changes a reference")() };
+  const stopped = whyStopped(context, name, reference, mandateIn(context, reference.delegation));
+  if (stopped !== undefined) throw refused(`this token cannot own the reference: ${stopped}`);
+  store(context, name, reference);
+  checkChains(
+    context,
+    name,
+    named.map(({ key }) => key),
+  );
+  for (const path of sources) others.recordRead(path);
+  const comparison = compare(context, name, keys);
+  if (comparison.isDeleted && (metadata?.currentVersion ?? 0) > 0) {
+    throw refused("the secret is deleted: undelete or write it first");
+  }
+  for (const { key } of named) {
+    const problem = comparison.problems.get(key);
+    if (problem !== undefined) throw refused(`the key ${JSON.stringify(key)} cannot follow: ${problem}`);
+  }
+  follow(context, name, reference, comparison);
+}
+
+function store(context: Context, name: string, reference: Reference): void {
+  const { storage, mount } = context;
+  // A reference that has ended may still be in the lists of its sources.
+  const before = REFERENCES.read(storage, name)?.keys ?? [];
+  markMount(storage);
+  REFERENCES.write(storage, name, reference);
+  reindex(context, { mountUuid: mount.uuid, name }, { before, after: reference.keys });
+}
+
+function remove(context: Context, given: Given): LogicalResponse {
+  const name = secretKey(given);
+  requireSudo(context, name);
+  endReference(context.storage, name);
+  return { kind: "empty" };
+}
+
+/** Returns the keys that the request sets, and the earlier ones that it does not mention. Throws `LogicalError`. */
+function changedKeys({ others }: Context, before: Reference | undefined, given: Given) {
+  const members = given.get("keys")?.members() ?? [];
+  if (members.length > 2 * MAX_KEYS) throw invalidField(`at most ${MAX_KEYS} keys of a secret may follow others`);
+  const locate = (path: string): Place => {
+    checkPath(path);
+    const { mount } = versionedMountAt(others, path);
+    return { mountUuid: mount.uuid, name: checkKey(path.slice(mount.path.length)) };
+  };
+  const named = members.flatMap(({ key, value }): readonly FollowedKey[] => {
+    if (value.isNull()) return [];
+    const text = value.asString();
+    if (key === "" || text === undefined) throw invalidField("keys maps the names of keys to texts, or to null");
+    return [{ key, parts: parseTemplate(text, locate) }];
+  });
+  const kept = (before?.keys ?? []).filter((old) => members.every(({ key }) => key !== old.key));
+  return { named, kept };
+}
+
+/** A key has one owner: a rotation, a mirror or a reference. Throws `LogicalError`. */
+function requireUnowned({ storage }: Context, name: string, named: readonly FollowedKey[]): void {
+  const rotated = ROTATIONS.read(storage, name)?.key;
+  if (named.some(({ key }) => key === rotated)) {
+    throw refused(
+      `the key ${JSON.stringify(rotated)} has a rotation: rotate the source instead, and end this rotation`,
+    );
+  }
+  const mirror = FOLDERS.read(storage)?.links.find(
+    (each) => each.direction === "mirror" && name.startsWith(each.folder),
+  );
+  if (mirror !== undefined)
+    throw refused(`the link ${mirror.name} fills this folder, so its secrets cannot follow others`);
+}
+
+function requireSudo({ others, mount }: Context, name: string): void {
+  requireCapability(others, "sudo", { folder: `${mount.path}references/`, name, shownAs: name });
+}
+
+function status(context: Context, name: string): LogicalResponse {
+  const { storage, mount, mountWith, others } = context;
+  const self = { mountUuid: mount.uuid, name };
+  const reference = referenceOf(storage, name);
+  const all = directFollowers(context, self);
+  if (reference === undefined && all.length === 0) return { kind: "not-found" };
+  const followers = all.flatMap((follower) => {
+    const folder = `${mountWith(follower.mountUuid)?.mount.path}references/`;
+    if (!isGranted(others, "read", { folder, name: follower.name, shownAs: "" })) return [];
+    const keys = follower.reference.keys.filter((each) =>
+      sourcesOf(each).some((source) => idOf(source) === idOf(self)),
+    );
+    return { path: pathOf(follower, mountWith), keys: keys.map(({ key }) => key) };
+  });
+  const own = reference === undefined ? { keys: [] } : shownKeys(context, name, reference);
+  return { kind: "data", data: { followers, hidden_followers: all.length - followers.length, ...own } };
+}
+
+/** A stopped reference looks at no source, so that its status tells nothing of their values. */
+function shownKeys(context: Context, name: string, reference: Reference): { readonly [name: string]: JsonValue } {
+  const mandate = mandateIn(context, reference.delegation);
+  const stopped = whyStopped(context, name, reference, mandate);
+  const comparison = stopped === undefined ? compare(context, name, reference.keys) : undefined;
+  const stateOf = (key: string): string => {
+    if (comparison === undefined) return "stopped";
+    if (comparison.isDeleted) return "deleted";
+    if (comparison.problems.has(key)) return "broken";
+    return comparison.lagging.has(key) ? "lagging" : "current";
+  };
+  const keys = reference.keys.map(({ key, parts }) => ({
+    key,
+    follows: formatTemplate(parts, context.mountWith),
+    state: stateOf(key),
+    problem: stopped ?? comparison?.problems.get(key) ?? "",
+  }));
+  return { keys, ...shownOwner(mandate) };
+}

@@ -1,0 +1,125 @@
+/** The jobs of references: one takes the change of a source to all followers, and one looks after a single follower. */
+import { isDeepStrictEqual } from "node:util";
+import type { AuditedStep, JobContext, JobKind, Mandate, StandingScope } from "@strongroom/logical";
+import { STOPPED_CHECK_MS } from "../ownership.ts";
+import { compare } from "./compare.ts";
+import { follow } from "./follow.ts";
+import { directFollowers, type Following, reindex } from "./followers.ts";
+import { whyStopped } from "./reference-access.ts";
+import { CHANGED, type Place, placesOf, REFERENCES, type Reference, referenceOf } from "./reference-rows.ts";
+
+const ACTOR = "reference";
+const LANE = "references";
+/** The followers of a group share the rounds of consensus and the writes of the audit log. */
+const GROUP = 50;
+/** A source that changes without pause gives its place in the lane to others after so many passes. */
+const PASSES = 8;
+
+const SOURCE_JOB: JobKind = {
+  rows: CHANGED.folder,
+  plan: (storage, name) => CHANGED.read(storage, name) && { dueMs: 0, lane: LANE },
+  async run(work, name) {
+    for (let pass = 0, isDone = false; pass < PASSES && !isDone; pass++) {
+      const { changes, followers } = await work.readAs(undefined, (storage, _mandate, mountWith) => ({
+        changes: CHANGED.read(storage, name)?.changes,
+        followers: directFollowers({ mountWith }, { mountUuid: work.mount.uuid, name }),
+      }));
+      await refreshAll(work, followers);
+      isDone = await work.write((storage) => {
+        if (CHANGED.read(storage, name)?.changes !== changes) return false;
+        CHANGED.delete(storage, name);
+        return true;
+      });
+    }
+  },
+};
+
+const FOLLOWER_JOB: JobKind = {
+  rows: REFERENCES.folder,
+  plan(storage, name) {
+    const dueMs = REFERENCES.read(storage, name)?.checkMs;
+    return dueMs === undefined ? undefined : { dueMs, lane: LANE };
+  },
+  async run(work, name) {
+    const place = { mountUuid: work.mount.uuid, name };
+    const reference = await work.writeAs(undefined, (storage, _mandate, mountWith) => {
+      const row = REFERENCES.read(storage, name);
+      if (row?.isEnded !== true) return row;
+      reindex({ mountWith }, place, { before: row.keys, after: [] });
+      REFERENCES.delete(storage, name);
+      return undefined;
+    });
+    if (reference !== undefined) await refresh(work, { ...place, reference });
+  },
+};
+
+export const REFERENCE_JOBS: readonly JobKind[] = [SOURCE_JOB, FOLLOWER_JOB];
+
+/** Throws the first error, after all other followers have had their turn. */
+async function refreshAll(work: JobContext, followers: readonly Following[]): Promise<void> {
+  const results: PromiseSettledResult<void>[] = [];
+  for (let start = 0; start < followers.length; start += GROUP) {
+    work.signal.throwIfAborted();
+    results.push(
+      ...(await Promise.allSettled(followers.slice(start, start + GROUP).map((each) => refresh(work, each)))),
+    );
+  }
+  const failure = results.find((result) => result.status === "rejected");
+  if (failure !== undefined) throw failure.reason;
+}
+
+/** Writes a new version if the follower needs one, after the audit records of its reads and of its write. */
+async function refresh(work: JobContext, { reference: seen, ...place }: Following): Promise<void> {
+  const { name } = place;
+  const { delegation } = seen;
+  /** Returns the secrets to read if a version is needed, and may not be written yet. */
+  const attempt = (isAudited: boolean): Promise<readonly Place[] | undefined> =>
+    work.writeAs(delegation, (_storage, mandate, mountWith) => {
+      const home = mountWith(place.mountUuid);
+      const reference = home && referenceOf(home.storage, name);
+      // An edit has compared the secret itself.
+      if (home === undefined || reference === undefined || !isSame(reference, seen)) return undefined;
+      const scope = { ...home, mountWith, nowMs: work.nowMs(), client: { displayName: ACTOR, entityId: "" } };
+      if (waits(scope, name, reference, mandate)) return undefined;
+      const comparison = compare(scope, name, reference.keys);
+      // A deleted follower stays deleted, and catches up when it is undeleted or written.
+      const needed = comparison.isDeleted ? { keys: reference.keys, json: undefined } : comparison;
+      if (needed.json !== undefined && !isAudited) {
+        return placesOf(reference.keys).filter(({ mountUuid }) => mountWith(mountUuid) !== undefined);
+      }
+      follow(scope, name, reference, needed);
+      return undefined;
+    });
+  const sources = await attempt(false);
+  if (sources === undefined) return;
+  const step = (operation: "read" | "patch", { mountUuid, name: key }: Place): AuditedStep => ({
+    actor: ACTOR,
+    operation,
+    path: `data/${key}`,
+    mountUuid,
+    delegation,
+    metadata: new Map([["follower", name]]),
+  });
+  const steps = [...sources.map((source) => step("read", source)), step("patch", place)];
+  const perform = ([next, ...rest]: readonly AuditedStep[]): Promise<unknown> =>
+    next === undefined ? attempt(true) : work.audited(next, () => perform(rest));
+  await perform(steps);
+}
+
+/** True if the reference is stopped. Its own job then looks later whether it may run again. */
+function waits(scope: StandingScope, name: string, reference: Reference, mandate: Mandate): boolean {
+  if (whyStopped(scope, name, reference, mandate) === undefined) return false;
+  const { storage, nowMs } = scope;
+  if ((reference.checkMs ?? 0) <= nowMs) {
+    REFERENCES.write(storage, name, { ...reference, checkMs: Math.floor(nowMs) + STOPPED_CHECK_MS });
+  }
+  return true;
+}
+
+function isSame(a: Reference, b: Reference): boolean {
+  const settingsOf = ({ keys, delegation }: Reference): unknown => [
+    delegation,
+    keys.map(({ key, parts }) => [key, parts]),
+  ];
+  return isDeepStrictEqual(settingsOf(a), settingsOf(b));
+}

@@ -1,0 +1,96 @@
+/** The rows of references; see docs/formats/kv.md. */
+import { type Delegation, type JsonNode, type LogicalStorage, NamedRows, type RowReader } from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
+import { digestOf } from "../links/link-rows.ts";
+
+/** A secret in a mount of the namespace. */
+export interface Place {
+  readonly mountUuid: string;
+  readonly name: string;
+}
+
+export interface Source extends Place {
+  readonly key: string;
+  readonly encoding?: "url";
+}
+
+export type Part = Source | string;
+
+export interface FollowedKey {
+  readonly key: string;
+  /** A source alone gives its value with its type. Otherwise the parts are joined to a text. */
+  readonly parts: readonly Part[];
+  /** The `valueDigest` of the value that the key has last taken from its sources. */
+  readonly digest?: string | undefined;
+}
+
+/** The keys of one secret that follow other secrets. */
+export interface Reference {
+  readonly keys: readonly FollowedKey[];
+  readonly delegation: Delegation;
+  /** The time at which the job compares the secret with its sources. */
+  readonly checkMs?: number | undefined;
+  /** The reference is removed, and the job has yet to take it out of the lists of its sources. */
+  readonly isEnded?: true;
+}
+
+export const REFERENCES: NamedRows<Reference> = new NamedRows({ folder: "references/", noun: "reference", format: 1 });
+/** The secrets that may follow a source. Their own rows decide, since a disabled mount cannot remove its entries. */
+export const FOLLOWERS: NamedRows<{ readonly places: readonly Place[] }> = new NamedRows({
+  folder: "reference-followers/",
+  noun: "secret",
+  format: 1,
+});
+/** The sources whose followers lack a change. `changes` tells the job whether the source was written again meanwhile. */
+export const CHANGED: NamedRows<{ readonly changes: number }> = new NamedRows({
+  folder: "reference-queue/",
+  noun: "secret",
+  format: 1,
+});
+
+export function referenceOf(storage: RowReader, name: string): Reference | undefined {
+  const reference = REFERENCES.read(storage, name);
+  return reference?.isEnded ? undefined : reference;
+}
+
+/** Wakes the jobs for a changed secret, in the transaction of the change. Returns its own reference. */
+export function wakeReferences(storage: LogicalStorage, name: string): Reference | undefined {
+  if (storage.get(FOLLOWERS.path(name)) !== undefined) {
+    CHANGED.write(storage, name, { changes: (CHANGED.read(storage, name)?.changes ?? 0) + 1 });
+  }
+  const reference = referenceOf(storage, name);
+  if (reference !== undefined && reference.checkMs !== 0) REFERENCES.write(storage, name, { ...reference, checkMs: 0 });
+  return reference;
+}
+
+/** Returns false if the secret has no reference. Its values stay. */
+export function endReference(storage: LogicalStorage, name: string): boolean {
+  const reference = referenceOf(storage, name);
+  if (reference !== undefined) REFERENCES.write(storage, name, { ...reference, checkMs: 0, isEnded: true });
+  return reference !== undefined;
+}
+
+export function sourcesOf({ parts }: Pick<FollowedKey, "parts">): readonly Source[] {
+  return parts.filter((part) => typeof part !== "string");
+}
+
+/** The secrets that the keys follow, each once. */
+export function placesOf(keys: readonly FollowedKey[]): readonly Place[] {
+  const places = keys.flatMap(sourcesOf).map(({ mountUuid, name }) => ({ mountUuid, name }));
+  return [...new Map(places.map((place) => [idOf(place), place])).values()];
+}
+
+export function idOf({ mountUuid, name }: Place): string {
+  return `${mountUuid}/${name}`;
+}
+
+/** Identifies a value. A text has the same digest with any escapes, since clients encode what they have read anew. */
+export function valueDigest(value: JsonNode | undefined): string | undefined {
+  if (value === undefined) return undefined;
+  const text = value.asString();
+  return digestOf(text === undefined ? fromUtf8(value.bytes()) : JSON.stringify(text));
+}
+
+export function memberOf(document: JsonNode | undefined, key: string): JsonNode | undefined {
+  return document?.isObject() ? document.get(key) : undefined;
+}
