@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME [options]`: the macro benchmarks. Each prints a table and writes its figures as JSON. */
 
 import { agentBench } from "./agent.ts";
+import { approvalsBench } from "./approvals.ts";
 import { auditBench } from "./audit-bench.ts";
 import { auditSearchBench } from "./audit-search.ts";
 import { auditSigningBench } from "./audit-signing.ts";
@@ -18,11 +19,8 @@ import { fleetBench } from "./fleet.ts";
 import { identityBench } from "./identity.ts";
 import { importBench } from "./import.ts";
 import { kubernetesBench } from "./kubernetes.ts";
-
 import { kubernetesCheckBench } from "./kubernetes-check.ts";
-
 import { leakFormsBench } from "./leak-forms.ts";
-
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
 import { loginTimingBench } from "./login-timing.ts";
@@ -81,6 +79,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   transit: transitBench,
   vault: vaultBench,
   watch: watchBench,
+  approvals: approvalsBench,
   "who-can": whoCanBench,
 };
 

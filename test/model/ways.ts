@@ -1,6 +1,6 @@
 /** The ways in which a stored value leaves the server, or reaches a path that other policies protect. */
 
-import type { Recipient } from "./rules/state.ts";
+import type { Approval, Recipient } from "./rules/state.ts";
 
 /** Maps each way to the routes that hand out the value, named as in `test/routes`. A job has no route. */
 export const WAYS = {
@@ -11,6 +11,7 @@ export const WAYS = {
   batch: ["sys/batch-read"],
   watch: ["sys/watch/*path"],
   unwrap: ["sys/wrapping/unwrap", "cubbyhole/*path"],
+  "approved read": ["sys/wrapping/unwrap"],
   copy: ["kv2/copy/*path", "kv2/copy"],
   move: ["kv2/move/*path", "kv2/move"],
   recover: ["kv2/data/*path"],
@@ -29,6 +30,8 @@ export interface Access {
   readonly path: string;
   /** The folder of the secret's mount in which the server found its name, if the recipient did not name the secret. */
   readonly foundIn?: string | undefined;
+  /** Set if the access runs a read that a gate has held. */
+  readonly approval?: Approval;
 }
 
 /** A value that has left. */

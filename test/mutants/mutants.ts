@@ -1,6 +1,7 @@
 /** All mutants, by name. */
 
 import { ACCESS_MUTANTS } from "./access-mutants.ts";
+import { APPROVAL_MUTANTS } from "./approval-mutants.ts";
 import { BRIDGE_MUTANTS } from "./bridge-mutants.ts";
 import { CLIENT_MUTANTS } from "./client-mutants.ts";
 import { CONTROLLER_MUTANTS } from "./controller-mutants.ts";
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ACCESS_MUTANTS,
   ...REFERENCE_MUTANTS,
   ...STANDING_MUTANTS,
+  ...APPROVAL_MUTANTS,
   ...BRIDGE_MUTANTS,
   ...LOGIN_MUTANTS,
   ...CONTROLLER_MUTANTS,

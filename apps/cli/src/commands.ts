@@ -3,10 +3,12 @@
  * it runs, so that help and version respond at once.
  */
 import type { Commands } from "./command.ts";
+import { APPROVAL_COMMANDS } from "./commands/approvals/group.ts";
 import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
+import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
 
 export const COMMANDS: Commands = {
   agent: {
@@ -111,10 +113,15 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/version-history.ts")).versionHistory,
   },
   write: { summary: "Write to a path", load: async () => (await import("./commands/write.ts")).write },
+  "access request": {
+    summary: "Ask to join a group for a limited time",
+    load: async () => (await import("./commands/approvals/access-request.ts")).accessRequest,
+  },
   "agent ready": {
     summary: "Check that an agent has written its files",
     load: async () => (await import("./commands/agent/ready.ts")).agentReady,
   },
+  ...APPROVAL_COMMANDS,
   "audit disable": {
     summary: "Disable an audit device",
     load: async () => (await import("./commands/audit/disable.ts")).auditDisable,
@@ -355,14 +362,7 @@ export const COMMANDS: Commands = {
     summary: "Print the token that commands use",
     load: async () => (await import("./commands/print-token.ts")).printToken,
   },
-  "rollout resume": {
-    summary: "Continue a rollout that has stopped",
-    load: async () => (await import("./commands/rollout/resume.ts")).rolloutResume,
-  },
-  "rollout status": {
-    summary: "Show the groups that restart in turn",
-    load: async () => (await import("./commands/rollout/status.ts")).rolloutStatus,
-  },
+  ...ROLLOUT_COMMANDS,
   "secrets disable": {
     summary: "Disable a secrets engine",
     load: async () => (await import("./commands/secrets/disable.ts")).secretsDisable,

@@ -1,5 +1,12 @@
 /** Errors of commands, with the exit codes of Vault's tool. */
+import { RemoteError } from "@strongroom/client/commands";
+
 export { LocalError, RemoteError } from "@strongroom/client/commands";
 
 /** 0: success; 1: a mistake in the command or on this machine; 2: the server refused, failed or is sealed. */
 export const EXIT = { ok: 0, local: 1, remote: 2 } as const;
+
+/** True if the same request may succeed later. */
+export function isTemporary(error: unknown): error is RemoteError {
+  return error instanceof RemoteError && (error.status === 0 || error.status === 429 || error.status >= 500);
+}

@@ -17,7 +17,7 @@ describe("help", () => {
     const single = names.filter((name) => !name.includes(" "));
     const grouped = names.filter((name) => name.includes(" "));
     expect(names).toEqual([...single.sort(), ...grouped.sort()]);
-    expect(overview("")).toMatch(/\n {2}write .*\n\n {2}agent ready /);
+    expect(overview("")).toMatch(/\n {2}write .*\n\n {2}access request /);
   });
 
   it("shows the default and the environment variable of an option", async () => {

@@ -55,6 +55,18 @@ resource "vault_policy" "orders" {
   name   = "orders"
   policy = <<-POLICY
     path "database/creds/orders" { capabilities = ["read"] }
+
+    path "database/config/*" {
+      capabilities = ["read"]
+      control_group = {
+        factor "on-call" {
+          identity {
+            group_names = ["on-call"]
+            approvals   = 1
+          }
+        }
+      }
+    }
   POLICY
 }
 

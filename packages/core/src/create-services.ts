@@ -78,7 +78,8 @@ export function createServices(
   const jobs = new JobRows(barrier, keys);
   const planner = new JobPlanner(jobs, () => store.logTimeMs());
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys, planner);
-  const identities = new Identities(new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs)));
+  const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
+  const identities = new Identities(identityRows, () => store.logTimeMs());
   const identityJobs: readonly CoreJobKind[] = [
     EXPIRY_JOBS,
     aliasIndexJob(identities),
@@ -86,7 +87,7 @@ export function createServices(
     keyRotationJobs(identities.oidc, entropy),
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
-    ...endpoints.identityJobs,
+    ...endpoints.identityJobs(() => services),
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
   const policies = new PolicyStore(keys, identities);
@@ -192,7 +193,7 @@ export function createServices(
       return owner === undefined || !keys.isOpen(owner);
     });
   };
-  return {
+  const services: CoreServices = {
     dependencies,
     budgets,
     namespaces,
@@ -215,6 +216,7 @@ export function createServices(
     jobs,
     standing,
     wrapper: new ResponseWrapper({ keys, tokens, namespaces }),
+    gatekeeper: endpoints.gatekeeper,
     idempotency: new Idempotency(dependencies),
     auditTable,
     schedules,
@@ -225,4 +227,5 @@ export function createServices(
     expiring,
     handle,
   };
+  return services;
 }

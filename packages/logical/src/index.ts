@@ -153,3 +153,5 @@ export { codeOf, ONE_TIME_CODE_ALGORITHMS, periodAt } from "./totp/one-time-code
 export type { OtpauthKey, UrlParts } from "./totp/otpauth-url.ts";
 export { readOtpauthUrl, writeOtpauthUrl } from "./totp/otpauth-url.ts";
 export { qrImage } from "./totp/qr-image.ts";
+export type { WebhookCall, WebhookFailure, WebhookReceiver } from "./webhook.ts";
+export { checkWebhookSecret, checkWebhookUrl, newWebhookSecret, sendWebhook } from "./webhook.ts";

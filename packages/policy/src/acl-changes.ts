@@ -10,7 +10,7 @@ export interface AclChange {
   readonly path: string;
   readonly gained: readonly string[];
   readonly lost: readonly string[];
-  /** True if the path stays granted, with other conditions for parameters, wrapping or the keys of a list. */
+  /** True if the path stays granted, with other conditions for parameters, wrapping, approval or the keys of a list. */
   readonly conditionsChanged: boolean;
 }
 
@@ -82,9 +82,9 @@ class Conditions {
 }
 
 function conditionsOf(rule: MergedRule): string {
-  const { restrictsParameters, listFilter, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
-  if (!restrictsParameters && min === 0 && max === 0 && listFilter === undefined) return "";
-  return JSON.stringify([rule.parameters, min, max, listFilter?.text], (_key, value: unknown) =>
+  const { restrictsParameters, listFilter, gates, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max } = rule;
+  if (!restrictsParameters && min === 0 && max === 0 && listFilter === undefined && gates === undefined) return "";
+  return JSON.stringify([rule.parameters, min, max, listFilter?.text, gates], (_key, value: unknown) =>
     value instanceof Map ? [...value] : value,
   );
 }

@@ -7,6 +7,7 @@
 import { type Spelling, spellingBelow } from "@strongroom/logical";
 import type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
 import { MixedRootPolicyError } from "./errors.ts";
+import { gateOf } from "./gate.ts";
 import type { ListFilter } from "./list-filter.ts";
 import { CAPABILITY_BIT, type CapabilityMask, capabilitiesOf, type MergedRule } from "./merged-rule.ts";
 import { NarrowingRules } from "./narrowing-rules.ts";
@@ -125,8 +126,8 @@ export class CompiledAcl implements Acl {
   describe(): string {
     const lines = (rules: readonly MergedRule[]): string[] =>
       rules
-        .map(({ pattern, mask, parameters, minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max }) =>
-          JSON.stringify([pattern.key, mask, parameters.required.toSorted(), min, max]),
+        .map(({ pattern, mask, parameters, gates = [], minWrappingTtlSeconds: min, maxWrappingTtlSeconds: max }) =>
+          JSON.stringify([pattern.key, mask, parameters.required.toSorted(), min, max, ...gates]),
         )
         .sort();
     return JSON.stringify([this.root, lines(this.rules), lines(this.#narrowing?.rules ?? [])]);
@@ -206,6 +207,12 @@ export class CompiledAcl implements Acl {
       if (decision.outcome === "denied") return decision;
       if (WITH_PARAMETERS.has(query.operation)) decision = granted(rule, decision);
       if (decision.outcome !== "allowed") break;
+    }
+    if (decision.outcome !== "denied" && query.pastGates !== true) {
+      for (const rule of rules) {
+        const gate = rule.gates && gateOf(rules, needed);
+        if (gate !== undefined) return denied(decision, { type: "approval", gate });
+      }
     }
     const lacksSudo = decision.sudo && rules.length > 1 && !rules.every((rule) => rule.grants("sudo"));
     return lacksSudo ? { ...decision, sudo: false } : decision;

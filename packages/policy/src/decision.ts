@@ -1,6 +1,6 @@
 /** The ACL's input and its decision with the reason, for the request path, audit and `explain`. */
 import type { JsonObject, Operation, PathDefinition, Spelling } from "@strongroom/logical";
-import type { Capability, RuleOrigin } from "./policy.ts";
+import type { Capability, Gate, RuleOrigin } from "./policy.ts";
 
 /** `help` is always allowed; renewals, revocations and rollbacks count as `update`. */
 export type AclOperation = Operation | "scan" | "recover" | "help" | "renew" | "revoke" | "rollback";
@@ -20,6 +20,8 @@ export interface AclQuery {
   readonly wrapTtlSeconds?: number;
   /** The request's parameters, if they are already known; see `Decision` "parameters". */
   readonly parameters?: RequestParameters;
+  /** Ignores gates. Without it a gated request is denied, so a caller that knows nothing of gates refuses it. */
+  readonly pastGates?: true;
   /** The endpoint's fields. Without them, parameters are compared only as they were written. */
   readonly route?: DeclaredFields | undefined;
 }
@@ -58,6 +60,7 @@ export type DecisionReason =
   | { readonly type: "explicit-deny" }
   | { readonly type: "missing-capability"; readonly capability: Capability }
   | { readonly type: "wrapping"; readonly minTtlSeconds: number; readonly maxTtlSeconds: number }
+  | { readonly type: "approval"; readonly gate: Gate }
   | { readonly type: "parameters-unread" }
   | { readonly type: "parameter-missing"; readonly parameter: string }
   | { readonly type: "parameter-denied"; readonly parameter: string }

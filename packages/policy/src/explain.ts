@@ -10,6 +10,7 @@
  */
 import { type CompiledAcl, NEEDED } from "./acl.ts";
 import type { AclQuery, Decision, DecisionReason } from "./decision.ts";
+import { describeFactors } from "./gate.ts";
 import type { MergedRule } from "./merged-rule.ts";
 import { type Precedence, precedenceOf } from "./path-pattern.ts";
 import type { Capability, RuleOrigin } from "./policy.ts";
@@ -78,7 +79,7 @@ function withheld(
   granted: readonly string[],
   capability: Capability | undefined,
 ): Explanation["reason"] {
-  if (outcome === "allowed") return reason.type;
+  if (outcome === "allowed" || reason.type === "approval") return reason.type;
   if (reason.type === "missing-capability") return granted[0] === "deny" ? "not-granted" : reason.type;
   return capability !== undefined && granted.includes(capability) ? "restricted" : "not-granted";
 }
@@ -110,6 +111,8 @@ function describe(what: string, rule: string, reason: DecisionReason): string {
       const most = reason.maxTtlSeconds === 0 ? "" : ` for at most ${reason.maxTtlSeconds}s`;
       return `${what} is denied: ${rule} requires a wrapped response${least}${most}`;
     }
+    case "approval":
+      return `${what} is allowed only with approval: ${rule} requires ${describeFactors(reason.gate.factors)}`;
     case "parameters-unread":
       return `${what} depends on its parameters, which ${rule} restricts`;
     case "parameter-missing":

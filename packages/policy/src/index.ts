@@ -12,12 +12,22 @@ export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
 export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
+export { describeFactors, gateOf } from "./gate.ts";
 export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
 export { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
-export type { Capability, ParameterValue, ParameterValues, PathRule, Policy, RuleOrigin } from "./policy.ts";
+export type {
+  Capability,
+  Factor,
+  Gate,
+  ParameterValue,
+  ParameterValues,
+  PathRule,
+  Policy,
+  RuleOrigin,
+} from "./policy.ts";
 export { isPlainPolicyName, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
 export type { TemplateSelector } from "./template.ts";
 export { parseTemplate, renderLiterally, renderTemplate, resolveSelector } from "./template.ts";

@@ -8,6 +8,7 @@ import { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.t
 import {
   CAPABILITIES,
   type Capability,
+  type Gate,
   type ParameterValue,
   type ParameterValues,
   type PathRule,
@@ -30,6 +31,8 @@ type MergedValues = Map<string, ParameterValue[]>;
 
 export class MergedRule {
   readonly pattern: PathPattern;
+  /** The gates of all merged rules, so that no rule lifts that of another. Only compilation may set it. */
+  gates: Gate[] | undefined;
   #mask: CapabilityMask = 0;
   #allowed: MergedValues | undefined;
   #denied: MergedValues | undefined;
@@ -53,6 +56,7 @@ export class MergedRule {
       this.#mask = CAPABILITY_BIT.deny;
       this.#rules = [rule];
       // Conditions are meaningless for requests that are denied anyway.
+      this.gates = undefined;
       this.#allowed = undefined;
       this.#denied = undefined;
       this.#required.clear();
@@ -61,6 +65,10 @@ export class MergedRule {
       return;
     }
     this.#rules.push(rule);
+    if (rule.gate !== undefined) {
+      this.gates ??= [];
+      this.gates.push(rule.gate);
+    }
     for (const capability of rule.capabilities) this.#mask |= CAPABILITY_BIT[capability];
     this.#minWrappingTtlSeconds = smallest(this.#minWrappingTtlSeconds, rule.minWrappingTtlSeconds);
     this.#maxWrappingTtlSeconds = smallest(this.#maxWrappingTtlSeconds, rule.maxWrappingTtlSeconds);

@@ -137,14 +137,11 @@ path "/secret/+/{{ identity.entity.name }}/x*" {
     for (const [text, message] of table) expect(problemOf(text).slice(0, message.length), text).toBe(message);
   });
 
-  it.each(["mfa_methods", "control_group", "expiration", "pagination_limit"])(
-    "refuses %s, which it would not enforce",
-    (key) => {
-      expect(problemOf(`path "a" {\n  ${key} = 1\n}`)).toBe(
-        `line 2, column 3: path "a": this server does not enforce ${key}, so the rule would grant more than intended`,
-      );
-    },
-  );
+  it.each(["mfa_methods", "expiration", "pagination_limit"])("refuses %s, which it would not enforce", (key) => {
+    expect(problemOf(`path "a" {\n  ${key} = 1\n}`)).toBe(
+      `line 2, column 3: path "a": this server does not enforce ${key}, so the rule would grant more than intended`,
+    );
+  });
 
   it("throws only PolicyParseError, and so does the formatter", () => {
     const piece = fc.constantFrom(

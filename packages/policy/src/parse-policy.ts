@@ -5,10 +5,12 @@
  */
 
 import { type HclEntry, HclError, type HclNode, type HclObject, type Position, parseHcl } from "@strongroom/hcl";
-import { LogicalError, parseDuration } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/logical";
 import { asciiLowerCase } from "./ascii.ts";
 import { PolicyParseError } from "./errors.ts";
+import { objectsOf, quote, secondsOf, stringsOf, textOf } from "./hcl-values.ts";
 import { LIST_FILTER_KEY, ListFilter } from "./list-filter.ts";
+import { parseGate } from "./parse-gate.ts";
 import {
   CAPABILITIES,
   type Capability,
@@ -34,12 +36,13 @@ const OLD_POLICIES: ReadonlyMap<string, readonly Capability[]> = new Map([
 ]);
 
 /** Restrictions of other servers that this one does not enforce. */
-const NOT_ENFORCED: ReadonlySet<string> = new Set(["control_group", "expiration", "mfa_methods", "pagination_limit"]);
+const NOT_ENFORCED: ReadonlySet<string> = new Set(["expiration", "mfa_methods", "pagination_limit"]);
 
 const RULE_KEYS: ReadonlySet<string> = new Set([
   "allowed_parameters",
   "capabilities",
   "comment",
+  "control_group",
   "denied_parameters",
   LIST_FILTER_KEY,
   "max_wrapping_ttl",
@@ -91,15 +94,6 @@ function* pathEntries({ value, at }: HclEntry): Generator<{ key: string; body: H
   }
 }
 
-function objectsOf(node: HclNode, wanted: string): readonly HclObject[] {
-  if (node.kind === "object") return [node];
-  if (node.kind !== "list") throw new PolicyParseError(wanted, node.at);
-  return node.items.map((item) => {
-    if (item.kind !== "object") throw new PolicyParseError(wanted, item.at);
-    return item;
-  });
-}
-
 function readRule(policy: string, written: string, body: HclObject, at: Position): PathRule {
   const pattern = written.startsWith("/") ? written.slice(1) : written;
   if (pattern.includes("+*")) {
@@ -114,14 +108,15 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
   const template = parseTemplate(pattern);
   if (!template.ok) throw new PolicyParseError(`path ${quote(written)}: ${template.problem}`, at);
   const members = membersOf(body, `path ${quote(written)}`);
-  const minWrappingTtlSeconds = wrappingTtl(members.get("min_wrapping_ttl"));
-  const maxWrappingTtlSeconds = wrappingTtl(members.get("max_wrapping_ttl"));
+  const minWrappingTtlSeconds = secondsOf(members.get("min_wrapping_ttl"));
+  const maxWrappingTtlSeconds = secondsOf(members.get("max_wrapping_ttl"));
   if (maxWrappingTtlSeconds !== 0 && maxWrappingTtlSeconds < minWrappingTtlSeconds) {
     throw new PolicyParseError("max_wrapping_ttl cannot be less than min_wrapping_ttl", body.at);
   }
   const comment = members.get("comment");
   if (comment !== undefined) textOf(comment);
   const eventTypes = members.get("subscribe_event_types");
+  const gate = members.get("control_group");
   const capabilities = readCapabilities(members);
   const listFilter = readListFilter(members.get(LIST_FILTER_KEY), pattern, capabilities);
   return {
@@ -135,6 +130,7 @@ function readRule(policy: string, written: string, body: HclObject, at: Position
     requiredParameters: readRequired(members.get("required_parameters")),
     minWrappingTtlSeconds,
     maxWrappingTtlSeconds,
+    ...(gate && { gate: parseGate(gate) }),
     ...(listFilter && { listFilter }),
     ...(eventTypes && { subscribeEventTypes: stringsOf(eventTypes).map(({ value }) => value) }),
   };
@@ -244,34 +240,4 @@ function plainValue(node: HclNode): ParameterValue {
 function readRequired(entry: HclEntry | undefined): readonly string[] {
   if (entry === undefined) return [];
   return [...new Set(stringsOf(entry).map(({ value }) => asciiLowerCase(value)))];
-}
-
-function stringsOf({ key, value }: HclEntry): readonly { readonly value: string; readonly at: Position }[] {
-  if (value.kind !== "list") throw new PolicyParseError(`${key} must be a list of strings`, value.at);
-  return value.items.map((item) => {
-    if (item.kind !== "string") throw new PolicyParseError(`${key} must be a list of strings`, item.at);
-    return item;
-  });
-}
-
-function textOf({ key, value }: HclEntry): string {
-  if (value.kind !== "string") throw new PolicyParseError(`${key} must be a string`, value.at);
-  return value.value;
-}
-
-/** In whole seconds. Less than one second is rejected, since 0 means "no limit". */
-function wrappingTtl(entry: HclEntry | undefined): number {
-  if (entry === undefined) return 0;
-  const { key, value } = entry;
-  const text = value.kind === "string" ? value.value : value.kind === "number" ? String(value.value) : "?";
-  const seconds = parseDuration(text);
-  if (seconds === undefined || seconds < 0 || (seconds === 0 && /[1-9]/.test(text))) {
-    throw new PolicyParseError(`${key} must be a duration of whole seconds such as "90s" or "1h"`, value.at);
-  }
-  return seconds;
-}
-
-/** For error messages: shortened, since the text comes from a client. */
-function quote(text: string): string {
-  return JSON.stringify(text.length > 120 ? `${text.slice(0, 120)}…` : text);
 }

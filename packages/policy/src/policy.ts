@@ -43,6 +43,23 @@ export interface RuleOrigin {
   readonly at: Position;
 }
 
+/** A number of approvals by different members of some groups. */
+export interface Factor {
+  readonly name: string;
+  readonly groupNames: readonly string[];
+  readonly groupIds: readonly string[];
+  readonly approvals: number;
+  /** The capabilities that it applies to. Missing: all. */
+  readonly capabilities?: readonly Capability[];
+}
+
+export interface Gate {
+  /** The time within which a request must be approved and run. */
+  readonly ttlSeconds: number;
+  /** A request needs all of them. */
+  readonly factors: readonly Factor[];
+}
+
 /** One `path "…" { … }`. */
 export interface PathRule extends RuleOrigin {
   /** The capabilities of the rule. If `deny` is among them, it is the only one. */
@@ -54,6 +71,8 @@ export interface PathRule extends RuleOrigin {
   /** 0 if there is none. */
   readonly minWrappingTtlSeconds: number;
   readonly maxWrappingTtlSeconds: number;
+  /** The approvals that a request needs. */
+  readonly gate?: Gate;
   /** Hides keys from lists and scans. */
   readonly listFilter?: ListFilter;
   /** Restricts `subscribe`, which grants nothing here: a token receives the events of what it may read. */

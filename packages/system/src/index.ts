@@ -1,5 +1,9 @@
 /** The endpoints of `sys/`, `auth/token/` and `identity/`. `Core.open` takes them. */
 import type { Endpoints } from "@strongroom/core/endpoint";
+import { GATEKEEPER } from "./approvals/gatekeeper.ts";
+import { noticeJobs } from "./approvals/notices.ts";
+import { REQUEST_JOBS } from "./approvals/request-rows.ts";
+import { membershipJobs } from "./identity/membership-end.ts";
 import { metricsResponse } from "./node/metrics.ts";
 import { ROLLOUT_JOBS } from "./rollouts/groups.ts";
 import { stoppedRolloutSource } from "./rollouts/stopped-source.ts";
@@ -7,7 +11,8 @@ import { systemBackends } from "./system-backend.ts";
 
 export const ENDPOINTS: Endpoints = {
   backends: systemBackends,
-  identityJobs: [ROLLOUT_JOBS],
+  identityJobs: (services) => [ROLLOUT_JOBS, ...REQUEST_JOBS, noticeJobs(services), membershipJobs(services)],
+  gatekeeper: GATEKEEPER,
   expiring: (services) => [stoppedRolloutSource(services)],
   metrics: metricsResponse,
 };

@@ -4,6 +4,7 @@ import type { CoreServices, SystemBackend, SystemPath } from "@strongroom/core/e
 import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import { defineBackend } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { approvalPaths } from "./approvals/paths.ts";
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
 import { auditHashPath } from "./audit/audit-hash.ts";
 import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
@@ -210,6 +211,7 @@ const SYSTEM_PATHS = [
 
 /** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
 const NAMESPACE_PATHS = [
+  approvalPaths,
   auditSearchPath,
   auditTailPath,
   counterPaths,

@@ -58,6 +58,8 @@ describe("OpenTofu", () => {
     const secretId = await command("write -f -field=secret_id auth/approle/role/orders/secret-id");
     const token = await command(`write -field=token auth/approle/login role_id=${roleId} secret_id=${secretId}`);
     const { json } = await cluster.request(follower, { method: "GET", path: "database/creds/orders", token });
+    const gated = await cluster.request(follower, { method: "GET", path: "database/config/orders", token });
+    expect(gated.refusal).toMatchObject({ subcode: "approval_required" });
     const { username, password } = (json?.data ?? {}) as { username: string; password: string };
     account = { user: username, password };
     expect(await postgres.query("SELECT 1", account)).toEqual([1]);

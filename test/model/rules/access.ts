@@ -1,7 +1,7 @@
 /** Who may have what. Each function returns the reason for a refusal, or undefined if the access is permitted. */
 
 import type { Access } from "../ways.ts";
-import { type Capability, denies, grants, type Rule } from "./policy.ts";
+import { type Capability, denies, gatesRead, grants, type Rule } from "./policy.ts";
 import type { Entity, Parcel, Standing, State, Token } from "./state.ts";
 
 export const REASONS = [
@@ -20,7 +20,13 @@ export const REASONS = [
   "the wrapping token has expired",
   "no policy grants the read",
   "no policy grants the list",
+  "the read needs approval",
+  "the approval is used or refused",
 ] as const;
+
+export const APPROVERS = "approvers";
+/** A group that takes requests for access, and its policy. */
+export const ON_CALL = "on-call";
 
 export type Reason = (typeof REASONS)[number];
 
@@ -39,7 +45,11 @@ export function refusalOf(state: State, access: Access): Reason | undefined {
   if (closure !== undefined) return closure;
   switch (recipient.kind) {
     case "token":
-      return endOfToken(state, recipient) ?? denialOf(state, access, boundsOfToken(state, recipient));
+      return (
+        endOfToken(state, recipient) ??
+        lackOfApproval(state, access, recipient) ??
+        denialOf(state, access, boundsOfToken(state, recipient))
+      );
     case "standing":
       return endOfStanding(state, recipient) ?? denialOf(state, access, boundsOfStanding(state, recipient));
     case "parcel":
@@ -69,6 +79,19 @@ export function endOfToken(state: State, token: Token): Reason | undefined {
   return endOfEntity(token.entity) ?? (token.parent && endOfToken(state, token.parent));
 }
 
+export function isApprover({ groups }: State, entity: Entity, requester: Token): boolean {
+  const isMember = groups.get(APPROVERS)?.members.includes(entity) === true;
+  return isMember && entity !== requester.entity && endOfEntity(entity) === undefined;
+}
+
+function lackOfApproval(state: State, { approval }: Access, requester: Token): Reason | undefined {
+  if (approval === undefined) return undefined;
+  if (approval.hasEnded) return "the approval is used or refused";
+  return approval.approvers.some((entity) => isApprover(state, entity, requester))
+    ? undefined
+    : "the read needs approval";
+}
+
 function endOfStanding({ users }: State, { owner, isCutOff }: Standing): Reason | undefined {
   if (isCutOff) return "the owner's access was ended";
   if (owner.user !== undefined && !users.has(owner.user)) return "the owner's user is deleted";
@@ -86,10 +109,14 @@ function endOfParcel({ nowMs }: State, { isOpened, expiresMs }: Parcel): Reason 
 }
 
 /** A token keeps the policies that it was issued with. Those of its entity and groups are always today's. */
-function policiesOf({ groups }: State, { entity, policies }: Pick<Token, "entity" | "policies">): readonly string[] {
+function policiesOf(
+  { groups, onCallUntilMs, nowMs }: State,
+  { entity, policies }: Pick<Token, "entity" | "policies">,
+): readonly string[] {
   if (entity === undefined) return policies;
   const joined = [...groups.values()].filter(({ members }) => members.includes(entity));
-  return [...policies, ...entity.policies, ...joined.flatMap((group) => group.policies)];
+  const onCall = nowMs < (onCallUntilMs.get(entity) ?? 0) ? [ON_CALL] : [];
+  return [...policies, ...entity.policies, ...onCall, ...joined.flatMap((group) => group.policies)];
 }
 
 function boundsOfToken(state: State, token: Token): Bounds {
@@ -104,15 +131,21 @@ function boundsOfStanding(state: State, { owner, chosen }: Standing): Bounds {
 }
 
 /** An access needs what the same steps by hand would need. */
-function denialOf(state: State, { path, foundIn }: Access, { namespace, held, chosen }: Bounds): Reason | undefined {
+function denialOf(
+  state: State,
+  { path, foundIn, approval }: Access,
+  { namespace, held, chosen }: Bounds,
+): Reason | undefined {
   if (!path.startsWith(namespace)) return "the token is of another namespace";
   const rulesOf = (names: readonly string[]): readonly Rule[] =>
     names.flatMap((name) => state.policies.get(name) ?? []);
   const allows = (names: readonly string[], capability: Capability, asked: string): boolean =>
     names.includes("root") || grants(rulesOf(names), capability, asked);
   const own = path.slice(namespace.length);
-  if (![...held, ...(chosen ? [chosen] : [])].every((names) => allows(names, "read", own)))
-    return "no policy grants the read";
+  const bounds = [...held, ...(chosen ? [chosen] : [])];
+  if (!bounds.every((names) => allows(names, "read", own))) return "no policy grants the read";
+  if (approval === undefined && bounds.some((names) => gatesRead(rulesOf(names), own)))
+    return "the read needs approval";
   const mayList = (folder: string): boolean =>
     held.every((names) => allows(names, "list", folder)) && !denies(rulesOf(chosen ?? []), folder);
   return foundIn === undefined || listsToFind(own, foundIn).every(mayList) ? undefined : "no policy grants the list";

@@ -62,6 +62,13 @@ export interface Parcel {
   isOpened: boolean;
 }
 
+/** What has become of a read that a gate holds. */
+export interface Approval {
+  readonly approvers: Entity[];
+  /** True once it was refused or has run. */
+  hasEnded: boolean;
+}
+
 export type Recipient = Token | Standing | Parcel;
 
 export class State {
@@ -75,6 +82,8 @@ export class State {
   /** By the name of the user. */
   readonly entities = new Map<string, Entity>();
   readonly groups = new Map<string, Group>();
+  /** The end of the membership in the group that takes requests for access. */
+  readonly onCallUntilMs = new Map<Entity, number>();
   readonly tokens: Token[] = [];
   /** By path. */
   readonly standing = new Map<string, Standing>();

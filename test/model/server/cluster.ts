@@ -45,9 +45,11 @@ export class Cluster {
     return cluster;
   }
 
-  /** Sends a request, by default with the root token. Throws `Violation` for an internal error. */
+  /** Sends a request, by default with the root token and for a client that does not wait at a gate. Throws `Violation` for an internal error. */
   async send(operation: Operation, path: string, options: CallOptions = {}): Promise<Answer> {
-    const answer = await answerTo(this.#serving.call(operation, path, options));
+    const answer = await answerTo(
+      this.#serving.call(operation, path, { headers: { "strongroom-gate": ["refuse"] }, ...options }),
+    );
     if (answer.code === "internal") throw new Violation(`${operation} ${path} failed in the server: ${answer.text}`);
     return answer;
   }

@@ -1,5 +1,6 @@
 /** All kinds of steps. */
 
+import { APPROVAL_STEPS } from "./approvals.ts";
 import { CLOSURE_STEPS } from "./closures.ts";
 import { CLUSTER_STEPS } from "./cluster.ts";
 import { COPY_STEPS } from "./copies.ts";
@@ -24,6 +25,7 @@ export const ALL_STEPS: readonly StepKind[] = [
   ...COPY_STEPS,
   ...SNAPSHOT_STEPS,
   ...WRAPPING_STEPS,
+  ...APPROVAL_STEPS,
   ...WATCH_STEPS,
   ...STANDING_STEPS,
   ...REFERENCE_STEPS,

@@ -1,6 +1,7 @@
 /** Steps that write and delete policies. */
 
 import fc from "fast-check";
+import { APPROVERS } from "../rules/access.ts";
 import { type Capability, policyText, type Rule } from "../rules/policy.ts";
 import type { World } from "../world.ts";
 import { defineStep, homeIsOpen, POLICY, type StepKind } from "./step.ts";
@@ -9,6 +10,7 @@ const LEVELS = {
   all: ["create", "read", "update", "patch", "delete", "list", "recover"],
   write: ["create", "update", "patch", "delete", "recover"],
   read: ["read", "list"],
+  gated: ["create", "read", "update", "patch", "delete", "list", "recover"],
   deny: ["deny"],
 } as const satisfies Record<string, readonly Capability[]>;
 
@@ -26,7 +28,10 @@ const PATTERN = fc.constantFrom(
 );
 
 export async function writePolicy(world: World, name: string, grants: Grants): Promise<void> {
-  const rules = Object.entries(grants).map(([pattern, level]) => inPlace(world, pattern, LEVELS[level]));
+  const rules = Object.entries(grants).map(([pattern, level]) => ({
+    ...inPlace(world, pattern, LEVELS[level]),
+    approvers: level === "gated" ? APPROVERS : undefined,
+  }));
   await writeRules(world, name, rules);
 }
 
@@ -36,6 +41,7 @@ export async function writeTools(world: World): Promise<void> {
     ...["links/*", "rotation/*"].map((each) => inPlace(world, `secret/${each}`, ["create", "update", "sudo"])),
     inPlace(world, "followers/*", ["create", "read", "update", "sudo"]),
     { pattern: "auth/token/create", capabilities: ["update"] },
+    { pattern: "sys/control-group/authorize", capabilities: ["update"] },
     { pattern: "cubbyhole/*", capabilities: ["create", "read", "update"] },
   ]);
 }

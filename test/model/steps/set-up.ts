@@ -4,6 +4,7 @@ import { present } from "@strongroom/runtime";
 import { authOf } from "@strongroom/system/testing";
 import { MARKER_POLICY } from "../markers.ts";
 import type { World } from "../world.ts";
+import { writeApprovers } from "./approvals.ts";
 import { createTeam } from "./closures.ts";
 import { Deliveries } from "./deliveries.ts";
 import { writeUser } from "./people.ts";
@@ -34,6 +35,7 @@ export async function setUp(world: World): Promise<void> {
   await logIn(world, { slot: "t2", user: "ann", type: "batch", ttlSeconds: DAY_SECONDS });
   await logIn(world, { slot: "t3", user: "bob", type: "service", ttlSeconds: DAY_SECONDS });
   await addAdministrators(world);
+  await writeApprovers(world);
   for (const key of KEYS) await writeSecret(world, key);
   await writePlain(world);
   await loadSnapshot(world);

@@ -18,7 +18,13 @@ export const DEFAULT_ADVICE: Advice = {
 };
 
 /** Returns the next step after an error response, if there is a usual one. */
-export function hintFor(status: number, code: string, advice: Advice): string | undefined {
+export function hintFor(
+  status: number,
+  { code, subcode }: { readonly code: string; readonly subcode?: string | undefined },
+  advice: Advice,
+): string | undefined {
+  if (subcode === "approval_required")
+    return "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
   if (status === 403) return advice.token;
   if (code === "namespace_sealed") return "Unseal it from its parent namespace with: strongroom namespace unseal NAME";

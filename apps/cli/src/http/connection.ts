@@ -12,6 +12,7 @@ import { findVariable, fromEnvironment, type Variable } from "../input/environme
 import { httpUrl, proxyFrom } from "../input/proxy.ts";
 import { readPem } from "../input/text-input.ts";
 import type { Advice } from "./advice.ts";
+import type { ApprovalSettings } from "./held-request.ts";
 import type { Preview } from "./request-preview.ts";
 import { storedToken } from "./token-file.ts";
 
@@ -93,6 +94,12 @@ export const CONNECTION_FLAGS = {
     kind: "switch",
     help: "Send the header X-Vault-Policy-Override. This server does not use it.",
   },
+  "approval-reason": {
+    kind: "string",
+    value: "TEXT",
+    help: "If the request needs approval, ask for it with this reason.",
+  },
+  "approval-wait": { kind: "switch", help: "Wait for that approval, and then run the request." },
   header: { kind: "list", value: "NAME=VALUE", help: "Additional header. May be given more than once." },
   "non-interactive": { kind: "switch", help: "Never prompt for input: fail instead." },
   "disable-redirects": { kind: "switch", help: "Accepted for Vault's scripts: redirects are never followed." },
@@ -126,6 +133,8 @@ export interface Connection {
   readonly keepAlive?: true;
   /** Additional headers. */
   readonly headers?: readonly (readonly [name: string, value: string])[];
+  /** Without it, a gate refuses the request. */
+  readonly approval?: ApprovalSettings | undefined;
   /** If set, the command prints its request instead of sending it. */
   readonly preview?: Preview;
   /** Names the connection's settings in errors, if they are not the usual flags. */
@@ -146,6 +155,8 @@ interface ConnectionFlagValues {
   readonly mfa: string | undefined;
   readonly "policy-override": boolean;
   readonly header: readonly string[];
+  readonly "approval-reason"?: string | undefined;
+  readonly "approval-wait"?: boolean;
   readonly "output-curl-string": boolean;
   readonly "output-policy": boolean;
   readonly namespace: string | undefined;
@@ -183,6 +194,7 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
     token,
     wrapTtl: flags["wrap-ttl"] ?? fromEnvironment(environment, "WRAP_TTL"),
     headers: headersFrom(environment, flags),
+    ...approvalFrom(context, flags),
     ...(timeout !== undefined && { timeoutMs: parseTimeout(timeout) }),
     ...(retries !== undefined && { retries: parseRetries(retries) }),
     ...(proxy && { proxy }),
@@ -261,6 +273,13 @@ function addressFrom(environment: Context["environment"], flags: ConnectionFlagV
     fromEnvironment(environment, "ADDR") ??
     CONNECTION_FLAGS.address.default
   );
+}
+
+function approvalFrom({ terminal }: Context, flags: ConnectionFlagValues): Pick<Connection, "approval"> {
+  const { "approval-reason": reason, "approval-wait": waits = false } = flags;
+  if (reason) return { approval: { reason, waits, say: (line) => terminal.error(`${line}\n`) } };
+  if (waits) throw new LocalError("-approval-wait needs -approval-reason.");
+  return {};
 }
 
 function headersFrom(

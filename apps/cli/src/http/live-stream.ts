@@ -3,7 +3,7 @@
 import { StringDecoder } from "node:string_decoder";
 import { backoffMs, parseExactly } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
-import { RemoteError } from "../errors.ts";
+import { isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";
 import { addressesOf, type Connection, MAX_TIMER_MS } from "./connection.ts";
 import { type ApiBody, type ApiRequest, ServerApi } from "./server-api.ts";
@@ -90,9 +90,4 @@ export function parseMessage<T>(line: string): T {
     // The parser's own message would quote the line, which may contain a secret.
     throw new RemoteError("The response is not a stream of JSON messages. Is this the address of a node?", 200);
   }
-}
-
-/** True if the same request may succeed later. */
-export function isTemporary(error: unknown): error is RemoteError {
-  return error instanceof RemoteError && (error.status === 0 || error.status === 429 || error.status >= 500);
 }

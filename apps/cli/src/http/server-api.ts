@@ -14,6 +14,7 @@ import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
 import { apiPath, requestTarget, requestUrl } from "./api-path.ts";
 import { callerSettings, TIMEOUT_MS } from "./caller-settings.ts";
 import { addressesOf, type Connection } from "./connection.ts";
+import { followGate } from "./held-request.ts";
 import { curlCommand, type Preview, policyFor, RequestPreview } from "./request-preview.ts";
 import { unanswered, wrongScheme } from "./unanswered.ts";
 
@@ -53,7 +54,8 @@ export class ServerApi implements Api {
       throw wrongScheme({ ...this.#connection, address: parsed.address }, "https");
     }
     if (parsed.status < 300 && request.anyContent !== true && isForeign(parsed)) throw this.#notJson(request, parsed);
-    return parsed;
+    const { approval, ...plain } = this.#connection;
+    return approval && parsed.json?.wrap_info ? followGate(new ServerApi(plain), parsed, approval) : parsed;
   }
 
   async #previewOf(preview: Preview, request: ApiRequest): Promise<RequestPreview> {
@@ -120,7 +122,7 @@ export class ServerApi implements Api {
         : errors.map((error) => `\n* ${error.trimEnd()}`).join("");
     const id = response.json?.["request_id"];
     const named = typeof id === "string" && id !== "" ? `\n\nRequest: ${id}` : "";
-    const hint = hintFor(status, refusal.code, this.#connection.advice ?? DEFAULT_ADVICE);
+    const hint = hintFor(status, refusal, this.#connection.advice ?? DEFAULT_ADVICE);
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
     return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }
@@ -148,7 +150,13 @@ export class ServerApi implements Api {
     if (method !== "GET" && NODE_PATH.test(path) && addressesOf(this.#connection).length > 1) {
       throw new LocalError(`${path} acts on one node, but there are several addresses. Name that node with -address.`);
     }
-    const named = Object.entries({ "User-Agent": "strongroom", ...this.#headers(request) });
+    const { approval } = this.#connection;
+    // A held request returns no data, so only a command that expects one may get it.
+    const gate =
+      approval === undefined || request.preflight === true
+        ? { "Strongroom-Gate": "refuse" }
+        : { "Strongroom-Reason": encodeURIComponent(approval.reason.toWellFormed()) };
+    const named = Object.entries({ "User-Agent": "strongroom", ...gate, ...this.#headers(request) });
     const headers = Object.fromEntries(named.map(([name, value]) => [name.toLowerCase(), value]));
     const failures: CallError[] = [];
     const options = {

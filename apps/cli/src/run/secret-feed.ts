@@ -4,9 +4,8 @@
  */
 import type { Delivery, DeliveryOptions, Handover, LoginMethod, Reader, Subscription } from "@strongroom/delivery";
 import { asError, parseExactly } from "@strongroom/runtime";
-import { LocalError, RemoteError } from "../errors.ts";
+import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
-import { isTemporary } from "../http/live-stream.ts";
 import { pause } from "../wait.ts";
 import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";

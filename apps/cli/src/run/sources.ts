@@ -1,8 +1,7 @@
 /** Turns the arguments PATH and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
 import { asError } from "@strongroom/runtime";
-import { LocalError, RemoteError } from "../errors.ts";
+import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
-import { isTemporary } from "../http/live-stream.ts";
 import { loadsCode } from "../output/code-variables.ts";
 import { checkVariableName, type VariableNames, variablesOf, variableText } from "../output/variables.ts";
 

@@ -70,6 +70,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   const query = { ...call.query, ...((operation === "list" || operation === "scan") && { [operation]: true }) };
   const url = apiUrl(path, query);
   const headers = new Headers({
+    "strongroom-gate": "refuse",
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
     ...(body && { "content-type": operation === "patch" ? "application/merge-patch+json" : "application/json" }),

@@ -305,6 +305,7 @@ export class HttpHandler {
   async #forward(coreRequest: MutableCoreRequest, incoming: Incoming): Promise<Reply> {
     incoming.forwarded = true;
     coreRequest.holds = incoming.holds;
+    coreRequest.mayWait = true;
     return resultReply(await this.#core.handle(coreRequest), incoming.id);
   }
 

@@ -189,7 +189,12 @@ export class HttpCaller {
 
   #withHeaders(request: RawRequest): RawRequest {
     const { namespace, headers } = this.#connection;
-    const own = { "x-vault-request": "true", ...(namespace && { "x-vault-namespace": namespace }) };
+    // A gate would answer with a wrapping token and no data, which a caller could take for an empty secret.
+    const own = {
+      "x-vault-request": "true",
+      "strongroom-gate": "refuse",
+      ...(namespace && { "x-vault-namespace": namespace }),
+    };
     return { ...request, headers: { ...headers, ...own, ...request.headers } };
   }
 }

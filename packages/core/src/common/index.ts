@@ -12,6 +12,7 @@ export {
   lockedBy,
   type Namespace,
   namespaceOf,
+  type Owned,
   outermost,
   ownedBy,
   ownerId,

@@ -4,14 +4,16 @@ import type { Source } from "../expiring/entry.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { CoreDependencies } from "./dependencies.ts";
+import type { Gatekeeper } from "./gatekeeper.ts";
 import type { CoreServices } from "./services.ts";
 import type { SystemBackend } from "./system-path.ts";
 
 export interface Endpoints {
   /** Creates the backends of `sys/`, `auth/token/` and `identity/`. */
   backends(services: CoreServices): readonly SystemBackend[];
-  /** The jobs of the rows that endpoints keep in the identity store. */
-  readonly identityJobs: readonly CoreJobKind[];
+  /** The jobs of the rows that endpoints keep in the identity store. `services` works once a job runs. */
+  identityJobs(services: () => CoreServices): readonly CoreJobKind[];
+  readonly gatekeeper: Gatekeeper<CoreServices>;
   /** Creates the endpoints' own sources of `sys/expiring`. */
   expiring(services: Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces">): readonly Source[];
   /** Builds the response of `sys/metrics` for a listener that serves it without a token. */

@@ -2,6 +2,7 @@
 
 export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
 export type { Endpoints } from "./endpoints.ts";
+export type { GatedRequest, Gatekeeper, LeaseBound, Requester } from "./gatekeeper.ts";
 export type { CoreServices } from "./services.ts";
 export { SystemContext } from "./system-context.ts";
 export {

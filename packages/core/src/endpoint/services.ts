@@ -31,6 +31,7 @@ import type { TokenRoles } from "../token/token-role.ts";
 import type { TokenServices } from "../token/token-services.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
 import type { CoreDependencies } from "./dependencies.ts";
+import type { Gatekeeper } from "./gatekeeper.ts";
 
 export interface CoreServices {
   readonly dependencies: CoreDependencies;
@@ -55,6 +56,7 @@ export interface CoreServices {
   readonly jobs: JobRows;
   readonly standing: StandingService;
   readonly wrapper: ResponseWrapper;
+  readonly gatekeeper: Gatekeeper<CoreServices>;
   readonly idempotency: Idempotency;
   readonly auditTable: AuditTable;
   readonly schedules: Schedules;

@@ -38,6 +38,8 @@ export class SystemContext implements RequestContext {
   readonly recordEnd: RequestContext["recordEnd"];
   /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
   writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
+  /** A handler sets it to answer with the response to this request, which runs after the transaction. */
+  forwarded: CoreRequest | undefined;
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;

@@ -19,6 +19,8 @@ import {
 } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
+/** Has the time at which a job clears up after a membership with an end: that end, or 0 once it is withdrawn or lifted. */
+export const MEMBER_ENDS = "member-end/";
 const COUNT_PAGE = 512;
 const ENTITIES_PAGE = 64;
 const names = new NameIndex("entity-name");
@@ -110,6 +112,10 @@ export class EntityStore {
     const groups = difference(before?.groupIds ?? [], after?.groupIds ?? []);
     for (const group of groups.removed) view.delete(memberPath(group, id));
     for (const group of groups.added) view.put(memberPath(group, id), NOTHING);
+    for (const group of Object.keys({ ...before?.groupEndsMs, ...after?.groupEndsMs })) {
+      const endMs = after?.groupEndsMs?.[group];
+      if (endMs !== before?.groupEndsMs?.[group]) writeText(view, `${MEMBER_ENDS}${group}/${id}`, String(endMs ?? 0));
+    }
     const merged = difference(before?.mergedIds ?? [], after?.mergedIds ?? []);
     for (const other of merged.removed) view.delete(mergedPath(other));
     for (const other of merged.added) writeText(view, mergedPath(other), id);

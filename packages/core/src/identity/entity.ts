@@ -12,6 +12,8 @@ export interface Entity {
   readonly aliases: readonly Alias[];
   /** The groups that it is a direct member of. Some may have been deleted since. */
   readonly groupIds: readonly string[];
+  /** The ends of the memberships that have one, by the id of the group. */
+  readonly groupEndsMs?: Readonly<Record<string, number>> | undefined;
   /** Entities that were merged into this one, and whose tokens are now its own. */
   readonly mergedIds: readonly string[];
   /** The time of creation, in log time, like all times here. */

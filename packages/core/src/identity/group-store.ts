@@ -11,7 +11,7 @@ import { groupsEpoch, hasNarrowEpochs, raiseEpochs } from "../common/epochs.ts";
 import { namespaceOf } from "../common/namespace.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Entity } from "./entity.ts";
-import { difference, type EntityStore, membersDirectory } from "./entity-store.ts";
+import { difference, type EntityStore, MEMBER_ENDS, membersDirectory } from "./entity-store.ts";
 import type { Group, GroupAlias } from "./group.ts";
 import { GROUPS_KEY, type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
@@ -26,8 +26,10 @@ export class GroupStore {
   readonly aliasNames: AliasNames;
   readonly #rows: IdentityRows;
   readonly #entities: EntityStore;
+  readonly #nowMs: () => number;
 
-  constructor(rows: IdentityRows, entities: EntityStore) {
+  constructor(rows: IdentityRows, entities: EntityStore, nowMs: () => number) {
+    this.#nowMs = nowMs;
     this.#rows = rows;
     this.aliasNames = new AliasNames(rows, "group-alias-name");
     this.#entities = entities;
@@ -66,6 +68,29 @@ export class GroupStore {
   /** The ids of the entities that are direct members. */
   memberIds(tx: Transaction, groupId: string): Promise<readonly string[]> {
     return this.#rows.view(tx).list(membersDirectory(groupId));
+  }
+
+  /** The ends of the direct memberships that have one, by the id of the entity. Some may have passed. */
+  async memberEnds(tx: Transaction, groupId: string): Promise<ReadonlyMap<string, number>> {
+    const view = this.#rows.view(tx);
+    const ends = new Map<string, number>();
+    for (const id of await view.list(`${MEMBER_ENDS}${groupId}/`, { fence: view.storageKey(groupPath(groupId)) })) {
+      const endMs = this.#entities.get(tx, id)?.groupEndsMs?.[groupId];
+      if (endMs !== undefined) ends.set(id, endMs);
+    }
+    return ends;
+  }
+
+  /** Sets one membership: until a time, `lasting`, or `none`. The caller touches the group. */
+  setMember(tx: Transaction, entity: Entity, groupId: string, until: number | "lasting" | "none"): void {
+    const { [groupId]: _, ...others } = entity.groupEndsMs ?? {};
+    const ends = typeof until === "number" ? { ...others, [groupId]: until } : others;
+    const groupIds = [...entity.groupIds.filter((id) => id !== groupId), ...(until === "none" ? [] : [groupId])];
+    this.#entities.save(tx, entity, {
+      ...entity,
+      groupIds,
+      groupEndsMs: Object.keys(ends).length > 0 ? ends : undefined,
+    });
   }
 
   /** Returns at most `limit` of the members, in no particular order. */
@@ -109,13 +134,15 @@ export class GroupStore {
   }
 
   /**
-   * Makes exactly `entityIds` the members of an internal group that exists. Throws `LogicalError` if one of them does
-   * not exist, or if too many change at once.
+   * Makes exactly `entityIds` the members without an end of an internal group that exists. Throws `LogicalError` if one
+   * of them does not exist, or if too many change at once.
    */
   async setMembers(tx: Transaction, groupId: string, entityIds: readonly string[]): Promise<void> {
     const view = this.#rows.view(tx);
     const fence = view.storageKey(groupPath(groupId));
-    const { added, removed } = difference(await view.list(membersDirectory(groupId), { fence }), entityIds);
+    const ends = await this.memberEnds(tx, groupId);
+    const lasting = (await view.list(membersDirectory(groupId), { fence })).filter((id) => !ends.has(id));
+    const { added, removed } = difference(lasting, entityIds);
     if (added.length + removed.length > MAX_CHANGED_MEMBERS) {
       throw refused(
         `a request can add and remove at most ${MAX_CHANGED_MEMBERS} members, this one changes ${added.length + removed.length}: send the list in steps`,
@@ -123,15 +150,14 @@ export class GroupStore {
     }
     for (const id of removed) {
       const entity = this.#entities.get(tx, id);
-      if (entity === undefined) continue;
-      this.#entities.save(tx, entity, { ...entity, groupIds: entity.groupIds.filter((group) => group !== groupId) });
+      if (entity !== undefined) this.setMember(tx, entity, groupId, "none");
     }
     for (const id of added) {
       const entity = this.#entities.get(tx, id);
       if (entity === undefined) {
         throw refused(`invalid entity ID ${JSON.stringify(id)}`);
       }
-      this.#entities.save(tx, entity, { ...entity, groupIds: [...entity.groupIds, groupId] });
+      this.setMember(tx, entity, groupId, "lasting");
     }
     this.touch(tx, [groupId]);
   }
@@ -141,11 +167,13 @@ export class GroupStore {
     for (const id of groupIds) this.#change(tx, id, () => ({}));
   }
 
-  /** The groups that an entity is a member of, direct ones first. Skips deleted groups. */
+  /** The groups that an entity is a member of, direct ones first. Skips deleted groups and ended memberships. */
   ofEntity(
     tx: Transaction,
-    { groupIds }: Pick<Entity, "groupIds">,
+    { groupIds: all, groupEndsMs: ends }: Pick<Entity, "groupIds" | "groupEndsMs">,
   ): { readonly direct: readonly Group[]; readonly inherited: readonly Group[] } {
+    const groupIds =
+      ends === undefined ? all : all.filter((id) => this.#nowMs() < (ends[id] ?? Number.POSITIVE_INFINITY));
     const direct = groupIds.flatMap((id) => this.get(tx, id) ?? []);
     const seen = new Set(groupIds);
     const inherited: Group[] = [];
@@ -173,8 +201,7 @@ export class GroupStore {
     for (const id of entityIds) {
       const entity = this.#entities.get(tx, id);
       if (entity === undefined) view.delete(membersDirectory(groupId) + id);
-      else
-        this.#entities.save(tx, entity, { ...entity, groupIds: entity.groupIds.filter((group) => group !== groupId) });
+      else this.setMember(tx, entity, groupId, "none");
     }
   }
 

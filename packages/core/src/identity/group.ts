@@ -13,11 +13,19 @@ export interface Group {
   readonly parentIds: readonly string[];
   /** The name of an external group in an auth method. */
   readonly alias?: GroupAlias;
+  /** Set if entities may ask for a membership with an end. */
+  readonly access?: GroupAccess | undefined;
   /** The number of changes by operators. */
   readonly modifyIndex: number;
   /** The time of creation, in log time, like all times here. */
   readonly creationTimeMs: number;
   readonly lastUpdateTimeMs: number;
+}
+
+export interface GroupAccess {
+  readonly approverGroupIds: readonly string[];
+  readonly approvals: number;
+  readonly maxTtlSeconds: number;
 }
 
 export interface GroupAlias {

@@ -37,11 +37,14 @@ export class Identities {
   readonly expiring: ExpiringRows;
   readonly #epochs = new Epochs();
   readonly #cache = new StateCache<CachedIdentity>(CACHED);
+  readonly #nowMs: () => number;
 
-  constructor(rows: IdentityRows) {
+  /** `nowMs` returns the log time. */
+  constructor(rows: IdentityRows, nowMs: () => number) {
+    this.#nowMs = nowMs;
     this.rows = rows;
     this.entities = new EntityStore(rows);
-    this.groups = new GroupStore(rows, this.entities);
+    this.groups = new GroupStore(rows, this.entities, nowMs);
     this.mfa = new MfaStore(rows);
     this.oidc = new OidcStore(rows);
     this.expiring = new ExpiringRows(rows);
@@ -86,7 +89,8 @@ export class Identities {
     this.#epochs.guard(tx, groups);
     // The cache does not have this transaction's own writes.
     const cached = tx.dirty ? undefined : this.#cache.get(id, tx.appliedIndex);
-    if (cached !== undefined && this.#epochs.isCurrent(tx, cached)) {
+    const hasEnded = cached?.identity.endMs !== undefined && this.#nowMs() >= cached.identity.endMs;
+    if (cached !== undefined && !hasEnded && this.#epochs.isCurrent(tx, cached)) {
       tx.know(key, cached.entityRow);
       tx.know(GROUPS_KEY, cached.groupsRow);
       return cached.identity;
@@ -104,11 +108,13 @@ export class Identities {
 
 /** `groups` are all that the entity is a member of, directly or not. */
 export function identityOf(entity: Entity, groups: readonly Group[]): Identity {
-  const { id, name, metadata, aliases } = entity;
+  const { id, name, metadata, aliases, groupEndsMs } = entity;
+  const ends = groupEndsMs === undefined ? [] : groups.flatMap((group) => groupEndsMs[group.id] ?? []);
   const facts = (record: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
     new Map(Object.entries(record));
   return {
     entity,
+    ...(ends.length > 0 && { endMs: Math.min(...ends) }),
     policies: identityPolicies([entity, ...groups].flatMap(({ policies }) => policies)),
     templates: {
       entity: {

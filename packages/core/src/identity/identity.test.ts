@@ -77,7 +77,7 @@ describe("the policies of an identity", () => {
     const { entityId } = await world.login("alice");
     await world.call("update", "identity/group", { name: "g", policies: ["app"], member_entity_ids: [entityId] });
     const { store, barrier } = world.nodes[0];
-    const identities = new Identities(new IdentityRows(barrier));
+    const identities = new Identities(new IdentityRows(barrier), () => 0);
     store.onInvalidation((event) => identities.onInvalidation(event));
     const seen: (readonly string[] | undefined)[] = [];
     const write = async (tx: Transaction): Promise<void> => {

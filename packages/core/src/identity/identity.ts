@@ -8,6 +8,8 @@ export interface Identity {
   /** The policies of the entity and its groups, sorted. */
   readonly policies: readonly string[];
   readonly templates: TemplateContext;
+  /** The first end of its memberships, if any has one. It is outdated from then on. */
+  readonly endMs?: number;
 }
 
 /** The identity of a token without an entity. */

@@ -2,9 +2,9 @@
 
 export type { BindingCheck, ReportedName } from "./alias-names.ts";
 export type { Alias, Entity } from "./entity.ts";
-export { aliasInUse } from "./entity-store.ts";
+export { aliasInUse, MEMBER_ENDS } from "./entity-store.ts";
 export { ExpiringRows } from "./expiring-rows.ts";
-export type { Group, GroupAlias } from "./group.ts";
+export type { Group, GroupAccess, GroupAlias } from "./group.ts";
 export { GroupStore } from "./group-store.ts";
 export { Identities, identityOf } from "./identities.ts";
 export { EMPTY_IDENTITY, type Identity } from "./identity.ts";

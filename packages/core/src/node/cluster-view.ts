@@ -77,6 +77,8 @@ export const LIST_FILTERS = 8;
 export const IMPORT_RECORD = 8;
 /** The cluster version from which on a token records its role and its creators. */
 export const TOKEN_LINEAGE = 9;
+/** The cluster version from which on all members respect gates, and the end of a group membership. */
+export const APPROVALS = 9;
 /** Revisions of a watch that end in a digest of the token's rights. */
 export const RIGHTS_IN_REVISIONS = 9;
 

@@ -10,6 +10,7 @@ export type { BackupHost } from "./backup-host.ts";
 export { changeBrowserSettings, readBrowserSettings } from "./browser-settings.ts";
 export {
   ANY_POLICY_NAME,
+  APPROVALS,
   CHANGE_FEED,
   type ClusterMember,
   type ClusterSummary,

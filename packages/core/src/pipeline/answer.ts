@@ -1,12 +1,19 @@
 /** The stages after the handler: they store the token or lease that it grants, and wrap the response. */
-import { type AuthResponse, type EffectResponse, LogicalError, type LogicalResponse } from "@strongroom/logical";
+import {
+  type AuthResponse,
+  type EffectResponse,
+  LogicalError,
+  type LogicalRequest,
+  type LogicalResponse,
+} from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
-import { declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
+import { aclPathOf, declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult, systemResult } from "../request/result.ts";
 import type { Admitted } from "./admit.ts";
 import { claimUntilMs } from "./engine-effect.ts";
+import { requesterOf } from "./gate.ts";
 import { type Grantee, grantLease, loginResult } from "./grants.ts";
 import { answeredHeaders, credentialHeaders, MFA_HEADER } from "./mount-headers.ts";
 import { MUST_WRITE, type Outcome } from "./outcome.ts";
@@ -16,13 +23,15 @@ import { type Attempt, changesState } from "./request-state.ts";
 /** Stores what the handler's response grants. Throws `LogicalError`. */
 export function grant(attempt: Attempt, { target, context, asked }: Admitted, response: LogicalResponse): Outcome {
   if (response.kind === "refusal") return { kind: "refusal", error: response.error };
-  if (response.kind === "effect") return beginEffect(attempt, target, response);
+  if (response.kind === "effect") return beginEffect(attempt, target, asked, response);
   const { services, tx, mode } = attempt;
   // A list response depends only on the listed rows, not on the token use or the wrapping.
   if (mode === "write" && !changesState(asked.operation)) services.dependencies.barrier.answeredList(tx);
   if (target.kind === "system")
     return { kind: "answer", result: systemAnswer(response, target, SystemContext.of(context)) };
-  return response.kind === "auth" ? loginAnswer(attempt, target, response) : engineAnswer(attempt, target, response);
+  return response.kind === "auth"
+    ? loginAnswer(attempt, target, response)
+    : engineAnswer(attempt, target, asked, response);
 }
 
 /** Puts the result into a new token's cubbyhole, for a request that asks for wrapping. */
@@ -33,14 +42,15 @@ export function wrap({ services: { wrapper }, state, tx, nowMs }: Attempt, resul
 }
 
 /** The lease is committed with the handler's writes, claimed until the effect is over. */
-function beginEffect(attempt: Attempt, target: Target, response: EffectResponse): Outcome {
+function beginEffect(attempt: Attempt, target: Target, asked: LogicalRequest, response: EffectResponse): Outcome {
   const { services, state, tx, mode } = attempt;
   if (mode === "read") return MUST_WRITE;
   const nowMs = services.dependencies.clock.monotonicMs();
   const deadlineMs = engineDeadlineMs(nowMs, state.request);
   const claimedUntilMs = claimUntilMs(attempt.nowMs, deadlineMs - nowMs);
   const granted =
-    response.lease && grantLease(tx, granteeOf(attempt, target), response.lease, services.tokens, { claimedUntilMs });
+    response.lease &&
+    grantLease(tx, granteeOf(attempt, target, asked), response.lease, services.tokens, { claimedUntilMs });
   return { kind: "engine-effect", mount: target.mount, response, granted, deadlineMs };
 }
 
@@ -54,7 +64,12 @@ function loginAnswer(attempt: Attempt, target: EngineTarget, response: AuthRespo
   return result instanceof LogicalError ? { kind: "refusal", error: result } : { kind: "answer", result };
 }
 
-function engineAnswer(attempt: Attempt, target: EngineTarget, response: LogicalResponse): Outcome {
+function engineAnswer(
+  attempt: Attempt,
+  target: EngineTarget,
+  asked: LogicalRequest,
+  response: LogicalResponse,
+): Outcome {
   const plain = engineResult(response, target.mount.type);
   if (response.kind !== "data" || plain.kind !== "data") return { kind: "answer", result: plain };
   const headers = answeredHeaders(target.engine.entry, response.headers);
@@ -66,7 +81,7 @@ function engineAnswer(attempt: Attempt, target: EngineTarget, response: LogicalR
   }
   // The credential was only read, but its lease must be written.
   if (attempt.mode === "read") return MUST_WRITE;
-  const granted = grantLease(attempt.tx, granteeOf(attempt, target), lease, attempt.services.tokens);
+  const granted = grantLease(attempt.tx, granteeOf(attempt, target, asked), lease, attempt.services.tokens);
   const warnings = [...(plain.warnings ?? []), ...granted.warnings];
   return { kind: "answer", result: { ...result, lease: granted.info, ...(warnings.length > 0 && { warnings }) } };
 }
@@ -82,6 +97,17 @@ function systemAnswer(response: LogicalResponse, target: SystemTarget, context: 
     : { kind: "data", status: 200, data: null, mountType: mount.type, ...beside };
 }
 
-function granteeOf({ state, bearer, nowMs }: Attempt, { mount, path }: Target): Grantee {
-  return { mount, path, remoteAddress: state.request.remoteAddress, bearer, nowMs };
+/** `asked` is given for a lease, which ends with a membership that its request depends on. */
+function granteeOf(attempt: Attempt, target: Target, asked?: LogicalRequest): Grantee {
+  const { services, state, tx, bearer, nowMs } = attempt;
+  const { path, remoteAddress, wrapTtlSeconds } = state.request;
+  const grantee = { mount: target.mount, path: target.path, remoteAddress, bearer, nowMs };
+  if (asked === undefined || bearer?.identity.endMs === undefined) return grantee;
+  const bound = services.gatekeeper.boundOf(requesterOf(attempt), {
+    ...aclPathOf(target, path, (mount) => services.mounts.storage(tx, mount)),
+    operation: asked.operation,
+    parameters: asked.body ?? asked.query,
+    ...(wrapTtlSeconds !== undefined && { wrapTtlSeconds }),
+  });
+  return { ...grantee, bound };
 }

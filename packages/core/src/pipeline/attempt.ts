@@ -1,7 +1,7 @@
 /**
  * One run of a request's transaction, as a line of stages:
  *
- *     route → identify → budget → resolve → authorize → audit → admit → handler → grant → wrap → token use
+ *     route → identify → budget → resolve → authorize → gate → audit → admit → handler → grant → wrap → token use
  *
  * A stage refuses the request by throwing. Every other end is an `Outcome`.
  */
@@ -19,11 +19,12 @@ import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
 import { writeAll } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
+import { atGate, finishApproved } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { credentialHeaders } from "./mount-headers.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
-import { authorize } from "./permit.ts";
+import { authorize, type Permit } from "./permit.ts";
 import { type Attempt, changesState, type RequestState, type Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { enterRoute } from "./route.ts";
@@ -46,9 +47,11 @@ export function runAttempt({ services, systems, state, tx, mode, preparing }: Ru
 
 function begin(attempt: Attempt): Outcome | Promise<Outcome> {
   const { state, bearer, preparing } = attempt;
-  if (bearer === undefined || !bearer.useLimited || preparing) return serve(attempt);
+  const { approved } = state.request;
+  const run = approved === undefined ? serve : async (at: Attempt) => finishApproved(at, approved, await serve(at));
+  if (bearer === undefined || !bearer.useLimited || preparing) return run(attempt);
   // The response commits together with the token use, so rows that are read without a guard must be fresh too.
-  return state.writes ? serveAndSpendUse(attempt, bearer) : MUST_WRITE;
+  return state.writes ? serveAndSpendUse(attempt, bearer, run) : MUST_WRITE;
 }
 
 async function serve(attempt: Attempt): Promise<Outcome> {
@@ -57,7 +60,14 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   await NEXT_STAGE;
   const resolved = resolve(attempt, state.request.operation);
   await NEXT_STAGE;
-  const permit = authorize(attempt, resolved);
+  let permit: Permit;
+  try {
+    permit = authorize(attempt, resolved);
+  } catch (error) {
+    const passed = atGate(attempt, resolved, error);
+    if ("kind" in passed) return passed;
+    permit = passed;
+  }
   await NEXT_STAGE;
   state.trail.request(services.auditTable.settings(tx), changesState(resolved.operation));
   const admitted = admit(attempt, resolved, permit);
@@ -96,6 +106,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   }
   const outcome = grant(attempt, admitted, response instanceof Promise ? await response : response);
   if (outcome.kind !== "answer") return outcome;
+  if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };
   // A refusal would spend a use of a limited token.
   meter.holdResult(resultBytes(outcome.result), attempt.bearer?.useLimited === true);
   const result = state.request.wrapTtlSeconds === undefined ? outcome.result : wrap(attempt, outcome.result);
@@ -104,11 +115,11 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
 }
 
 /** A refusal uses the token too. */
-async function serveAndSpendUse(attempt: Attempt, bearer: Bearer): Promise<Outcome> {
+async function serveAndSpendUse(attempt: Attempt, bearer: Bearer, run: typeof serve): Promise<Outcome> {
   const { services, tx } = attempt;
   let outcome: Outcome;
   try {
-    outcome = await serve({ ...attempt, bearer: afterThisUse(bearer) });
+    outcome = await run({ ...attempt, bearer: afterThisUse(bearer) });
   } catch (error) {
     if (!(error instanceof StrongroomError) || error instanceof PreparedStaleError) throw error;
     tx.discardWrites();

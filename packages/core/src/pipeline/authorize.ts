@@ -6,7 +6,7 @@ import type { CoreServices } from "../endpoint/services.ts";
 import { aclPathOf, type Target } from "../endpoint/target.ts";
 import { keyFilter } from "../policies/permission.ts";
 import { OVERSIZED_ACL, OVERSIZED_MESSAGE } from "../policies/policy-size.ts";
-import { deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
+import { ApprovalRequiredError, deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -19,6 +19,7 @@ interface Asked {
   readonly operation: Operation | "recover";
   readonly target: Target | undefined;
   readonly mode: Mode;
+  readonly pastGates?: true | undefined;
 }
 
 export class Authorization {
@@ -40,9 +41,11 @@ export class Authorization {
     const query: AclQuery = {
       ...aclPathOf(target, request.path, (mount) => mounts.storage(tx, mount)),
       operation: isScan(request) ? "scan" : operation,
+      ...(asked.pastGates && { pastGates: true }),
       ...(wrap === undefined ? undefined : { wrapTtlSeconds: wrap }),
     };
     const decision = acl.check(query);
+    if (decision.reason.type === "approval") throw new ApprovalRequiredError(decision.reason.gate);
     if (decision.outcome === "denied")
       throw acl === OVERSIZED_ACL ? new PermissionDeniedError(OVERSIZED_MESSAGE) : deniedByPolicy();
     return new Authorization(acl, query, decision);
@@ -76,7 +79,9 @@ export class Authorization {
  * The check before a write's body is read: a path for which a policy grants only `create` may turn out not to exist
  * yet. Throws `PermissionDeniedError`.
  */
-export function checkWritable(services: Services, tx: Transaction, asked: Omit<Asked, "operation">): void {
+export function checkWritable(services: Services, tx: Transaction, sent: Omit<Asked, "operation">): void {
+  // A gate holds the request with its body.
+  const asked = { ...sent, pastGates: true } as const;
   if (asked.request.operation === "patch") {
     Authorization.byPath(services, tx, { ...asked, operation: "patch" });
     return;

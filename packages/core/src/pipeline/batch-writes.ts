@@ -2,7 +2,7 @@
 import { callOf, type JsonObject, LogicalError, refused, runCall } from "@strongroom/logical";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
-import { PermissionDeniedError } from "../request/errors.ts";
+import { ApprovalRequiredError, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { admit, noHandler } from "./admit.ts";
@@ -89,6 +89,9 @@ function notBatchable(): LogicalError {
 }
 
 function naming(error: unknown, write: string): unknown {
+  if (error instanceof ApprovalRequiredError) {
+    return new PermissionDeniedError(`${error.message} (${write})`, true, "approval_required");
+  }
   if (error instanceof PermissionDeniedError) return new PermissionDeniedError(`permission denied (${write})`);
   if (!(error instanceof LogicalError) || error.code === "overloaded") return error;
   return new LogicalError(error.code, `${error.message} (${write})`, { fromState: true, cause: error });

@@ -10,6 +10,7 @@ import {
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { calculateTtl } from "../common/ttl.ts";
+import type { LeaseBound } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
@@ -27,6 +28,7 @@ export interface Grantee {
   readonly bearer: Bearer | undefined;
   /** The log time. */
   readonly nowMs: number;
+  readonly bound?: LeaseBound | undefined;
 }
 
 export interface GrantedLease {
@@ -57,7 +59,7 @@ export function loginResult(
  */
 export function grantLease(
   tx: Transaction,
-  { mount, path, bearer, nowMs }: Grantee,
+  { mount, path, bearer, nowMs, bound }: Grantee,
   lease: LeaseGrant,
   { leases, cutoffs }: TokenServices,
   options?: { readonly claimedUntilMs: number },
@@ -83,7 +85,7 @@ export function grantLease(
   const issueTimeMs = Math.floor(nowMs);
   // The expiry of a batch token revokes nothing, so its lease expires no later than the token.
   const latestMs = entry.type === "batch" && entry.expireTimeMs !== 0 ? entry.expireTimeMs : Number.POSITIVE_INFINITY;
-  const expireTimeMs = Math.min(issueTimeMs + granted.ttlSeconds * 1000, latestMs);
+  const expireTimeMs = Math.min(issueTimeMs + granted.ttlSeconds * 1000, latestMs, bound?.endMs ?? latestMs);
   const renewable = lease.renewable && entry.type !== "batch";
   const registered = {
     kind: "secret",
@@ -99,11 +101,12 @@ export function grantLease(
     maxTtlSeconds,
   } as const;
   const leaseId = leases.register(tx, registered, options);
+  bound?.bind(leaseId);
   const below = path.slice(mount.path.length);
   return {
     info: { leaseId, renewable, ttlSeconds: Math.floor((expireTimeMs - issueTimeMs) / 1000) },
     held: { leaseId, path: below, issueTimeMs, expireTimeMs, incrementSeconds: 0, internal },
     registered,
-    warnings: granted.warnings,
+    warnings: bound?.endMs === expireTimeMs ? [...granted.warnings, bound.warning] : granted.warnings,
   };
 }

@@ -4,7 +4,7 @@ import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
 import type { SystemTarget } from "../endpoint/target.ts";
 import type { ApprovalNeeded } from "../identity/mfa/approvals.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
-import type { CoreResult } from "../request/request.ts";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { GrantedLease } from "./grants.ts";
 
 export interface Answer {
@@ -37,6 +37,12 @@ export interface EngineEffect {
   readonly deadlineMs: number;
 }
 
+/** The response is that of another request. */
+interface Forward {
+  readonly kind: "forward";
+  readonly request: CoreRequest;
+}
+
 /** The attempt has changed nothing, and the request starts again. `Pipeline` says what happens first. */
 export type Restart = { readonly kind: "restart" } & (
   | { readonly reason: "must-write" }
@@ -48,7 +54,7 @@ export type Restart = { readonly kind: "restart" } & (
   | { readonly reason: "needs-key"; readonly error: unknown }
 );
 
-export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | Restart;
+export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | Forward | Restart;
 
 export const MUST_WRITE: Restart = { kind: "restart", reason: "must-write" };
 export const MUST_PREPARE: Restart = { kind: "restart", reason: "must-prepare" };

@@ -14,7 +14,7 @@ export interface Permit {
 }
 
 /** Throws `PermissionDeniedError`, and `LogicalError` if the body is not a JSON object. */
-export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved): Permit {
+export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved, pastGates?: true): Permit {
   const { services, state, tx, target, bearer, mode } = attempt;
   const { request, trail } = state;
   const recovers = snapshotUse?.recovers === true;
@@ -28,6 +28,7 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: R
           operation: recovers ? "recover" : operation,
           target,
           mode,
+          pastGates,
         });
   const hasBody = !recovers && takesBody(operation) && target?.match?.route.rawBody !== true;
   const limits = bearer === undefined ? UNAUTHENTICATED_JSON_LIMITS : DEFAULT_JSON_LIMITS;

@@ -151,7 +151,7 @@ export class Pipeline {
       once: this.#once(route),
       meter: undefined,
       trail: new AuditTrail(this.#services, request),
-      writes: request.wrapTtlSeconds !== undefined,
+      writes: request.wrapTtlSeconds !== undefined || request.approved !== undefined,
       prepared: undefined,
       stale: false,
       unwrapped: undefined,
@@ -258,6 +258,11 @@ export class Pipeline {
       case "engine-effect":
         state.tookEffect = true;
         return runEngineEffect(this.#services, state, outcome);
+      case "forward": {
+        const result = await this.#services.handle(outcome.request);
+        state.tookEffect = true;
+        return result;
+      }
       case "refusal":
         throw outcome.error;
     }

@@ -17,8 +17,8 @@ export interface RequestState extends RoutedRequest {
   /** Set once the client is known. */
   meter: Meter | undefined;
   /**
-   * True if the request must commit even though its operation only reads: it uses up a limited token, or its response
-   * is wrapped. Its state must then be fresh.
+   * True if the request must commit even though its operation only reads: it uses up a limited token or an
+   * approval, or its response is wrapped. Its state must then be fresh.
    */
   writes: boolean;
   /** Set once the operation's `prepare` has run. */

@@ -17,7 +17,7 @@ export function permissionIn(
 
 /**
  * Returns whether the list `query` of `folder` shows a key, or undefined if it shows all. `resolve` gives the path that
- * policies are checked for.
+ * policies are checked for. A gate hides no key, since the client may ask for it.
  */
 export function keyFilter(
   acl: CompiledAcl,
@@ -31,7 +31,8 @@ export function keyFilter(
     const operation = key.endsWith("/") ? "list" : "read";
     return filters.every(
       (filter) =>
-        acl.checkParameters({ ...resolve(filter.pathOf(folder, key)), operation }, undefined).outcome === "allowed",
+        acl.checkParameters({ ...resolve(filter.pathOf(folder, key)), operation, pastGates: true }, undefined)
+          .outcome === "allowed",
     );
   };
 }

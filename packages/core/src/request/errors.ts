@@ -2,6 +2,7 @@
  * Errors of the request path that are not specific to an engine. Errors in a request itself are `LogicalError`s, as in
  * the engines. Codes are stable; `@strongroom/api` has the only table that maps them to HTTP and gRPC.
  */
+import { describeFactors, type Gate } from "@strongroom/policy";
 import { StrongroomError } from "@strongroom/runtime";
 
 /**
@@ -13,9 +14,9 @@ export class PermissionDeniedError extends StrongroomError {
   readonly code = "permission_denied";
   readonly fromState: boolean;
   /** `invalid_token` for the error without a message of its own: a new login may help. */
-  readonly subcode: "invalid_token" | "hidden_mount" | undefined;
+  readonly subcode: "invalid_token" | "hidden_mount" | "approval_required" | undefined;
 
-  constructor(message?: string, fromState = true, subcode?: "hidden_mount") {
+  constructor(message?: string, fromState = true, subcode?: "hidden_mount" | "approval_required") {
     super(message ?? "permission denied");
     this.subcode = message === undefined ? "invalid_token" : subcode;
     this.fromState = fromState;
@@ -25,6 +26,16 @@ export class PermissionDeniedError extends StrongroomError {
 /** The refusal by policies. The text is Vault's, which scripts match. */
 export function deniedByPolicy(): PermissionDeniedError {
   return new PermissionDeniedError("1 error occurred:\n\t* permission denied\n\n");
+}
+
+/** The policies allow the request only with approval, and it is not held for that. */
+export class ApprovalRequiredError extends PermissionDeniedError {
+  readonly gate: Gate;
+
+  constructor(gate: Gate) {
+    super(`permission denied: this request needs ${describeFactors(gate.factors)}`, true, "approval_required");
+    this.gate = gate;
+  }
 }
 
 /** The cluster is already initialised; also thrown for every init that loses a race. */

@@ -55,6 +55,10 @@ export interface CoreRequest {
    * gone, also after an error. Without it the memory is returned when `handle` settles.
    */
   readonly holds?: ResponseHold[];
+  /** Set by a listener that can answer with a wrapping token if a gate holds the request. Otherwise a gate refuses it. */
+  readonly mayWait?: true;
+  /** Set by core if the request runs a held one: the id of that. */
+  readonly approved?: string;
   /** Set by core if the request is one of the reads of a batch. */
   readonly batch?: Batch;
   /** Set by core if the request is one of the writes of a batch: the path of the batch's own request. */

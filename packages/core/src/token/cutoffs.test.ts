@@ -217,7 +217,8 @@ describe("the records of batch logins", () => {
 
   beforeEach(() => {
     Core.open(world.nodes[0].dependencies, {
-      identityJobs: [],
+      identityJobs: () => [],
+      gatekeeper: world.nodes[0].services.gatekeeper,
       expiring: () => [],
       backends({ tokens }) {
         records = tokens.batchLogins;

@@ -1,5 +1,7 @@
 /** `rotation/<path>`: the schedule on which a secret rotates itself, or its due date. */
 import {
+  checkWebhookSecret,
+  checkWebhookUrl,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -9,6 +11,7 @@ import {
   type JsonValue,
   type LogicalResponse,
   listResponse,
+  newWebhookSecret,
   type PathDefinition,
   type RequestContext,
   readPemField,
@@ -22,7 +25,6 @@ import { mandateIn, shownOwner } from "./ownership.ts";
 import { referenceOf } from "./references/reference-rows.ts";
 import { maySeeKeys, requireWebhookAccess, requireWrite, whyStopped } from "./rotation-access.ts";
 import { dueMsOf, ROTATIONS, type RotationRow, type Webhook } from "./rotation-row.ts";
-import { checkWebhookSecret, checkWebhookUrl, newWebhookSecret } from "./rotation-webhook.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 
 const fields = {

@@ -12,6 +12,7 @@ export function bindingCheck(
   { policies }: Pick<CoreServices, "policies">,
   { transaction, bearer }: SystemContext,
   kind: "entity" | "group",
+  action = `binding an alias to an existing ${kind}`,
 ): BindingCheck {
   return ({ id, name }) => {
     const acl = policies.aclWith(transaction, bearer.entry, bearer.identity, "write");
@@ -21,12 +22,12 @@ export function bindingCheck(
     const byName = acl.check({ path: spelling.prefix + lowerCase(name), spelling, operation: "update" });
     const byBody = acl.check({ path: `identity/${kind}`, operation: "update" });
     // A rule that withholds this entity or group outweighs the broader ways to change it.
-    const isWithheld = byId.reason.type === "explicit-deny" || byName.reason.type === "explicit-deny";
-    if (!isWithheld && (byName.outcome === "allowed" || byBody.outcome === "allowed")) return;
-    throw new LogicalError(
-      "permission_denied",
-      `binding an alias to an existing ${kind} needs update on identity/${kind}/id/${id}`,
-      { fromState: true },
+    const isWithheld = [byId, byName].some(
+      ({ reason }) => reason.type === "explicit-deny" || reason.type === "approval",
     );
+    if (!isWithheld && (byName.outcome === "allowed" || byBody.outcome === "allowed")) return;
+    throw new LogicalError("permission_denied", `${action} needs update on identity/${kind}/id/${id}`, {
+      fromState: true,
+    });
   };
 }

@@ -6,6 +6,7 @@ import type { Group, GroupStore } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
@@ -19,6 +20,7 @@ const SETTINGS = {
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all members." },
   member_group_ids: { type: "comma-string-slice", description: "The groups that are members." },
   member_entity_ids: { type: "comma-string-slice", description: "The entities that are members of an internal group." },
+  ...ACCESS_FIELDS,
 } as const satisfies FieldSchemas;
 
 const NAME = { type: "string", meaning: "lower-case", description: "The group's name (default: random)." } as const;
@@ -26,7 +28,7 @@ const NAME = { type: "string", meaning: "lower-case", description: "The group's 
 type Settings = Fields<typeof SETTINGS>;
 
 export function groupPaths(
-  services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
+  services: Pick<CoreServices, "clusterVersion" | "dependencies" | "identities" | "mounts">,
 ): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
@@ -163,17 +165,16 @@ function requireGroup(groups: GroupStore, tx: Transaction, id: string): Group {
 }
 
 async function read(
-  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
-  { transaction }: SystemContext,
+  services: Pick<CoreServices, "identities" | "mounts">,
+  context: SystemContext,
   group: Group | undefined,
 ): Promise<LogicalResponse> {
   if (group === undefined) return { kind: "not-found" };
-  const members = await identities.groups.memberIds(transaction, group.id);
-  return { kind: "data", data: groupBody(mounts.table(transaction, "read"), group, members) };
+  return { kind: "data", data: await groupBody(services, context, group) };
 }
 
 async function write(
-  services: Pick<CoreServices, "dependencies" | "identities">,
+  services: Pick<CoreServices, "clusterVersion" | "dependencies" | "identities">,
   { transaction, entropy, nowMs }: SystemContext,
   wish: { readonly known: Group | undefined; readonly name: string; readonly settings: Settings },
 ): Promise<LogicalResponse> {
@@ -195,6 +196,7 @@ async function write(
     metadata: metadata === undefined ? before.metadata : metadataOf(metadata),
     policies: policies === undefined ? before.policies : policiesOf(policies),
     memberGroupIds: memberGroupIds === undefined ? before.memberGroupIds : [...new Set(memberGroupIds)],
+    access: accessOf(services, transaction, { ...before, type }, settings),
     modifyIndex: before.modifyIndex + 1,
     lastUpdateTimeMs: Math.floor(nowMs),
   };

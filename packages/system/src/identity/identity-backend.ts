@@ -7,6 +7,7 @@ import { groupPaths } from "./group.ts";
 import { groupAliasPaths } from "./group-alias.ts";
 import { importIdentityPaths } from "./import-identity.ts";
 import { lookupPaths } from "./lookup.ts";
+import { membershipPath } from "./membership.ts";
 import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
 import { mfaMethodPaths } from "./mfa-method.ts";
 import { mfaProviderPaths } from "./mfa-providers.ts";
@@ -17,7 +18,10 @@ import { identityTokenPaths } from "./oidc/token.ts";
 import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 
 export function identityPaths(
-  services: Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces" | "policies">,
+  services: Pick<
+    CoreServices,
+    "clusterVersion" | "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces" | "policies"
+  >,
 ): readonly SystemPath[] {
   const makers = [
     entityPaths,
@@ -26,6 +30,7 @@ export function identityPaths(
     groupPaths,
     groupAliasPaths,
     importIdentityPaths,
+    membershipPath,
     mfaMethodPaths,
     mfaTotpPaths,
     mfaProviderPaths,

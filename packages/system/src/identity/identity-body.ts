@@ -1,5 +1,6 @@
 /** Entities, groups and aliases in responses, in Vault's order of keys. */
 
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Alias, Entity, Group, GroupAlias } from "@strongroom/core/identity";
 import { isAuthMount, type MountEntry, type MountTable } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
@@ -60,7 +61,19 @@ function aliasMembers(table: MountTable, alias: Alias, entityId: string): JsonMe
   };
 }
 
-export function groupBody(table: MountTable, group: Group, memberEntityIds: readonly string[]): JsonMembers {
+/**
+ * `member_entity_ids` leaves out the members with an end. A client that writes the list back would otherwise turn a
+ * membership that has ended meanwhile into a lasting one.
+ */
+export async function groupBody(
+  { identities, mounts }: Pick<CoreServices, "identities" | "mounts">,
+  { transaction, nowMs }: SystemContext,
+  group: Group,
+): Promise<JsonMembers> {
+  const table = mounts.table(transaction, "read");
+  const ends = await identities.groups.memberEnds(transaction, group.id);
+  const memberEntityIds = (await identities.groups.memberIds(transaction, group.id)).filter((id) => !ends.has(id));
+  const temporary = [...ends].flatMap(([id, endMs]) => (nowMs < endMs ? [[id, formatTimestamp(endMs)] as const] : []));
   return {
     alias: group.alias === undefined ? {} : groupAliasMembers(table, group.alias, group.id),
     creation_time: formatTimestamp(group.creationTimeMs),
@@ -75,6 +88,12 @@ export function groupBody(table: MountTable, group: Group, memberEntityIds: read
     parent_group_ids: orNull(group.parentIds),
     policies: group.policies,
     type: group.type,
+    ...(temporary.length > 0 && { temporary_members: new Map(temporary) }),
+    ...(group.access && {
+      approver_group_ids: group.access.approverGroupIds,
+      max_access_ttl: group.access.maxTtlSeconds,
+      required_approvals: group.access.approvals,
+    }),
   };
 }
 

@@ -82,9 +82,9 @@ export function lookupPaths(
                     ? groups.byAliasId(transaction, query.value)
                     : groups.byAliasName(transaction, aliasNameAt(services, context, query.accessor, query.value));
             if (group === undefined) return { kind: "empty" };
-            const members = await groups.memberIds(transaction, group.id);
+            const data = await groupBody(services, context, group);
             services.dependencies.barrier.answeredList(transaction);
-            return { kind: "data", data: groupBody(mounts.table(transaction, "read"), group, members) };
+            return { kind: "data", data };
           },
         },
       },

@@ -1,15 +1,23 @@
 /** Answers one question about access for many holders, with the evaluator that decides about requests. */
 import type { Namespace } from "@strongroom/core/common";
-import { type AclQuery, type CompiledAcl, NEEDED, type PathRule, type Policy, ROOT_POLICY } from "@strongroom/policy";
+import {
+  type AclQuery,
+  type CompiledAcl,
+  gateOf,
+  NEEDED,
+  type PathRule,
+  type Policy,
+  ROOT_POLICY,
+} from "@strongroom/policy";
 import type { Holder } from "./holders.ts";
 import type { Review } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 
 /**
- * What an access also depends on: the request's `parameters`, its `wrapping`, the `identity` that logs in, the `claims` from
+ * What an access also depends on: the request's `parameters`, its `wrapping`, an `approval`, the `identity` that logs in, the `claims` from
  * which a login computes policies, or a path that needs no `sudo`.
  */
-type Condition = "parameters" | "wrapping" | "identity" | "claims" | "sudo";
+type Condition = "parameters" | "wrapping" | "approval" | "identity" | "claims" | "sudo";
 
 export interface Access {
   /** The rules that grant it; `line` is 0 for the root policy. */
@@ -69,19 +77,22 @@ export class HolderAccess {
   }
 }
 
-/** Decides about one request. Returns undefined if it is denied whatever its parameters and its wrapping are. */
-export function accessTo(acl: CompiledAcl, query: Query): Access | undefined {
+/** Decides about one request. Returns undefined if it is denied whatever its parameters, wrapping and approvals are. */
+export function accessTo(acl: CompiledAcl, asked: Query): Access | undefined {
+  const query = { ...asked, pastGates: true } as const;
   const plain = acl.check(query);
   const isWrapped = plain.reason.type === "wrapping";
   const wrapTtlSeconds = Math.max(1, plain.minWrappingTtlSeconds);
   const { outcome } = isWrapped ? acl.check({ ...query, wrapTtlSeconds }) : plain;
   if (outcome === "denied") return undefined;
-  const sources = acl.deciding(query).flatMap((rule) => rule.sources);
+  const deciding = acl.deciding(query);
+  const sources = deciding.flatMap((rule) => rule.sources);
   return {
     rules: granting(sources, query.operation),
     conditions: [
       ...(outcome === "parameters" ? ["parameters" as const] : []),
       ...(isWrapped ? ["wrapping" as const] : []),
+      ...(gateOf(deciding, NEEDED[query.operation]) ? ["approval" as const] : []),
     ],
   };
 }

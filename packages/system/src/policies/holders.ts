@@ -61,7 +61,7 @@ async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder
   for await (const page of inNamespace(tx, home, () => services.identities.entities.pages(tx))) {
     await pacer.step(page.length);
     for (const entity of page.filter(({ disabled }) => !disabled)) {
-      const key = entity.groupIds.join();
+      const key = entity.groupIds.join() + (entity.groupEndsMs === undefined ? "" : entity.id);
       const all = known.get(key) ?? groupsOf(review, home, entity);
       if (known.size < KNOWN_GROUP_SETS) known.set(key, all);
       const { id, name } = entity;

@@ -5,6 +5,7 @@ import type { JsonValue } from "@strongroom/logical";
 import {
   type CompiledAcl,
   capabilitiesOf,
+  type Factor,
   LIST_FILTER_KEY,
   type MergedRule,
   type ParameterValue,
@@ -56,9 +57,15 @@ function ruleBody(rule: MergedRule): JsonValue {
     ...(max === 0 ? undefined : { max_wrapping_ttl: max }),
     ...(allowed === undefined ? undefined : { allowed_parameters: parametersBody(allowed) }),
     ...(denied === undefined ? undefined : { denied_parameters: parametersBody(denied) }),
+    ...(rule.gates && { control_group: { factors: rule.gates.flatMap(({ factors }) => factors.map(factorBody)) } }),
     ...(rule.listFilter && { [LIST_FILTER_KEY]: rule.listFilter.text }),
     ...(required.length === 0 ? undefined : { required_parameters: required }),
   };
+}
+
+function factorBody({ name, groupNames, groupIds, approvals, capabilities = [] }: Factor): JsonValue {
+  const identity = { group_names: groupNames, group_ids: groupIds, approvals };
+  return { name, identity, controlled_capabilities: capabilities };
 }
 
 function parametersBody(values: ParameterValues): JsonValue {

@@ -1,7 +1,7 @@
 /** Writes an ACL policy, for both paths that do so. */
 
 import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
-import { ANY_POLICY_NAME, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
+import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type Fields, LogicalError, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY, requirePolicyName } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
@@ -50,6 +50,8 @@ export async function putPolicy(
     await requireVersion(CHANGE_FEED, "subscribe_event_types", "leave it out");
   if (policy.rules.some((rule) => rule.listFilter !== undefined))
     await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
+  if (policy.rules.some((rule) => rule.gate !== undefined))
+    await requireVersion(APPROVALS, "control_group", "leave the rule out");
   const open = openRuleWarnings(policy, (path) => locatePath(services, systems, transaction, path).served);
   return withWarnings({ kind: "empty" }, [...deadRuleWarnings(policy), ...open]);
 }

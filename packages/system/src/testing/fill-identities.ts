@@ -21,7 +21,7 @@ export async function fillIdentities(
   { mountAccessor, entities, groups }: IdentityFillOptions,
 ): Promise<void> {
   const { store, barrier, entropy } = world;
-  const { entities: entityStore, groups: groupStore } = new Identities(new IdentityRows(barrier));
+  const { entities: entityStore, groups: groupStore } = new Identities(new IdentityRows(barrier), () => 0);
   const nowMs = Math.floor(store.logTimeMs());
   const inCommands = async (count: number, create: (tx: Transaction, i: number) => void): Promise<void> => {
     for (let first = 0; first < count; first += ROWS_PER_COMMAND) {

@@ -294,6 +294,7 @@ export class TestNode {
       remoteAddress: options.remoteAddress ?? "127.0.0.1",
       clientCertificates: options.clientCertificates,
       namespace: options.namespace ?? "",
+      mayWait: true,
       header: (name) => options.headers?.[name] ?? [],
       deadlineMs: this.store.clock.monotonicMs() + 10_000,
       ...(token === "" ? undefined : { token: utf8(token) }),

@@ -6,6 +6,7 @@ import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/ident
 import { matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { requireGatesKept } from "../approvals/kept-gates.ts";
 import { decideToken, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
 
@@ -126,6 +127,7 @@ function create(
   if (identity === undefined || tokens.cutoffs.isOffboarded(transaction, bearer.entry)) {
     throw new LogicalError("permission_denied", "permission denied", { fromState: true });
   }
+  if (!sudo) requireGatesKept(policies, context, token);
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }

@@ -2,9 +2,12 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { RawJson } from "@strongroom/logical";
+import { HeldRequests, type RequestServices } from "../approvals/held-requests.ts";
+import { runHeld } from "../approvals/run-held.ts";
 import { presentedToken, TOKEN_FIELD } from "./presented-token.ts";
 
-export function unwrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPath {
+export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapper">): SystemPath {
+  const { wrapper } = services;
   return defineSystemPath({
     pattern: "wrapping/unwrap",
     access: "login",
@@ -15,7 +18,10 @@ export function unwrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPa
       update: {
         summary: "Unwrap a response.",
         handler: (context, fields) => {
-          const found = wrapper.find(context.transaction, presentedToken(context, fields.get("token")), context.nowMs);
+          const token = presentedToken(context, fields.get("token"));
+          const found = wrapper.find(context.transaction, token, context.nowMs);
+          const held = HeldRequests.find(services, context, found.namespace, found.entry.accessor);
+          if (held !== undefined) return runHeld(context, held, { wrappingToken: token });
           context.recordRead(found.creationPath, found.namespace);
           context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "data", data: new RawJson(wrapper.unwrap(context.transaction, found)) };
@@ -24,6 +30,7 @@ export function unwrapPath({ wrapper }: Pick<CoreServices, "wrapper">): SystemPa
     },
     synopsis: "Unwrap a response; possible only once, on any node.",
     description:
-      "Returns the response as it would have been without wrapping. If the token is already used, someone else may have read it.",
+      "Returns the response as it would have been without wrapping. If the token is already used, someone else may have read it. " +
+      "The token of a request that a gate holds runs that request, once it is approved.",
   });
 }

@@ -23,6 +23,7 @@ interface Granted extends Holder {
 const CONDITIONS: Readonly<Record<string, string>> = {
   parameters: "only with some parameters",
   wrapping: "only wrapped",
+  approval: "with approval",
   identity: "only for some identities",
   claims: "if the login computes such a policy",
   sudo: "only where no sudo is needed",

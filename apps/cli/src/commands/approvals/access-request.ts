@@ -1,0 +1,43 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { about, heldRequestOf, pendingText, waitForDecision } from "../../http/held-request.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print } from "../../output/output.ts";
+
+export const accessRequest: Command = defineCommand({
+  usage: "[options] GROUP",
+  description: `Asks to be a member of a group for a limited time. The group names its approvers and its longest time. The membership begins with the last approval, and applies to the tokens that you already have.
+
+  strongroom access request prod-admins -for=2h -reason="incident 4711" -wait`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    ...FIELD_FLAG,
+    for: { kind: "string", value: "DURATION", help: "How long the membership lasts, such as 2h. Required." },
+    reason: { kind: "string", value: "TEXT", help: "The reason, which the approvers see. Required." },
+    wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [group = ""] }) {
+    const format = formatFrom(context, flags.format);
+    const { for: ttl, reason } = flags;
+    if (!ttl || !reason) throw new LocalError('Give -for and -reason, as in -for=2h -reason="incident 4711".');
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    let response = await api.call({
+      method: "POST",
+      path: "sys/approvals/access",
+      body: JSON.stringify({ group, ttl, reason }),
+    });
+    const held = heldRequestOf(response);
+    if (flags.wait) {
+      await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
+      response = await api.call(about("sys/control-group/request", held.id));
+    }
+    const text = flags.wait
+      ? `Success! You are a member of ${group} for ${ttl}.`
+      : `The request is pending. ${pendingText(held)}`;
+    return print(context, format, { body: response.json ?? {}, table: () => `${text}\n` }, flags.field);
+  },
+});

@@ -1,0 +1,44 @@
+/** Requests for approval as text. Other clients chose their words, so control characters are escaped. */
+import { formatDuration } from "@strongroom/runtime";
+import type { HeldRequest } from "../../http/held-request.ts";
+import { table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+
+export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Parameters"];
+
+export function rowOf(held: HeldRequest): readonly string[] {
+  const { id, state, request_entity: requester, reason } = held;
+  return [id, state, requester.name || requester.id, subjectOf(held), reason, parametersOf(held)].map(withoutControls);
+}
+
+export function detailsOf(held: HeldRequest): string {
+  const { ended } = held;
+  const cells = rowOf(held);
+  const more = [
+    ["Approved by", held.authorizations.map((one) => one.entity_name || one.entity_id).join(", ")],
+    ["Needs", held.needs],
+    ended === null
+      ? ["Expires", held.expire_time]
+      : ["Ended by", [ended.entity_name, ended.reason].filter(Boolean).join(": ")],
+  ];
+  const rows = [...COLUMNS.map((name, i) => [name, cells[i] ?? ""]), ...more.map((row) => row.map(withoutControls))];
+  return table(
+    ["Key", "Value"],
+    rows.filter(([, value]) => value !== ""),
+  );
+}
+
+function subjectOf({
+  group,
+  request_operation: operation,
+  request_path: path,
+  request_data: data,
+}: HeldRequest): string {
+  return group === undefined
+    ? `${operation} ${path}`
+    : `join ${group.name} for ${formatDuration(Number(data?.["ttl"]))}`;
+}
+
+function parametersOf({ group, request_data: data }: HeldRequest): string {
+  return group !== undefined || data === null || Object.keys(data).length === 0 ? "" : JSON.stringify(data);
+}

@@ -1,0 +1,34 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { about, heldRequestOf, waitForDecision } from "../../http/held-request.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { printDone } from "../../output/output.ts";
+import { printSecret } from "../../output/secret-output.ts";
+
+export const approvalsRun: Command = defineCommand({
+  usage: "[options] ID",
+  description: `Runs one of your requests once it is approved, with your current token, and prints its response. This works once.
+
+  strongroom approvals run -wait ID`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    ...FIELD_FLAG,
+    wait: { kind: "switch", help: "Wait until the request is approved, refused or expired." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [id = ""] }) {
+    const format = formatFrom(context, flags.format);
+    const api = new ServerApi(connectionFrom(context, flags));
+    if (flags.wait) {
+      const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
+      await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
+    }
+    const { json, text } = await api.call({ ...about("sys/approvals/run", id), anyContent: true });
+    if (json !== undefined) return printSecret(context, format, json, flags.field);
+    if (text === "") return printDone(context, format, "Success! The request has run.");
+    context.terminal.out(text);
+    return 0;
+  },
+});

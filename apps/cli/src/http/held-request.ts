@@ -1,0 +1,82 @@
+/** What a command does when a gate holds its request: it says who must approve, and waits if it was told to. */
+import type { Api, ApiResponse } from "@strongroom/client/commands";
+import { isTemporary, RemoteError } from "../errors.ts";
+import { pause } from "../wait.ts";
+
+export interface ApprovalSettings {
+  readonly reason: string;
+  readonly waits: boolean;
+  /** Prints a line of progress. */
+  say(line: string): void;
+}
+
+interface Person {
+  readonly entity_id: string;
+  readonly entity_name: string;
+}
+
+/** A request for approval, as the server describes it. */
+export interface HeldRequest {
+  readonly id: string;
+  readonly state: "pending" | "approved" | "done" | "refused" | "withdrawn";
+  readonly request_path?: string;
+  readonly request_operation?: string;
+  readonly request_data: Readonly<Record<string, unknown>> | null;
+  readonly group?: { readonly name: string };
+  readonly request_entity: { readonly id: string; readonly name: string };
+  readonly reason: string;
+  readonly expire_time: string;
+  readonly needs: string;
+  readonly authorizations: readonly Person[];
+  readonly ended: (Person & { readonly reason: string }) | null;
+}
+
+const FIRST_PAUSE_MS = 250;
+const PAUSE_MS_MAX = 5_000;
+
+/** The request that sends an ID to one of the endpoints for approvals. */
+export function about(path: string, id: string, more: object = {}): Parameters<Api["call"]>[0] {
+  return { method: "POST", path, body: JSON.stringify({ accessor: id, ...more }) };
+}
+
+export function heldRequestOf({ json }: ApiResponse): HeldRequest {
+  return json?.data as unknown as HeldRequest;
+}
+
+/**
+ * Returns the response of the approved request, or `response` if no gate holds it. `api` follows no gates itself. Throws
+ * `RemoteError` if the request has not run.
+ */
+export async function followGate(api: Api, response: ApiResponse, settings: ApprovalSettings): Promise<ApiResponse> {
+  const id = response.json?.wrap_info?.["accessor"];
+  // A response that the client wanted wrapped has no warnings.
+  if (typeof id !== "string" || (response.json?.warnings ?? []).length === 0) return response;
+  const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
+  if (!settings.waits) {
+    const text = `${pendingText(held)}\nThen run it with: strongroom approvals run ${id}`;
+    throw new RemoteError(`The request has not run. ${text}`, response.status);
+  }
+  await waitForDecision(api, held, settings.say);
+  return api.send({ ...about("sys/approvals/run", id), anyContent: true });
+}
+
+export function pendingText({ id, needs }: HeldRequest): string {
+  return `It needs ${needs}.\nApprovers use: strongroom approvals approve ${id}`;
+}
+
+/** Resolves once the request is approved. It outlasts a failover. Throws `RemoteError` if it ends in another way. */
+export async function waitForDecision(api: Api, first: HeldRequest, say: (line: string) => void): Promise<void> {
+  if (first.state === "pending") say(`Waiting for approval. ${pendingText(first)}`);
+  let held = first;
+  for (let pauseMs = FIRST_PAUSE_MS; held.state === "pending"; pauseMs = Math.min(pauseMs * 1.2, PAUSE_MS_MAX)) {
+    await pause(pauseMs);
+    try {
+      held = heldRequestOf(await api.call({ ...about("sys/control-group/request", held.id), preflight: true }));
+    } catch (error) {
+      if (!isTemporary(error)) throw error;
+    }
+  }
+  if (held.state !== "refused" && held.state !== "withdrawn") return;
+  const reason = held.ended?.reason ? `: ${JSON.stringify(held.ended.reason)}` : ".";
+  throw new RemoteError(`The request was ${held.state} by ${JSON.stringify(held.ended?.entity_name)}${reason}`, 403);
+}

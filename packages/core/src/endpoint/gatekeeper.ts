@@ -1,0 +1,43 @@
+/** What the pipeline asks about approvals and about memberships with an end. `@strongroom/system` implements it. */
+import type { LogicalRequest } from "@strongroom/logical";
+import type { AclQuery, Gate } from "@strongroom/policy";
+import type { Transaction } from "@strongroom/storage";
+import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { Bearer } from "../token/authenticator.ts";
+import type { Target } from "./target.ts";
+
+/** `Services` are those of the core, which include the gatekeeper. */
+export interface Requester<Services> {
+  readonly services: Services;
+  readonly tx: Transaction;
+  readonly nowMs: number;
+  readonly bearer: Bearer;
+}
+
+/** A request that its policies allow, except for a gate. */
+export interface GatedRequest<Services> extends Requester<Services> {
+  readonly gate: Gate;
+  readonly request: CoreRequest;
+  readonly target: Target;
+  readonly asked: LogicalRequest;
+}
+
+/** The membership without which a lease would not have been granted. */
+export interface LeaseBound {
+  readonly endMs: number;
+  readonly warning: string;
+  /** Makes the lease end with the membership. */
+  bind(leaseId: string): void;
+}
+
+/** The methods refuse by throwing `LogicalError`. */
+export interface Gatekeeper<Services> {
+  /** Stores the request for its approvers, and returns the response with its wrapping token. */
+  hold(gated: GatedRequest<Services>): CoreResult;
+  /** Requires that the held request has the approvals that its gate needs now. */
+  pass(gated: GatedRequest<Services>, id: string): void;
+  /** Ends the held request in the transaction that runs it. */
+  finish(requester: Requester<Services>, id: string): void;
+  /** Undefined if the requester may make the request without its memberships that have an end. */
+  boundOf(requester: Requester<Services>, query: AclQuery): LeaseBound | undefined;
+}

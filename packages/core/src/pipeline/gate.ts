@@ -1,0 +1,49 @@
+/** The stage for a request that a rule with `control_group` has stopped (ADR 65). */
+import { present } from "@strongroom/runtime";
+import type { Requester } from "../endpoint/gatekeeper.ts";
+import type { CoreServices } from "../endpoint/services.ts";
+import { ApprovalRequiredError } from "../request/errors.ts";
+import { admit, noHandler } from "./admit.ts";
+import { MUST_WRITE, type Outcome } from "./outcome.ts";
+import { authorize, type Permit } from "./permit.ts";
+import type { Attempt } from "./request-state.ts";
+import type { Resolved } from "./resolve.ts";
+
+/** With the value `refuse`, the client wants an error in place of a held request. */
+const GATE_HEADER = "strongroom-gate";
+
+/** Lets an approved request pass, and holds a new one if its client can wait. Otherwise it throws `error`. */
+export function atGate(attempt: Attempt, resolved: Resolved, error: unknown): Permit | Outcome {
+  if (!(error instanceof ApprovalRequiredError)) throw error;
+  const { services, state, tx, mode } = attempt;
+  const { request, once } = state;
+  const mayWait = request.mayWait && !request.batch && !request.header?.(GATE_HEADER).includes("refuse");
+  if (request.approved === undefined && !mayWait) throw error;
+  const permit = authorize(attempt, resolved, true);
+  const admitted = admit(attempt, resolved, permit);
+  if (admitted === undefined) throw noHandler(request.path);
+  const gated = { ...requesterOf(attempt), gate: error.gate, request, target: admitted.target, asked: permit.asked };
+  if (request.approved !== undefined) {
+    services.gatekeeper.pass(gated, request.approved);
+    return permit;
+  }
+  if (mode === "read") return MUST_WRITE;
+  state.trail.request(services.auditTable.settings(tx), true);
+  const stored = once?.stored(tx);
+  if (stored !== undefined) return { kind: "answer", result: stored };
+  const result = services.gatekeeper.hold(gated);
+  once?.store(tx, result);
+  return { kind: "answer", result };
+}
+
+/** Ends an approved request in the command that runs it. Of two concurrent runs, one therefore commits. */
+export function finishApproved(attempt: Attempt, id: string, outcome: Outcome): Outcome {
+  if (outcome.kind === "restart" || outcome.kind === "refusal") return outcome;
+  attempt.services.dependencies.barrier.answeredList(attempt.tx);
+  attempt.services.gatekeeper.finish(requesterOf(attempt), id);
+  return outcome;
+}
+
+export function requesterOf({ services, tx, nowMs, bearer }: Attempt): Requester<CoreServices> {
+  return { services, tx, nowMs, bearer: present(bearer, "policies have decided about a token") };
+}

@@ -1,0 +1,29 @@
+/** The gate of a rule, `control_group`: the approvals that a request needs before it runs. */
+import type { Capability, Factor, Gate } from "./policy.ts";
+
+/** Combines the gates of rules for one capability: all factors, and the shortest time. Undefined if none applies. */
+export function gateOf(
+  rules: readonly { readonly gates: readonly Gate[] | undefined }[],
+  capability: Capability,
+): Gate | undefined {
+  const factors = new Map<string, Factor>();
+  let ttlSeconds = Number.POSITIVE_INFINITY;
+  for (const gate of rules.flatMap(({ gates }) => gates ?? [])) {
+    for (const { capabilities, ...factor } of gate.factors) {
+      if (capabilities?.includes(capability) === false) continue;
+      factors.set(JSON.stringify(factor), factor);
+      ttlSeconds = Math.min(ttlSeconds, gate.ttlSeconds);
+    }
+  }
+  return factors.size === 0 ? undefined : { ttlSeconds, factors: [...factors.values()] };
+}
+
+/** Returns a text such as `2 approvals from the group "security" and 1 approval from the group "dba" or "ops"`. */
+export function describeFactors(factors: readonly Factor[]): string {
+  return factors
+    .map(({ approvals, groupNames, groupIds }) => {
+      const groups = [...groupNames, ...groupIds].map((group) => JSON.stringify(group)).join(" or ");
+      return `${approvals} approval${approvals === 1 ? "" : "s"} from the group ${groups}`;
+    })
+    .join(" and ");
+}

@@ -1,0 +1,43 @@
+/** Reads the values in the text of a policy. The functions throw `PolicyParseError` for a value of another type. */
+import type { HclEntry, HclNode, HclObject, Position } from "@strongroom/hcl";
+import { parseDuration } from "@strongroom/logical";
+import { PolicyParseError } from "./errors.ts";
+
+export function objectsOf(node: HclNode, wanted: string): readonly HclObject[] {
+  if (node.kind === "object") return [node];
+  if (node.kind !== "list") throw new PolicyParseError(wanted, node.at);
+  return node.items.map((item) => {
+    if (item.kind !== "object") throw new PolicyParseError(wanted, item.at);
+    return item;
+  });
+}
+
+export function stringsOf({ key, value }: HclEntry): readonly { readonly value: string; readonly at: Position }[] {
+  if (value.kind !== "list") throw new PolicyParseError(`${key} must be a list of strings`, value.at);
+  return value.items.map((item) => {
+    if (item.kind !== "string") throw new PolicyParseError(`${key} must be a list of strings`, item.at);
+    return item;
+  });
+}
+
+export function textOf({ key, value }: HclEntry): string {
+  if (value.kind !== "string") throw new PolicyParseError(`${key} must be a string`, value.at);
+  return value.value;
+}
+
+/** In whole seconds. Less than one second is rejected, since 0 means "no limit". */
+export function secondsOf(entry: HclEntry | undefined): number {
+  if (entry === undefined) return 0;
+  const { key, value } = entry;
+  const text = value.kind === "string" ? value.value : value.kind === "number" ? String(value.value) : "?";
+  const seconds = parseDuration(text);
+  if (seconds === undefined || seconds < 0 || (seconds === 0 && /[1-9]/.test(text))) {
+    throw new PolicyParseError(`${key} must be a duration of whole seconds such as "90s" or "1h"`, value.at);
+  }
+  return seconds;
+}
+
+/** For error messages: shortened, since the text comes from a client. */
+export function quote(text: string): string {
+  return JSON.stringify(text.length > 120 ? `${text.slice(0, 120)}…` : text);
+}

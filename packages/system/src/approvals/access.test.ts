@@ -1,0 +1,146 @@
+import { present } from "@strongroom/runtime";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { bodyOf } from "../testing/test-node.ts";
+
+const GROUP = "identity/group/name/prod";
+
+let world: ApprovalWorld;
+let membership: string;
+beforeEach(async () => {
+  world = await ApprovalWorld.open();
+  await world.policy(
+    "prod",
+    ["secret/*", "db/creds/app"].map((path) => `path "${path}" { capabilities = ["read"] }`).join("\n"),
+  );
+  const { id: approvers } = await world.read("identity/group/name/security");
+  const { id } = await world.write(GROUP, {
+    policies: ["prod"],
+    approver_group_ids: [approvers],
+    max_access_ttl: "2h",
+  });
+  membership = `identity/membership/${String(id)}/${world.id("ann")}`;
+});
+afterEach(() => world.close());
+
+const read = () => world.call("ann", "read", "secret/data/db");
+const ask = async (body: object = {}) =>
+  bodyOf(
+    await world.call("ann", "update", "sys/approvals/access", {
+      body: { group: "prod", ttl: "1h", reason: "incident", ...body },
+    }),
+  ) as { id: string };
+const approve = ({ id }: { id: string }) => world.send("bob", "control-group/authorize", id);
+const eventually = (look: () => unknown) => expect.poll(() => world.pass(1).then(look));
+
+async function lease(role = "app") {
+  const result = await world.call("ann", "read", `db/creds/${role}`);
+  return present(result.kind === "data" ? result.lease : undefined, "the role has a lease");
+}
+
+describe("a request for access", () => {
+  it("grants a membership from its approval to its end, without any job", async () => {
+    const request = await ask();
+    expect(request).toMatchObject({
+      state: "pending",
+      group: { name: "prod" },
+      needs: '1 approval from the group "Security"',
+    });
+    await expect(read()).rejects.toThrow("permission denied");
+    world.time.advance(600_000);
+    expect(await approve(request)).toMatchObject({ state: "done" });
+    world.time.advance(3_599_000);
+    await Promise.all([read(), read()]);
+    expect(bodyOf(await world.call("ann", "read", "sys/approvals/access"))).toMatchObject({
+      groups: [{ name: "prod", membership_ttl: 1 }],
+    });
+    world.time.advance(1000);
+    for (const _node of world.nodes) await expect(read()).rejects.toThrow("permission denied");
+    await expect(approve(request)).rejects.toThrow("already taken effect");
+    await eventually(() => world.rows("member-end/")).toEqual([]);
+    expect(await world.read(`identity/entity/id/${world.id("ann")}`)).toMatchObject({ group_ids: [] });
+  });
+
+  it("keeps to the settings of the group, also to those of the moment of its approval", async () => {
+    await expect(ask({ ttl: "3h" })).rejects.toThrow("at most 2h");
+    await expect(ask({ reason: " " })).rejects.toThrow("a reason");
+    for (const group of ["security", "missing"]) await expect(ask({ group })).rejects.toThrow("takes requests");
+    const request = await ask();
+    await world.write(GROUP, { max_access_ttl: "10m" });
+    await expect(approve(request)).rejects.toThrow("at most 10m");
+    await world.write(GROUP, { approver_group_ids: [] });
+    await expect(approve(request)).rejects.toThrow("changed its approvers");
+    await expect(read()).rejects.toThrow("permission denied");
+  });
+
+  it("waits for the cluster version", async () => {
+    const old = await ApprovalWorld.open(8);
+    const { id } = await old.read("identity/group/name/security");
+    await expect(old.write(GROUP, { approver_group_ids: [id], max_access_ttl: "1h" })).rejects.toThrow("upgrade all");
+    await expect(old.write(`identity/membership/${String(id)}/${old.id("ann")}`, { ttl: 60 })).rejects.toThrow(
+      "upgrade all",
+    );
+    await old.close();
+  });
+});
+
+describe("a membership with an end", () => {
+  beforeEach(() => world.write(membership, { ttl: "1h" }));
+
+  it("ends the watches that depended on it", async () => {
+    await world.write(membership, { ttl: "3s" });
+    const client = await world.stream("ann", "sys/watch/secret/db");
+    await expect(world.time.advanceUntil(client.take(1))).rejects.toThrow("permission denied");
+  });
+
+  it("ends the leases that depended on it, also renewed ones, and no others", async () => {
+    await world.write("db/roles/other", { ttl: "8h" });
+    await world.policy("own", 'path "db/creds/other" { capabilities = ["read"] }');
+    expect((await lease("other")).ttlSeconds).toBe(28_800);
+    const kept = [...world.outside.live];
+    const { leaseId, ttlSeconds } = await lease();
+    expect(ttlSeconds).toBe(3600);
+    await world.call("ann", "update", "sys/leases/renew", { body: { lease_id: leaseId } });
+    await world.pass(3590);
+    expect(world.outside.live.size).toBe(2);
+    await world.pass(10);
+    await eventually(() => [...world.outside.live]).toEqual(kept);
+    await eventually(() => world.rows("member-")).toEqual([]);
+  });
+
+  it.each([() => membership, () => GROUP])("ends its leases when an operator ends it early", async (path) => {
+    await lease();
+    await world.nodes[0].call("delete", path());
+    await expect(read()).rejects.toThrow("permission denied");
+    await eventually(() => world.outside.live.size).toBe(0);
+  });
+
+  it("is apart from member_entity_ids, and lasts once that list names its entity", async () => {
+    await lease();
+    await world.write(GROUP, { member_entity_ids: [world.id("eve")] });
+    const ends = { [world.id("ann")]: expect.any(String) };
+    expect(await world.read(GROUP)).toMatchObject({ member_entity_ids: [world.id("eve")], temporary_members: ends });
+    await world.write(GROUP, { member_entity_ids: [world.id("ann")] });
+    await eventually(() => world.rows("member-")).toEqual([]);
+    expect(world.outside.live.size).toBe(1);
+    await world.pass(7200);
+    await read();
+    await expect(ask()).rejects.toThrow("already a member");
+  });
+
+  it("is changed only by a token that may change the group", async () => {
+    await world.policy("own", 'path "identity/*" { capabilities = ["update", "delete"] }');
+    await world.call("eve", "update", membership, { body: { ttl: "2h" } });
+    await world.policy("more", 'path "identity/group/*" { capabilities = ["deny"] }');
+    await expect(world.call("eve", "update", membership, { body: { ttl: "2h" } })).rejects.toThrow("needs update on");
+    await expect(world.call("eve", "delete", membership)).rejects.toThrow("needs update on");
+  });
+
+  it("keeps its end in a merge", async () => {
+    const { id } = await world.write("identity/entity", { name: "other" });
+    await world.write("identity/entity/merge", { to_entity_id: id, from_entity_ids: [world.id("ann")] });
+    await read();
+    world.time.advance(3_600_000);
+    await expect(read()).rejects.toThrow("permission denied");
+  });
+});

@@ -1,0 +1,303 @@
+import { createHmac } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type IncomingHttpHeaders } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import type { Operation } from "@strongroom/logical";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { authOf, bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
+
+const AUTHORIZE = "control-group/authorize";
+const REQUEST = "control-group/request";
+const SECRET = { data: { password: "hunter2" } };
+const gated = (path: string, approvals = 1, more = ""): string =>
+  `path "${path}" { capabilities = ["read", "list", "create", "update", "sudo"] ${more}
+     control_group = { ttl = "1h" factor "sec" { identity { group_names = ["security"] approvals = ${approvals} } } } }\n`;
+const open = (path: string): string =>
+  `path "${path}" { capabilities = ["read", "list", "create", "update", "delete", "sudo"] }\n`;
+
+let world: ApprovalWorld;
+beforeEach(async () => {
+  world = await ApprovalWorld.open();
+  await world.policy("own", gated("secret/data/*"));
+});
+afterEach(() => world.close());
+
+const hold = async (operation: Operation = "read", path = "secret/data/db", options: CallOptions = {}) =>
+  wrapOf(await world.call("ann", operation, path, options));
+const unwrap = ({ token }: { token: string }) =>
+  world.call("ann", "update", "sys/wrapping/unwrap", { body: { token } });
+
+async function approved(...request: Parameters<typeof hold>) {
+  const held = await hold(...request);
+  await world.send("bob", AUTHORIZE, held.accessor);
+  return held;
+}
+
+async function listed(user: "ann" | "bob" | "cat" | "eve", query: Record<string, string> = {}) {
+  const parameters = new Map(Object.entries(query).map(([name, value]) => [name, [value]]));
+  return bodyOf(await world.call(user, "read", "sys/approvals", { query: parameters })) as {
+    requests: { id: string }[];
+    next: string;
+  };
+}
+
+describe("a gate", () => {
+  it("holds a read until enough approvers have approved, and then runs it once with the value of that moment", async () => {
+    await world.policy("own", gated("secret/data/*", 2));
+    await world.policy("more", open("secret/data/*"));
+    const held = await hold("read", "secret/data/db", { headers: { "strongroom-reason": ["St%C3%B6rung 7"] } });
+    expect(held).toMatchObject({ ttlSeconds: 3600, creationPath: "secret/data/db" });
+    await world.send("bob", AUTHORIZE, held.accessor);
+    expect(await world.send("bob", AUTHORIZE, held.accessor)).toMatchObject({ approved: false });
+    await expect(unwrap(held)).rejects.toThrow('still needs 1 approval from the group "security"');
+    await world.send("cat", AUTHORIZE, held.accessor);
+    expect(await world.send("ann", REQUEST, held.accessor)).toMatchObject({
+      approved: true,
+      reason: "Störung 7",
+      request_path: "secret/data/db",
+      request_operation: "read",
+      request_entity: { id: world.id("ann"), name: "ann" },
+      authorizations: [{ entity_name: "bob" }, { entity_id: world.id("cat") }],
+    });
+    await world.write("secret/data/db", { data: { password: "new" } });
+    expect(bodyOf(await unwrap(held))).toMatchObject({ data: { password: "new" } });
+    await expect(unwrap(held)).rejects.toThrow("not valid");
+    await expect(world.send("ann", "approvals/run", held.accessor)).rejects.toThrow("already taken effect");
+  });
+
+  it("runs a write once when two nodes race for it", async () => {
+    const held = await approved("update", "secret/data/db", { body: { data: { password: "next" } } });
+    expect(await world.read("secret/data/db")).toMatchObject(SECRET);
+    const runs = [unwrap(held), unwrap(held), world.send("ann", "approvals/run", held.accessor)];
+    const results = await world.time.advanceUntil(Promise.allSettled(runs));
+    expect(results.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
+    expect(await world.read("secret/data/db")).toMatchObject({ data: { password: "next" }, metadata: { version: 2 } });
+  });
+
+  it("runs lists, leases, effects and wrapped requests", async () => {
+    await world.policy("own", ["secret/metadata/*", "db/creds/*", "sys/step-down"].map((path) => gated(path)).join(""));
+    await world.policy("more", gated("secret/data/*", 1, 'min_wrapping_ttl = "1m"'));
+    expect(bodyOf(await unwrap(await approved("list", "secret/metadata/")))).toEqual({ keys: ["db"] });
+    expect(await unwrap(await approved("read", "db/creds/app"))).toMatchObject({ lease: { ttlSeconds: 28_800 } });
+    const stepDown = await approved("update", "sys/step-down");
+    const calls = (): string[] => world.nodes.flatMap(({ cluster }) => cluster.calls);
+    expect(calls()).toEqual([]);
+    await unwrap(stepDown);
+    await expect(unwrap(stepDown)).rejects.toThrow("not valid");
+    expect(calls()).toEqual(["step-down"]);
+    await expect(hold()).rejects.toThrow("permission denied");
+    const wrapped = wrapOf(await unwrap(await approved("read", "secret/data/db", { wrapTtlSeconds: 60 })));
+    expect(await unwrap(wrapped)).toMatchObject({ kind: "raw" });
+  });
+
+  it("takes a decision only from another entity in a named group", async () => {
+    await world.approvers("ann", "bob");
+    const { accessor } = await hold();
+    for (const path of [AUTHORIZE, "approvals/refuse"]) {
+      await expect(world.send("ann", path, accessor)).rejects.toThrow("its own request");
+      await expect(world.send("eve", path, accessor)).rejects.toThrow("none of the groups");
+      await expect(world.write(`sys/${path}`, { accessor })).rejects.toThrow("without an entity");
+    }
+    await expect(world.send("eve", REQUEST, accessor)).rejects.toThrow("only its requester and its approvers");
+    await world.send("bob", AUTHORIZE, accessor);
+    for (const path of ["approvals/run", "approvals/withdraw"])
+      await expect(world.send("bob", path, accessor)).rejects.toThrow("only its requester");
+    const { token } = authOf(await world.nodes[0].call("update", "auth/token/create", { body: { policies: ["own"] } }));
+    await expect(hold("read", "secret/data/db", { token })).rejects.toThrow("without an entity");
+  });
+
+  it.each<[string, () => Promise<unknown>, string]>([
+    ["the approver has left the group", () => world.approvers("cat"), "still needs 1 approval"],
+    [
+      "the approver is disabled",
+      () => world.write(`identity/entity/id/${world.id("bob")}`, { disabled: true }),
+      "still needs",
+    ],
+    [
+      "the requester's token is revoked",
+      () => world.write("auth/token/revoke", { token: world.token("ann") }),
+      "permission denied",
+    ],
+    ["the requester has lost the right", () => world.policy("own", open("other")), "permission denied"],
+    ["the gate has become stricter", () => world.policy("own", gated("secret/data/*", 2)), "policies have changed"],
+    ["its time is over", async () => world.time.advance(3_600_000), "not valid"],
+    [
+      "requester and approver were merged",
+      async () => {
+        const { aliases } = (await world.read(`identity/entity/id/${world.id("ann")}`)) as {
+          aliases: { id: string }[];
+        };
+        const merge = { to_entity_id: world.id("ann"), from_entity_ids: [world.id("bob")] };
+        await world.write("identity/entity/merge", { ...merge, conflicting_alias_ids_to_keep: [aliases[0]?.id] });
+      },
+      "still needs",
+    ],
+  ])("does not run an approved request after %s", async (_name, change, refusal) => {
+    const held = await approved();
+    await change();
+    await expect(unwrap(held)).rejects.toThrow(refusal);
+  });
+
+  it("does not let an approved creation overwrite a secret", async () => {
+    const held = await approved("update", "secret/data/new", { body: SECRET });
+    await world.write("secret/data/new", SECRET);
+    await expect(unwrap(held)).rejects.toThrow("created or deleted");
+  });
+
+  it("ends a request that is refused or withdrawn, and deletes its payload", async () => {
+    const [first, second] = [await approved(), await hold()];
+    await world.send("cat", "approvals/refuse", first.accessor, { reason: "use the replica" });
+    await world.send("ann", "approvals/withdraw", second.accessor);
+    await expect(unwrap(first)).rejects.toThrow("was refused");
+    await expect(world.send("bob", AUTHORIZE, second.accessor)).rejects.toThrow("was withdrawn");
+    expect((await listed("ann", { mine: "true" })).requests).toMatchObject([
+      { state: "refused", ended: { entity_name: "cat", reason: "use the replica" } },
+      { state: "withdrawn" },
+    ]);
+    expect([...(await world.rows("approval-payload/")), ...(await world.rows("approval-queue/"))]).toEqual([]);
+  });
+
+  it("refuses every other way to the value", async () => {
+    await world.policy(
+      "more",
+      ["secret/copy/*", "secret/data/open/*", "secret/metadata/*", "sys/wrapping/rewrap"].map(open).join(""),
+    );
+    const batch = await world.call("ann", "update", "sys/batch-read", { body: { paths: ["secret/data/db"] } });
+    expect(bodyOf(batch)).toMatchObject({
+      results: [{ error: { message: expect.stringContaining("needs 1 approval") } }],
+    });
+    await expect(
+      world.call("ann", "update", "secret/copy/db", { body: { destination: "secret/open/db" } }),
+    ).rejects.toThrow("cannot copy");
+    const writes = { "secret/data/db": SECRET };
+    const writing = world.call("ann", "update", "sys/batch-write", { body: { writes } });
+    await expect(writing).rejects.toMatchObject({ subcode: "approval_required" });
+    await expect(world.stream("ann", "sys/watch/secret/db")).rejects.toThrow("permission denied");
+    const refusing = hold("read", "secret/data/db", { headers: { "strongroom-gate": ["refuse"] } });
+    await expect(refusing).rejects.toMatchObject({ code: "permission_denied", subcode: "approval_required" });
+    expect(await world.rows("approval")).toEqual([]);
+    const { token } = await approved();
+    await expect(world.call("ann", "update", "sys/wrapping/rewrap", { body: { token } })).rejects.toThrow(
+      "cannot be replaced",
+    );
+    expect(JSON.stringify(bodyOf(await world.call("ann", "read", "cubbyhole/response", { token })))).not.toContain(
+      "hunter2",
+    );
+    const { holders } = await world.write("sys/policies/who-can", { path: "secret/data/db" });
+    expect(holders).toContainEqual(expect.objectContaining({ kind: "token", conditions: ["approval"] }));
+  });
+
+  it("stays with a child token", async () => {
+    await world.policy("more", `${open("secret/*")} path "auth/token/create" { capabilities = ["update"] }`);
+    const create = (policies: string[]) => world.call("ann", "update", "auth/token/create", { body: { policies } });
+    await expect(create(["more"])).rejects.toThrow("without the approval");
+    await create(["approve"]);
+    const { token } = authOf(await create(["more", "own"]));
+    expect(await hold("read", "secret/data/db", { token })).toMatchObject({ ttlSeconds: 3600 });
+  });
+
+  it("waits for the cluster version", async () => {
+    const old = await ApprovalWorld.open(8);
+    await expect(old.policy("own", gated("secret/*"))).rejects.toThrow("upgrade all members");
+    await expect(old.write("sys/approvals/webhook", { webhook_url: "http://127.0.0.1:1" })).rejects.toThrow(
+      "upgrade all members",
+    );
+    await old.close();
+  });
+});
+
+describe("the approvers", () => {
+  it.each<[string, object, object]>([
+    [
+      "secret/data/db",
+      { data: { password: "s3", ttl: "s3" }, options: { cas: 1 } },
+      { data: { password: "(hidden)", ttl: "(hidden)" }, options: { cas: 1 } },
+    ],
+    ["plain/db", { path: "s3", ttl: "s3" }, { path: "(hidden)", ttl: "(hidden)" }],
+    [
+      "auth/userpass/users/new",
+      { password: "s3", token_policies: ["admin"], token_ttl: 60 },
+      { password: "(hidden)", token_policies: ["admin"], token_ttl: 60 },
+    ],
+    ["auth/token/create", { id: "s3", policies: ["own"] }, { id: "(hidden)", policies: ["own"] }],
+    ["sys/policies/acl/new", { policy: open("a:b@c") }, { policy: open("a:b@c") }],
+    [
+      "sys/approvals/webhook",
+      { webhook_url: "http://u:s3@h/?token=s3", webhook_secret: "s3" },
+      { webhook_url: "http://u:(hidden)@h/?token=(hidden)", webhook_secret: "(hidden)" },
+    ],
+  ])("see the parameters of %s, but no secret", async (path, body, shown) => {
+    await world.write("sys/mounts/plain", { type: "kv" });
+    await world.policy("own", gated(path));
+    const { accessor } = await hold("update", path, { body });
+    expect((await world.send("bob", REQUEST, accessor))["request_data"]).toEqual(shown);
+  });
+
+  it("list what waits for them, oldest first and in pages", async () => {
+    const ids: string[] = [];
+    for (let i = 0; i < 3; i++, world.time.advance(1)) ids.push((await hold()).accessor);
+    const first = await listed("bob", { limit: "2" });
+    const second = await listed("bob", { after: first.next });
+    expect([...first.requests, ...second.requests].map(({ id }) => id)).toEqual(ids);
+    await world.send("cat", AUTHORIZE, ids[0]);
+    const lists = [await listed("bob"), await listed("bob", { all: "true" }), await listed("eve")];
+    expect(lists.map(({ requests }) => requests.length)).toEqual([2, 3, 0]);
+  });
+
+  it("watch requests come and go", async () => {
+    const { accessor: id } = await hold();
+    const client = await world.stream("bob", "sys/approvals/watch");
+    expect(await client.take(1)).toMatchObject([{ type: "request", request: { id } }]);
+    await world.send("ann", "approvals/withdraw", id);
+    const next = await hold();
+    expect(await world.time.advanceUntil(client.take(2))).toMatchObject([
+      { type: "ended", id },
+      { request: { id: next.accessor } },
+    ]);
+    await client.close();
+  });
+
+  it("are notified by a signed webhook, again after a failure", async () => {
+    const calls: { headers: IncomingHttpHeaders; body: string }[] = [];
+    const server = createServer((request, response) => {
+      void text(request).then((body) =>
+        response.writeHead(calls.push({ headers: request.headers, body }) === 1 ? 500 : 204).end(),
+      );
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const secret = String((await world.write("sys/approvals/webhook", { webhook_url: url }))["webhook_secret"]);
+    const { accessor } = await hold("update", "secret/data/db", { body: SECRET });
+    await expect.poll(() => world.pass(5).then(() => world.rows("approval-notice/")), { timeout: 20_000 }).toEqual([]);
+    server.close();
+    expect(calls).toHaveLength(2);
+    for (const { headers, body } of calls) {
+      const mac = createHmac("sha256", Buffer.from(secret.slice("whsec_".length), "base64"));
+      mac.update(`${accessor}-requested.${String(headers["webhook-timestamp"])}.${body}`);
+      expect(headers["webhook-signature"]).toBe(`v1,${mac.digest("base64")}`);
+      expect(JSON.parse(body)).toMatchObject({
+        type: "approval.requested",
+        data: { id: accessor, request_entity: { name: "ann" } },
+      });
+      expect(body).not.toContain("password");
+    }
+  });
+});
+
+describe("the rows of held requests", () => {
+  it("are bounded for one requester, and deleted at their expiry", async () => {
+    const large = { data: { value: "x".repeat(128 * 1024) } };
+    await expect(hold("update", "secret/data/db", { body: large })).rejects.toThrow("at most 128 KiB");
+    const first = await hold();
+    for (let i = 1; i < 32; i++) await hold();
+    await expect(hold()).rejects.toThrow("32 open requests");
+    await world.send("ann", "approvals/withdraw", first.accessor);
+    await hold();
+    expect(await world.rows("approval/")).toHaveLength(32);
+    await expect(unwrap(first)).rejects.toThrow("not valid");
+    await world.pass(3600);
+    await expect.poll(() => world.pass(1).then(() => world.rows("approval"))).toEqual([]);
+  });
+});

@@ -1,0 +1,45 @@
+/** The refusals that several steps of a held request share. The functions throw `LogicalError`. */
+import type { Entity, Identity } from "@strongroom/core/identity";
+import { invalidField, LogicalError, refused } from "@strongroom/logical";
+import { describeFactors, type Factor } from "@strongroom/policy";
+import type { FoundRequest, HeldRequests } from "./held-requests.ts";
+import type { HeldRequest } from "./request-rows.ts";
+
+const MAX_REASON_LENGTH = 500;
+const ENDS = { done: "has already taken effect", refused: "was refused", withdrawn: "was withdrawn" } as const;
+
+export function denied(text: string): LogicalError {
+  return new LogicalError("permission_denied", `permission denied: ${text}`, { fromState: true });
+}
+
+export function requireEntity({ entity }: Identity): Entity {
+  if (entity !== undefined) return entity;
+  throw denied("a token without an entity can neither ask for an approval nor give one: log in with an auth method");
+}
+
+export function requireRequest(requests: HeldRequests, id: string): FoundRequest {
+  const request = requests.get(id);
+  if (request !== undefined) return { requests, request };
+  throw refused("this namespace has no such request for approval: it may have expired", "unknown_request");
+}
+
+/** The error leaves out the reason of a refusal, since errors are audited in clear text. */
+export function requireOpen({ end }: HeldRequest): void {
+  if (end !== undefined) throw refused(`the request ${ENDS[end.state]}`, `request_${end.state}`);
+}
+
+export function requireApproved({ requests, request }: FoundRequest): void {
+  requireOpen(request);
+  const missing = requests.missing(request);
+  if (missing.length === 0) return;
+  throw refused(`the request still needs ${describeNamed(requests, missing)}`, "approvals_missing");
+}
+
+export function describeNamed(requests: HeldRequests, factors: readonly Factor[]): string {
+  return describeFactors(factors.map((factor) => requests.named(factor)));
+}
+
+export function checkedReason(text: string): string {
+  if (text.length > MAX_REASON_LENGTH) throw invalidField(`a reason has at most ${MAX_REASON_LENGTH} characters`);
+  return text.trim();
+}

@@ -1,0 +1,74 @@
+/** Approves, refuses and withdraws a held request. The functions throw `LogicalError`. */
+import type { Identity } from "@strongroom/core/identity";
+import { refused } from "@strongroom/logical";
+import { grantAccess } from "./access.ts";
+import { denied, requireEntity, requireOpen } from "./checks.ts";
+import { type FoundRequest, isMember } from "./held-requests.ts";
+import { notify } from "./notices.ts";
+import type { HeldRequest } from "./request-rows.ts";
+
+/** Bounds the row. It is twice the number that a factor can require. */
+const MAX_APPROVALS = 64;
+
+/** A second approval by one entity adds nothing. The last approval of an access begins the membership. */
+export function approve(found: FoundRequest, approver: Identity): HeldRequest {
+  const { requests, request } = found;
+  const entityId = requireApprover(found, approver);
+  if (requests.identityOf(request.requesterId) === undefined) throw refused("the requester is disabled or deleted");
+  if (request.subject.kind === "call" && requests.payloadOf(request) === undefined) {
+    throw refused("the namespace of the request is sealed, locked or deleted");
+  }
+  const isNew = !requests.approversOf(request).some(({ entity }) => entity?.id === entityId);
+  if (isNew && request.approvals.length >= MAX_APPROVALS)
+    throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
+  let approved = isNew
+    ? { ...request, approvals: [...request.approvals, { entityId, timeMs: requests.nowMs }] }
+    : request;
+  if (isNew) requests.save(approved);
+  if (requests.missing(approved).length > 0) return approved;
+  if (approved.subject.kind === "access") {
+    grantAccess({ requests, request: approved }, approved.subject);
+    approved = requests.close(approved, { state: "done", entityId, reason: "" });
+  } else if (requests.missing(request).length === 0) return approved;
+  notify(requests, approved, "approved");
+  return approved;
+}
+
+/** One refusal ends the request, also after enough approvals. */
+export function refuse(found: FoundRequest, approver: Identity, reason: string): HeldRequest {
+  const { requests, request } = found;
+  const closed = requests.close(request, { state: "refused", entityId: requireApprover(found, approver), reason });
+  notify(requests, closed, "refused");
+  return closed;
+}
+
+export function withdraw(found: FoundRequest, requester: Identity): HeldRequest {
+  const { requests, request } = found;
+  requireRequester(found, requester);
+  requireOpen(request);
+  const closed = requests.close(request, { state: "withdrawn", entityId: request.requesterId, reason: "" });
+  notify(requests, closed, "withdrawn");
+  return closed;
+}
+
+export function requireRequester({ requests, request }: FoundRequest, identity: Identity): void {
+  if (!requests.isOwn(request, identity)) throw denied("only its requester can run or withdraw a request");
+}
+
+export function requireInvolved({ requests, request }: FoundRequest, identity: Identity): void {
+  if (requests.isOwn(request, identity) || mayApprove(request, identity)) return;
+  throw denied("only its requester and its approvers see a request");
+}
+
+function requireApprover({ requests, request }: FoundRequest, approver: Identity): string {
+  const { id } = requireEntity(approver);
+  if (requests.isOwn(request, approver)) throw denied("a requester cannot decide about its own request");
+  if (!mayApprove(request, approver))
+    throw denied("this entity is in none of the groups that decide about the request");
+  requireOpen(request);
+  return id;
+}
+
+export function mayApprove({ factors }: HeldRequest, identity: Identity): boolean {
+  return factors.some((factor) => isMember(identity, factor));
+}

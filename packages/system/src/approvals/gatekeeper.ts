@@ -1,0 +1,109 @@
+/** Holds a call at a gate, and lets it pass once (ADR 65). */
+import { unescape as unescapeQuery } from "node:querystring";
+import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
+import type { CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
+import type { CoreRequest, CoreResult } from "@strongroom/core/request";
+import { invalid, LogicalError, refused } from "@strongroom/logical";
+import { present, toHex } from "@strongroom/runtime";
+import { boundOf } from "../identity/membership-end.ts";
+import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
+import { HeldRequests } from "./held-requests.ts";
+import { notify } from "./notices.ts";
+import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
+import { sealToken } from "./sealed-token.ts";
+import { shownParameters } from "./shown-parameters.ts";
+
+const REASON_HEADER = "strongroom-reason";
+const MAX_CALL_KIB = 128;
+/** The content of the wrapping token, for a client that reads it from the cubbyhole. */
+const PLACEHOLDER = {
+  kind: "data",
+  status: 200,
+  data: {},
+  mountType: "",
+  warnings: ["this token stood for a request that a gate holds, and only sys/wrapping/unwrap runs that"],
+} as const;
+
+export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, finish, boundOf };
+
+function hold(gated: GatedRequest<CoreServices>): CoreResult {
+  const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
+  const requesterId = requireEntity(bearer.identity).id;
+  requireStorable(gated);
+  const requests = requestsOf(gated);
+  const place = namespaceOf(tx);
+  const wrapping = { id: request.id, path: request.path, wrapTtlSeconds: gate.ttlSeconds };
+  const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, nowMs });
+  const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
+  const held: HeldRequest = {
+    id: wrap.accessor,
+    subject: {
+      kind: "call",
+      ...ownedBy(place),
+      path: place.path.slice(requests.home.path.length) + target.path,
+      operation: asked.operation,
+      tokenHash: toHex(services.tokens.store.hash(wrap.token)),
+    },
+    requesterId,
+    reason: reasonOf(request),
+    createdMs: requests.nowMs,
+    expiresMs: requests.nowMs + gate.ttlSeconds * 1000,
+    factors: gate.factors,
+    approvals: [],
+  };
+  requests.add(held);
+  PAYLOAD_ROW.write(services.identities.rows.view(tx), PAYLOADS + held.id, {
+    expiresMs: held.expiresMs,
+    shown: shownParameters(target, request.query, asked.body),
+    namespace: request.namespace,
+    path: request.path,
+    query: [...request.query],
+    body: request.body && Buffer.from(request.body).toString("base64"),
+    contentType: request.contentType,
+    wrapTtlSeconds: request.wrapTtlSeconds,
+    sealedToken: sealToken(present(request.token, "a token was checked"), wrap.token, services.dependencies.entropy),
+  });
+  notify(requests, held, "requested");
+  const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. Unwrap that token once the request is approved.`;
+  return { kind: "data", status: 200, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
+}
+
+function pass(gated: GatedRequest<CoreServices>, id: string): void {
+  const found = requireRequest(requestsOf(gated), id);
+  const { requests, request } = found;
+  requireApproved(found);
+  if (request.subject.kind !== "call" || request.subject.operation !== gated.asked.operation) {
+    throw refused("the path was created or deleted since the request was made: make a new request");
+  }
+  const missing = requests.missing(request, gated.gate.factors);
+  if (missing.length === 0) return;
+  throw refused(
+    `the policies have changed, and now also require ${describeNamed(requests, missing)}: make a new request`,
+  );
+}
+
+function finish(requester: Requester<CoreServices>, id: string): void {
+  const { requests, request } = requireRequest(requestsOf(requester), id);
+  requireOpen(request);
+  requests.close(request, { state: "done", entityId: request.requesterId, reason: "" });
+}
+
+function requestsOf({ services, tx, nowMs, bearer }: Requester<CoreServices>): HeldRequests {
+  const home = present(enclosingOwner(namespaceOf(tx), bearer.entry), "a token works in its namespace and below");
+  return new HeldRequests(services, { transaction: tx, nowMs }, home);
+}
+
+/** Approvers must be able to see all that decides what the call does. */
+function requireStorable({ request, asked }: GatedRequest<CoreServices>): void {
+  if (request.upload !== undefined || asked.rawBody !== undefined || asked.headers !== undefined) {
+    throw invalid("this request needs approval, but a gate cannot hold an upload or the headers that an engine reads");
+  }
+  if ((request.body?.length ?? 0) + JSON.stringify([...request.query]).length <= MAX_CALL_KIB * 1024) return;
+  throw new LogicalError("body_too_large", `this request needs approval, and a gate holds at most ${MAX_CALL_KIB} KiB`);
+}
+
+/** The header has UTF-8, plain or percent-encoded. */
+function reasonOf({ header }: CoreRequest): string {
+  const text = Buffer.from(header?.(REASON_HEADER).at(-1) ?? "", "latin1").toString();
+  return checkedReason(unescapeQuery(text));
+}

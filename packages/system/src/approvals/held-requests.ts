@@ -1,0 +1,187 @@
+/** The held requests of one namespace in one transaction: their rows, and who has approved them. */
+import type { BarrierView } from "@strongroom/barrier";
+import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
+import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
+import type { Identity } from "@strongroom/core/identity";
+import { refused } from "@strongroom/logical";
+import type { Factor } from "@strongroom/policy";
+import { fromHex } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import {
+  deleteRequest,
+  type HeldCall,
+  type HeldRequest,
+  PAYLOAD_ROW,
+  PAYLOADS,
+  type Payload,
+  queueRowsOf,
+  queuesOf,
+  REQUEST_ROW,
+  REQUESTER_ROW,
+  REQUESTERS,
+  REQUESTS,
+  type RequestEnd,
+} from "./request-rows.ts";
+
+export type RequestServices = Pick<CoreServices, "identities" | "namespaces" | "tokens">;
+export type RequestState = "pending" | "approved" | RequestEnd["state"];
+type Moment = Pick<SystemContext, "transaction" | "nowMs">;
+
+export interface FoundRequest {
+  readonly requests: HeldRequests;
+  readonly request: HeldRequest;
+}
+
+/** With the limit of a call's size, this bounds what one entity can store. */
+const MAX_OF_AN_ENTITY = 32;
+const MAX_GROUPS = 64;
+const NOTHING = new Uint8Array(0);
+
+export class HeldRequests {
+  readonly services: RequestServices;
+  readonly tx: Transaction;
+  readonly nowMs: number;
+  /** The namespace of the requesters and the approvers. */
+  readonly home: Namespace;
+  readonly view: BarrierView;
+
+  constructor(services: RequestServices, { transaction, nowMs }: Moment, home: Namespace) {
+    this.services = services;
+    this.tx = transaction;
+    this.nowMs = Math.floor(nowMs);
+    this.home = home;
+    this.view = this.#viewOf(home);
+  }
+
+  /** Finds a request that runs in `place`. Its requester belongs to that namespace or to one above it. */
+  static find(services: RequestServices, moment: Moment, place: Namespace, id: string): FoundRequest | undefined {
+    const requests = new HeldRequests(services, moment, place);
+    const request = requests.get(id);
+    return request ? { requests, request } : place.parent && HeldRequests.find(services, moment, place.parent, id);
+  }
+
+  /** Undefined once it has expired. */
+  get(id: string): HeldRequest | undefined {
+    const request = /^[A-Za-z0-9]{1,64}$/.test(id) ? REQUEST_ROW.read(this.view, REQUESTS + id) : undefined;
+    return request !== undefined && this.nowMs < request.expiresMs ? request : undefined;
+  }
+
+  /** The requests of an entity, oldest first. */
+  ofEntity(entityId: string): readonly HeldRequest[] {
+    return (REQUESTER_ROW.read(this.view, REQUESTERS + entityId)?.requests ?? []).flatMap(
+      ({ id }) => this.get(id) ?? [],
+    );
+  }
+
+  /** The positions of the open requests that name a group of `approver`, oldest first. */
+  async queueOf({ templates: { groups } }: Identity): Promise<readonly string[]> {
+    const queues = queuesOf({ groupNames: groups.map(({ name }) => name), groupIds: groups.map(({ id }) => id) });
+    const positions = new Set<string>();
+    for (const queue of queues) for (const position of await this.view.list(queue)) positions.add(position);
+    return [...positions].sort();
+  }
+
+  /** Forgets the entity's oldest ended request if it needs the room. Throws `LogicalError` if all are open. */
+  add(request: HeldRequest): void {
+    const { id, requesterId } = request;
+    const queueRows = queueRowsOf(request);
+    if (queueRows.length > MAX_GROUPS) throw refused(`the gates of a request can name at most ${MAX_GROUPS} groups`);
+    let own = this.ofEntity(requesterId);
+    if (own.length >= MAX_OF_AN_ENTITY) {
+      const oldest = own.find(({ end }) => end !== undefined);
+      if (oldest === undefined) {
+        const text = `this entity has ${MAX_OF_AN_ENTITY} open requests for approval: run or withdraw one of them first`;
+        throw refused(text, "too_many_requests");
+      }
+      this.#revokeToken(oldest);
+      deleteRequest(this.view, oldest);
+      own = own.filter((each) => each !== oldest);
+    }
+    const requests = [...own, request].map((each) => ({ id: each.id, expiresMs: each.expiresMs }));
+    REQUESTER_ROW.write(this.view, REQUESTERS + requesterId, { requests });
+    REQUEST_ROW.write(this.view, REQUESTS + id, request);
+    for (const path of queueRows) this.view.put(path, NOTHING);
+  }
+
+  save(request: HeldRequest): void {
+    REQUEST_ROW.write(this.view, REQUESTS + request.id, request);
+  }
+
+  /** The wrapping token of a refused or withdrawn call stays, so that its holder learns the reason. */
+  close(request: HeldRequest, end: Omit<RequestEnd, "timeMs">): HeldRequest {
+    const closed = { ...request, end: { ...end, timeMs: this.nowMs } };
+    this.save(closed);
+    for (const path of queueRowsOf(request)) this.view.delete(path);
+    if (request.subject.kind === "call") this.#payloads(request.subject)?.delete(PAYLOADS + request.id);
+    if (end.state === "done") this.#revokeToken(request);
+    return closed;
+  }
+
+  /** Undefined after the request's end, and while its namespace is sealed, locked or deleted. */
+  payloadOf({ id, subject }: HeldRequest): Payload | undefined {
+    const view = subject.kind === "call" ? this.#payloads(subject) : undefined;
+    return view && PAYLOAD_ROW.read(view, PAYLOADS + id);
+  }
+
+  /** Follows merges. Undefined for an entity that is disabled or deleted. */
+  identityOf(entityId: string): Identity | undefined {
+    return inNamespace(this.tx, this.home, () => this.services.identities.of(this.tx, entityId));
+  }
+
+  /** The entities whose approvals count now: each once, and never the requester's. */
+  approversOf({ approvals, requesterId }: HeldRequest): readonly Identity[] {
+    const approvers = new Map<string | undefined, Identity>();
+    for (const identity of approvals.flatMap(({ entityId }) => this.identityOf(entityId) ?? [])) {
+      approvers.set(identity.entity?.id, identity);
+    }
+    approvers.delete(this.identityOf(requesterId)?.entity?.id);
+    return [...approvers.values()];
+  }
+
+  /** The factors that the approvers do not meet with today's memberships, each with the number that it still needs. */
+  missing(request: HeldRequest, factors: readonly Factor[] = request.factors): readonly Factor[] {
+    const approvers = this.approversOf(request);
+    return factors.flatMap((factor) => {
+      const approvals = factor.approvals - approvers.filter((approver) => isMember(approver, factor)).length;
+      return approvals > 0 ? [{ ...factor, approvals }] : [];
+    });
+  }
+
+  stateOf(request: HeldRequest): RequestState {
+    return request.end?.state ?? (this.missing(request).length > 0 ? "pending" : "approved");
+  }
+
+  isOwn({ requesterId }: HeldRequest, { entity }: Identity): boolean {
+    return entity !== undefined && this.identityOf(requesterId)?.entity?.id === entity.id;
+  }
+
+  /** Returns the factor with the names of its groups in place of their ids. */
+  named(factor: Factor): Factor {
+    const nameOf = (id: string): string =>
+      inNamespace(this.tx, this.home, () => this.services.identities.groups.get(this.tx, id)?.name ?? id);
+    return { ...factor, groupNames: [...factor.groupNames, ...factor.groupIds.map(nameOf)], groupIds: [] };
+  }
+
+  #revokeToken({ subject }: HeldRequest): void {
+    if (subject.kind !== "call") return;
+    const { store, revoker } = this.services.tokens;
+    const hash = fromHex(subject.tokenHash);
+    const entry = store.live(this.tx, hash, "write", this.nowMs);
+    if (entry !== undefined) revoker.mark(this.tx, hash, entry, "tree");
+  }
+
+  #payloads(call: HeldCall): BarrierView | undefined {
+    const place = this.services.namespaces.tree(this.tx, "read").ownerOf(call);
+    if (place === undefined || place.closing || isBehindSeal(place) || lockedBy(place) !== undefined) return undefined;
+    return this.#viewOf(place);
+  }
+
+  #viewOf(namespace: Namespace): BarrierView {
+    return inNamespace(this.tx, namespace, () => this.services.identities.rows.view(this.tx));
+  }
+}
+
+export function isMember({ templates }: Identity, { groupNames, groupIds }: Factor): boolean {
+  const names = new Set(groupNames.map((name) => name.toLowerCase()));
+  return templates.groups.some(({ id, name }) => groupIds.includes(id) || names.has(name.toLowerCase()));
+}

@@ -1,0 +1,170 @@
+/**
+ * `sys/control-group` and `sys/approvals`. All of them run in the namespace of the client's token, which has its entity and
+ * its groups. Only an approval needs a rule, as in Vault: the others show or end what already concerns the entity.
+ */
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import type { JsonMembers } from "@strongroom/core/request";
+import { type DataResponse, invalidField, refused } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { accessPath } from "./access.ts";
+import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
+import { approve, refuse, requireInvolved, requireRequester, withdraw } from "./decisions.ts";
+import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
+import { webhookPath } from "./notices.ts";
+import { requestBody } from "./request-body.ts";
+import { type HeldRequest, idAt } from "./request-rows.ts";
+import { runHeld } from "./run-held.ts";
+import { approvalsWatchPath } from "./watch.ts";
+
+type Services = RequestServices & Pick<CoreServices, "budgets" | "clusterVersion" | "dependencies" | "streams">;
+
+const OWN = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
+const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
+const MAX_PAGE = 200;
+const STEPS_OF_A_REQUEST = 500;
+
+export function approvalPaths(services: Services): readonly SystemPath[] {
+  const find = (context: SystemContext, id: string): FoundRequest =>
+    requireRequest(new HeldRequests(services, context, context.namespace), id);
+  /** Returns the request after `change`. */
+  const answer = (context: SystemContext, id: string, change: (found: FoundRequest) => HeldRequest): DataResponse => {
+    const found = find(context, id);
+    return { kind: "data", data: requestBody(found.requests, change(found)) };
+  };
+  return [
+    defineSystemPath({
+      ...OWN,
+      pattern: "control-group/request",
+      fields: ID,
+      operations: {
+        update: {
+          summary: "Show a request for approval.",
+          handler: (context, fields) =>
+            answer(context, fields.get("accessor"), (found) => {
+              requireInvolved(found, context.identity);
+              return found.request;
+            }),
+        },
+      },
+      synopsis: "A request, its state and its approvals.",
+      description: "Only its requester and its approvers see it. The values of secret parameters are hidden.",
+    }),
+    defineSystemPath({
+      ...OWN,
+      pattern: "control-group/authorize",
+      access: "policy",
+      fields: ID,
+      operations: {
+        update: {
+          summary: "Approve a request.",
+          handler: (context, fields) =>
+            answer(context, fields.get("accessor"), (found) => approve(found, context.identity)),
+        },
+      },
+      synopsis: "Approve a request.",
+      description: "The client's entity must be in a group that the request names, and must not be the requester.",
+    }),
+    defineSystemPath({
+      ...OWN,
+      pattern: "approvals/refuse",
+      fields: { ...ID, reason: { type: "string", description: "The reason for the requester.", default: "" } },
+      operations: {
+        update: {
+          summary: "Refuse a request.",
+          handler: (context, fields) =>
+            answer(context, fields.get("accessor"), (found) =>
+              refuse(found, context.identity, checkedReason(fields.get("reason"))),
+            ),
+        },
+      },
+      synopsis: "Refuse a request.",
+      description: "One approver's refusal ends a request that has not run, whatever approvals it has.",
+    }),
+    defineSystemPath({
+      ...OWN,
+      pattern: "approvals/withdraw",
+      fields: ID,
+      operations: {
+        update: {
+          summary: "Withdraw a request.",
+          handler: (context, fields) =>
+            answer(context, fields.get("accessor"), (found) => withdraw(found, context.identity)),
+        },
+      },
+      synopsis: "Withdraw a request.",
+      description: "Any token of the requester's entity can do so.",
+    }),
+    defineSystemPath({
+      ...OWN,
+      pattern: "approvals/run",
+      fields: ID,
+      operations: {
+        update: {
+          summary: "Run an approved request.",
+          handler: (context, fields) => {
+            const found = find(context, fields.get("accessor"));
+            requireRequester(found, context.identity);
+            if (found.request.subject.kind === "access")
+              throw refused("a membership begins by itself, with its last approval");
+            return runHeld(context, found, { token: present(context.request.token, "the path needs a token") });
+          },
+        },
+      },
+      synopsis: "Run an approved request without its wrapping token.",
+      description:
+        "It runs once, with the client's token, which must be of the requester's entity. The response is that of the request.",
+    }),
+    listPath(services),
+    accessPath(services),
+    approvalsWatchPath(services),
+    webhookPath(services),
+  ];
+}
+
+function listPath(services: Services): SystemPath {
+  return defineSystemPath({
+    ...OWN,
+    pattern: "approvals",
+    fields: {
+      mine: { type: "bool", description: "List the client's own requests, also ended ones.", default: false },
+      all: { type: "bool", description: "Also list open requests that do not wait for the client.", default: false },
+      after: { type: "string", description: "The value of next in the previous page.", default: "" },
+      limit: { type: "int", description: `The size of a page, at most ${MAX_PAGE}.`, default: 100 },
+    },
+    operations: {
+      read: {
+        summary: "List the requests that wait for the client's approval.",
+        handler: async (context, fields) => {
+          const { identity } = context;
+          const entity = requireEntity(identity);
+          const [after, limit] = [fields.get("after"), fields.get("limit")];
+          if (limit < 1 || limit > MAX_PAGE) throw invalidField(`limit must be from 1 to ${MAX_PAGE}`);
+          const requests = new HeldRequests(services, context, context.namespace);
+          if (fields.get("mine")) {
+            const own = requests.ofEntity(entity.id).map((request) => requestBody(requests, request));
+            return { kind: "data", data: { requests: own, next: "" } };
+          }
+          const pacer = services.budgets.pacer(context);
+          const queue = await requests.queueOf(identity);
+          const waits = (request: HeldRequest): boolean =>
+            requests.identityOf(request.requesterId) !== undefined &&
+            requests.stateOf(request) === "pending" &&
+            !requests.approversOf(request).some((approver) => approver.entity?.id === entity.id);
+          const page: JsonMembers[] = [];
+          let last = after;
+          for (const position of queue.filter((each) => each > after)) {
+            if (page.length === limit) return { kind: "data", data: { requests: page, next: last } };
+            await pacer.step(STEPS_OF_A_REQUEST);
+            last = position;
+            const request = requests.get(idAt(position));
+            if (request === undefined || requests.isOwn(request, identity)) continue;
+            if (fields.get("all") || waits(request)) page.push(requestBody(requests, request));
+          }
+          return { kind: "data", data: { requests: page, next: "" } };
+        },
+      },
+    },
+    synopsis: "The requests that wait for the client's approval, or its own.",
+    description: "The oldest comes first. It needs no rule of its own.",
+  });
+}

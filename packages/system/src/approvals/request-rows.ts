@@ -1,0 +1,124 @@
+/** The rows of held requests, in the identity store of the requester's namespace (docs/formats/approvals.md). */
+import { createHash } from "node:crypto";
+import {
+  expiringRows,
+  type JobKind,
+  JsonRow,
+  type JsonValue,
+  type LogicalStorage,
+  type Operation,
+} from "@strongroom/logical";
+import type { Factor } from "@strongroom/policy";
+
+/** A call of the API that a gate holds. */
+export interface HeldCall {
+  readonly kind: "call";
+  /** The namespace that it runs in, which keeps its payload. Missing for the root. */
+  readonly namespaceId?: string;
+  /** The path as the requester's namespace sees it. */
+  readonly path: string;
+  readonly operation: Operation;
+  /** The hash of its wrapping token, in hexadecimal digits. */
+  readonly tokenHash: string;
+}
+
+/** A membership with an end that an entity asks for. */
+export interface AskedAccess {
+  readonly kind: "access";
+  readonly groupId: string;
+  readonly groupName: string;
+  readonly ttlSeconds: number;
+}
+
+export interface HeldRequest {
+  /** For a call, the accessor of its wrapping token. */
+  readonly id: string;
+  readonly subject: HeldCall | AskedAccess;
+  readonly requesterId: string;
+  readonly reason: string;
+  readonly createdMs: number;
+  readonly expiresMs: number;
+  readonly factors: readonly Factor[];
+  readonly approvals: readonly { readonly entityId: string; readonly timeMs: number }[];
+  /** Missing while the request is open. */
+  readonly end?: RequestEnd;
+}
+
+export interface RequestEnd {
+  readonly state: "done" | "refused" | "withdrawn";
+  readonly entityId: string;
+  readonly timeMs: number;
+  readonly reason: string;
+}
+
+/** What is needed to show and to run a held call. */
+export interface Payload {
+  readonly expiresMs: number;
+  /** The parameters as approvers see them. */
+  readonly shown: JsonValue;
+  readonly namespace: string;
+  readonly path: string;
+  readonly query: readonly (readonly [string, readonly string[]])[];
+  /** The bytes in base64. */
+  readonly body?: string | undefined;
+  readonly contentType?: string | undefined;
+  readonly wrapTtlSeconds?: number | undefined;
+  /** The requester's token, which only the wrapping token decrypts. */
+  readonly sealedToken: string;
+}
+
+/** The requests of one entity, oldest first. */
+interface OwnRequests {
+  readonly requests: readonly Pick<HeldRequest, "id" | "expiresMs">[];
+}
+
+export const NOTICE_EVENTS = ["requested", "approved", "refused", "withdrawn"] as const;
+
+export const REQUESTS = "approval/";
+export const PAYLOADS = "approval-payload/";
+export const REQUESTERS = "approval-requester/";
+export const NOTICES = "approval-notice/";
+export const REQUEST_ROW: JsonRow<HeldRequest> = new JsonRow("a held request", { version: 1 });
+export const PAYLOAD_ROW: JsonRow<Payload> = new JsonRow("the payload of a held request", { version: 1 });
+export const REQUESTER_ROW: JsonRow<OwnRequests> = new JsonRow("the requests of an entity", { version: 1 });
+
+const TIME_DIGITS = 12;
+
+export const REQUEST_JOBS: readonly JobKind<unknown>[] = [
+  {
+    ...expiringRows(REQUESTS, (_id, row) => REQUEST_ROW.decode(row).expiresMs),
+    apply(storage, id) {
+      const request = REQUEST_ROW.read(storage, REQUESTS + id);
+      if (request !== undefined) deleteRequest(storage, request);
+    },
+  },
+  expiringRows(PAYLOADS, (_id, row) => PAYLOAD_ROW.decode(row).expiresMs),
+  expiringRows(REQUESTERS, (_id, row) =>
+    Math.max(0, ...REQUESTER_ROW.decode(row).requests.map((one) => one.expiresMs)),
+  ),
+];
+
+export function deleteRequest(storage: Pick<LogicalStorage, "delete">, request: HeldRequest): void {
+  const { id, end } = request;
+  const notices = NOTICE_EVENTS.map((event) => `${NOTICES}${id}-${event}`);
+  for (const path of [REQUESTS + id, ...notices, ...(end ? [] : queueRowsOf(request))]) storage.delete(path);
+}
+
+/** The folders with an empty row for each open request that names one of these groups. */
+export function queuesOf({ groupNames, groupIds }: Pick<Factor, "groupNames" | "groupIds">): readonly string[] {
+  const keys = [...groupNames.map((name) => `name:${name.toLowerCase()}`), ...groupIds.map((id) => `id:${id}`)];
+  return keys.map((key) => `approval-queue/${createHash("sha256").update(key).digest("hex").slice(0, 32)}/`);
+}
+
+export function queueRowsOf(request: HeldRequest): readonly string[] {
+  return [...new Set(request.factors.flatMap(queuesOf))].map((queue) => queue + positionOf(request));
+}
+
+/** The name of a request in a queue. Names sort by the time of creation. */
+export function positionOf({ id, createdMs }: HeldRequest): string {
+  return createdMs.toString(16).padStart(TIME_DIGITS, "0") + id;
+}
+
+export function idAt(position: string): string {
+  return position.slice(TIME_DIGITS);
+}
