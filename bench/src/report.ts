@@ -1,10 +1,11 @@
 /**
  * Writes the figures of `bench/results` into docs/performance.md, between the comments that name each result. It refuses
- * results of different releases, so the page never mixes them.
+ * results of different releases, so the page never mixes them. The table of docs/internals/costs.md names its own release.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Multiple, multiples, type Row, rowOf } from "./contest.ts";
+import { cpuTable } from "./cpu-table.ts";
 import type { Machine } from "./machine.ts";
 import { median } from "./median.ts";
 
@@ -13,7 +14,7 @@ type Figures<K extends string> = Readonly<Record<K, number>>;
 type Latency = Figures<"p50Ms" | "p99Ms">;
 
 const root = resolve(import.meta.dirname, "../..");
-const page = resolve(root, "docs/performance.md");
+const PAGES = ["docs/performance.md", "docs/internals/costs.md"].map((name) => resolve(root, name));
 const { machine } = parse<object>("vault");
 
 const BLOCKS: Readonly<Record<string, () => string>> = {
@@ -30,6 +31,11 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
         return [work, clients, perSecond, p50Ms.toFixed(1), p99Ms, range(throughput), range(efficiency)];
       }),
     );
+  },
+  cpu() {
+    if (!existsSync(resolve(root, "bench/results/cpu.json"))) return "No figures are recorded yet.";
+    const { machine: own, rows } = parse<{ rows: readonly Row[] }>("cpu");
+    return `${cpuTable(rows)}\n\nThe figures are of release ${own.release}, on ${own.cores} virtual cores (${own.cpu}).`;
   },
   distance() {
     type Peer = { readonly write: Latency; readonly read: Latency; readonly staleShare: number };
@@ -117,14 +123,15 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   },
 };
 
-writeFileSync(
-  page,
-  readFileSync(page, "utf8").replaceAll(/(<!-- figures: ([a-z]+) -->\n)[^<]*/g, (_, start: string, name: string) => {
-    const block = BLOCKS[name];
-    if (block === undefined) throw new Error(`${page} asks for the unknown figures ${name}`);
-    return `${start}${block()}\n`;
-  }),
-);
+for (const page of PAGES)
+  writeFileSync(
+    page,
+    readFileSync(page, "utf8").replaceAll(/(<!-- figures: ([a-z]+) -->\n)[^<]*/g, (_, start: string, name: string) => {
+      const block = BLOCKS[name];
+      if (block === undefined) throw new Error(`${page} asks for the unknown figures ${name}`);
+      return `${start}${block()}\n`;
+    }),
+  );
 
 function parse<T>(name: string): T & { readonly machine: Machine } {
   return JSON.parse(readFileSync(resolve(root, `bench/results/${name}.json`), "utf8")) as T & { machine: Machine };
