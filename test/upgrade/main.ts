@@ -3,7 +3,7 @@
  * replaces one node after another with this checkout. Every node must serve all data after each step.
  */
 import { deepEqual, match, ok } from "node:assert";
-import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
+import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,8 +11,8 @@ import { parseHeads, verifyAudit } from "@strongroom/audit/auditor";
 import { LocalCluster } from "@strongroom/cli";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { eventually } from "@strongroom/runtime/testing";
-import { run } from "../install/command.ts";
 import { apiOf } from "./api.ts";
+import { installRelease } from "./release.ts";
 import { storeData } from "./stored-data.ts";
 import { storeTenantData } from "./tenant-data.ts";
 
@@ -35,7 +35,7 @@ const cluster = await LocalCluster.create({
 });
 
 try {
-  await install(commit);
+  await installRelease(commit, released);
   await launchFrom(released);
   await cluster.up();
   const api = apiOf(cluster);
@@ -68,14 +68,6 @@ try {
 } finally {
   await cluster.close();
   await rm(folder, { recursive: true, force: true });
-}
-
-async function install(revision: string): Promise<void> {
-  const archive = join(folder, "released.tar");
-  await mkdir(released);
-  await run("git", ["archive", `--output=${archive}`, revision], { cwd: current });
-  await run("tar", ["-xf", archive], { cwd: released });
-  await run("npm", ["ci", "--omit=dev", "--omit=optional"], { cwd: released });
 }
 
 /** Nodes that start from now on run the sources in `checkout`. */
