@@ -113,17 +113,17 @@ function addressesFrom(options: ConnectOptions, environment: Environment): reado
   const given = options.addresses ?? (options.address === undefined ? undefined : [options.address]);
   const texts = given ?? environment["STRONGROOM_GRPC_ADDR"]?.split(",").map((text) => text.trim());
   const addresses =
-    texts === undefined ? [beside(environment)] : texts.map((text) => parseAddress(text, DEFAULT_GRPC_PORT));
+    texts === undefined ? beside(environment) : texts.map((text) => parseAddress(text, DEFAULT_GRPC_PORT));
   if (addresses.length === 0) throw new ClientOptionsError("addresses is empty: name at least one node");
   return addresses;
 }
 
-/** The gRPC listener that belongs to the HTTPS address in the environment. */
-function beside(environment: Environment): TargetAddress {
-  const text = fromEnvironment(environment, "ADDR");
-  if (text === undefined) return { host: "127.0.0.1", port: DEFAULT_GRPC_PORT };
-  const { host, port } = parseAddress(text, DEFAULT_GRPC_PORT - 2);
-  return { host, port: port + 2 };
+/** The gRPC listeners that belong to the HTTPS addresses in the environment. */
+function beside(environment: Environment): TargetAddress[] {
+  return (fromEnvironment(environment, "ADDR") ?? "127.0.0.1").split(",").map((text) => {
+    const { host, port } = parseAddress(text.trim(), DEFAULT_GRPC_PORT - 2);
+    return { host, port: port + 2 };
+  });
 }
 
 function securityFrom(
