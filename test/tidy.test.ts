@@ -209,6 +209,8 @@ const CONDITIONAL_TESTS = [
   "packages/secrets/src/database/testing/driver-contract.ts: it.runIf(suite.tls !== undefined)",
   // Only root can configure PAM.
   "test/e2e/engines/ssh.test.ts: it.runIf(isRoot)",
+  // A shallow clone lacks the previous release.
+  "test/e2e/clients/libraries/scenarios.test.ts: ({ skip }) =>",
   // These compare with OpenBao, which not every machine can build.
   "test/e2e/engines/transit-beside-openbao.test.ts: ({ skip }) =>",
   "test/e2e/transfer/import.test.ts: ({ skip }) =>",
@@ -368,6 +370,7 @@ describe("the files", () => {
     const manifests = files.filter((file) => file.endsWith("package.json"));
     expect(manifests.filter((file) => packageJson(file).version !== VERSION)).toEqual([]);
     expect(text("packaging/helm/strongroom/Chart.yaml")).toContain(`\nappVersion: ${VERSION}\n`);
+    expect(text("packages/client-python/pyproject.toml")).toContain(`\nversion = "${VERSION}"\n`);
     expect(text("docker-compose.yml")).toContain(`image: strongroom:${VERSION}\n`);
   });
 

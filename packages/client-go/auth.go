@@ -1,0 +1,189 @@
+package strongroom
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"time"
+
+	"strongroom/internal/pb"
+)
+
+// A Source returns a credential. Each login calls it again.
+type Source func(context.Context) (string, error)
+
+// Text is the source of a fixed credential.
+func Text(text string) Source {
+	return func(context.Context) (string, error) { return text, nil }
+}
+
+// File is the source of a credential in a file, without the line break at its end.
+func File(path string) Source {
+	return func(context.Context) (string, error) {
+		data, err := os.ReadFile(path)
+		return strings.TrimRight(string(data), "\r\n"), err
+	}
+}
+
+// Auth is a login method, for [WithAuth]. The Mount of a method is its path below auth/, and by default its name in
+// lower case. Use [Login] for a method that this package lacks.
+type Auth interface {
+	logIn(context.Context, *Client) (grant[token], error)
+}
+
+// Token renews an existing token, and reads the source again when the token ends. Token(File(path)) follows the file
+// of an agent.
+type Token Source
+
+// AppRole logs in with a role ID and, unless SecretID is nil, a secret ID.
+type AppRole struct {
+	RoleID   string
+	SecretID Source
+	Mount    string
+}
+
+// Kubernetes logs in as a service account, by default that of the pod.
+type Kubernetes struct {
+	Role  string
+	JWT   Source
+	Mount string
+}
+
+// JWT logs in with a JSON Web Token.
+type JWT struct {
+	Role  string
+	JWT   Source
+	Mount string
+}
+
+// Cert logs in with the client certificate of the TLS configuration. Name optionally selects a certificate role.
+type Cert struct {
+	Name  string
+	Mount string
+}
+
+// Login returns the path and the body of any login request, such as "auth/userpass/login/ada".
+type Login func(context.Context) (path string, body any, err error)
+
+func (a AppRole) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return c.logInAt(ctx, cmp.Or(a.Mount, "approle"), map[string]string{"role_id": a.RoleID}, "secret_id", a.SecretID)
+}
+
+func (a Kubernetes) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	if a.JWT == nil {
+		a.JWT = File("/var/run/secrets/kubernetes.io/serviceaccount/token")
+	}
+	return JWT{Role: a.Role, JWT: a.JWT, Mount: cmp.Or(a.Mount, "kubernetes")}.logIn(ctx, c)
+}
+
+func (a JWT) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return c.logInAt(ctx, cmp.Or(a.Mount, "jwt"), map[string]string{"role": a.Role}, "jwt", a.JWT)
+}
+
+func (a Cert) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return c.logInAt(ctx, cmp.Or(a.Mount, "cert"), map[string]string{"name": a.Name}, "", nil)
+}
+
+// logInAt posts the body to a mount. A source that is not nil fills the named field.
+func (c *Client) logInAt(ctx context.Context, mount string, body map[string]string, field string, source Source) (grant[token], error) {
+	return Login(func(ctx context.Context) (path string, _ any, err error) {
+		if source != nil {
+			body[field], err = source(ctx)
+		}
+		return "auth/" + strings.Trim(mount, "/") + "/login", body, err
+	}).logIn(ctx, c)
+}
+
+func (a Login) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	limited, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	path, body, err := a(limited)
+	if err != nil {
+		return grant[token]{}, unreadable(err)
+	}
+	response, err := execute(ctx, c.rpcAs(""), pb.Operation_OPERATION_WRITE, path, body, nil)
+	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrNotCommitted || e.Code == ErrOutcomeUnknown) {
+		e.Code = ErrUnavailable // A login whose response is lost only leaves an unused token.
+	}
+	if err != nil {
+		return grant[token]{}, err
+	}
+	var auth struct {
+		Token     string `json:"client_token"`
+		TTL       uint64 `json:"lease_duration"`
+		Renewable bool   `json:"renewable"`
+		Uses      int64  `json:"num_uses"`
+	}
+	if response.Auth.Decode(&auth) != nil || auth.Token == "" {
+		return grant[token]{}, unexpected("%s returned no token: it is not a login, or it requires a second factor", path)
+	}
+	return c.renewable(auth.Token, &pb.TokenInfo{TtlSeconds: auth.TTL, Renewable: auth.Renewable, NumUses: auth.Uses}), nil
+}
+
+func (a Token) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	limited, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	text, err := a(limited)
+	if err != nil {
+		return grant[token]{}, unreadable(err)
+	}
+	if g, err := fixedToken(text); err != nil {
+		return g, err
+	}
+	response, err := pb.NewTokenServiceClient(c.rpcAs(text)).LookupSelf(ctx, &pb.LookupSelfRequest{})
+	if err != nil {
+		return grant[token]{}, err
+	}
+	g := c.renewable(text, response.Info)
+	if response.ExpireTime != nil {
+		g.ttl = max(g.ttl, time.Millisecond) // In its last second, a token has the TTL 0.
+	}
+	return g, nil
+}
+
+type token struct {
+	text    string
+	limited bool // Each request spends one of its uses.
+	fixed   bool // No login can replace it.
+}
+
+func fixedToken(text string) (grant[token], error) {
+	if !isHeader(text) {
+		return grant[token]{}, invalid("the token contains a character that no token has")
+	}
+	return grant[token]{value: token{text: text, fixed: true}}, nil
+}
+
+func (c *Client) renewable(text string, info *pb.TokenInfo) grant[token] {
+	g := grant[token]{value: token{text: text, limited: info.GetNumUses() != 0}, ttl: seconds(info.GetTtlSeconds())}
+	if info.GetRenewable() {
+		g.renew = func(ctx context.Context) (time.Duration, error) {
+			response, err := pb.NewTokenServiceClient(c.rpcAs(text)).RenewSelf(ctx, &pb.RenewSelfRequest{})
+			return seconds(response.GetInfo().GetTtlSeconds()), err
+		}
+	}
+	return g
+}
+
+// errNewToken tells the caller of recoverToken to repeat its call.
+var errNewToken = errors.New("the token was replaced")
+
+// recoverToken logs in again if the error says that the token has ended. It returns other errors as they are.
+func (c *Client) recoverToken(ctx context.Context, used *grant[token], err error) error {
+	if used.value.fixed || !isInvalidToken(err) {
+		return err
+	}
+	if err := c.token.replace(ctx, used); err != nil {
+		return err
+	}
+	if c.token.get().text == used.value.text {
+		return err
+	}
+	return errNewToken
+}
+
+func unreadable(cause error) error {
+	return &Error{Code: ErrOptions, Message: "the login credential cannot be read: " + cause.Error(), cause: cause}
+}

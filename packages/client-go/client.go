@@ -1,0 +1,98 @@
+// Package strongroom is the client library of Strongroom. It talks gRPC to the nodes of a cluster, fails over between
+// them, and keeps its token and its leases valid.
+//
+// Create one [Client] and share it. All types are safe for concurrent use. A call whose context has no deadline ends
+// after the time of [WithTimeout].
+package strongroom
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A Client is a connection to a cluster.
+type Client struct {
+	nodes     []*node
+	preferred atomic.Uint64 // The node of the next attempt, modulo the number of nodes.
+	namespace string
+	timeout   time.Duration
+	log       *slog.Logger
+	cache     *CacheLimits
+	token     *keeper[token]
+	reporter  *reporter // Nil without WithConsumer.
+	mounts    sync.Map  // Holds one *KV for each mount, because it owns the mount's cache.
+
+	life context.Context // Ends with Close.
+	end  context.CancelFunc
+}
+
+// New returns a client, and logs in if [WithAuth] is given. The context limits only that login. Settings without an
+// option come from the variables of the strongroom command, such as VAULT_ADDR, VAULT_CACERT and VAULT_TOKEN.
+func New(ctx context.Context, options ...Option) (*Client, error) {
+	s, err := newSettings(options)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{namespace: s.namespace, timeout: s.timeout, log: s.log, cache: s.cache}
+	c.life, c.end = context.WithCancel(context.Background())
+	if err := c.open(ctx, s); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *Client) open(ctx context.Context, s *settings) error {
+	// A random order spreads clients over the nodes, and those of a failed node over the others.
+	for _, i := range rand.Perm(len(s.addresses)) {
+		n, err := dial(s.addresses[i], s.transport(s.addresses[i]))
+		if err != nil {
+			return invalid("%v", err)
+		}
+		c.nodes = append(c.nodes, n)
+	}
+	c.token = newKeeper(c.life, c.log, "token", func(ctx context.Context) (grant[token], error) {
+		if s.auth == nil {
+			return fixedToken(s.token)
+		}
+		return s.auth.logIn(ctx, c)
+	})
+	if err := c.token.start(ctx); err != nil {
+		return err
+	}
+	if s.instance != "" {
+		c.reporter = newReporter(c, s.host, s.instance)
+	}
+	return nil
+}
+
+// Close ends calls, watches and renewals. It revokes nothing. A consumer first reports that it has stopped, which
+// takes two seconds at most.
+func (c *Client) Close() error {
+	if c.life.Err() != nil {
+		return nil
+	}
+	c.reporter.close()
+	c.end()
+	var errs []error
+	for _, n := range c.nodes {
+		errs = append(errs, n.conn.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// Format prints the addresses of the nodes.
+func (c *Client) Format(f fmt.State, _ rune) {
+	var addresses []string
+	for _, n := range c.nodes {
+		addresses = append(addresses, n.address)
+	}
+	fmt.Fprintf(f, "strongroom.Client(%s)", strings.Join(addresses, ", "))
+}

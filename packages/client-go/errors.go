@@ -1,0 +1,94 @@
+package strongroom
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+)
+
+// A Code is the stable name of an error's cause. Test for one with [errors.Is]. Codes without a constant work too, as
+// in errors.Is(err, strongroom.Code("disk_full")).
+type Code string
+
+// The codes that programs commonly handle.
+const (
+	ErrNotFound         Code = "not_found"              // The secret does not exist, or is deleted.
+	ErrPermissionDenied Code = "permission_denied"      // The token is invalid, or its policies refuse the call.
+	ErrCheckAndSet      Code = "check_and_set_mismatch" // The secret has another version than the write expects.
+	ErrUnavailable      Code = "unavailable"            // No node served the read in time.
+	ErrSealed           Code = "sealed"                 // All nodes are sealed.
+	ErrNotCommitted     Code = "not_committed"          // The write has not taken effect, and never will.
+	ErrOutcomeUnknown   Code = "outcome_unknown"        // The write may have taken effect, or may still do so.
+	ErrOptions          Code = "client_options"         // An option or an argument is invalid, or the client is closed.
+	ErrResponse         Code = "unexpected_response"    // The response lacks what the method needs.
+)
+
+func (c Code) Error() string { return string(c) }
+
+// An Error describes a failed call. If the context ended the call, the error also matches the context's error.
+type Error struct {
+	Code      Code
+	Subcode   string // Tells apart errors with one code, such as "invalid_token".
+	Message   string
+	Address   string // The node of the last attempt.
+	RequestID string // The request's ID in the audit trail, if a node responded.
+
+	cause     error
+	uncertain bool // The node may have executed the request.
+}
+
+func (e *Error) Error() string { return fmt.Sprintf("strongroom: %s (%s)", e.Message, string(e.Code)) }
+
+// Is reports whether the target is the error's [Code].
+func (e *Error) Is(target error) bool { return target == e.Code }
+
+func (e *Error) Unwrap() error { return e.cause }
+
+// Retryable reports whether the same call may succeed later, and is safe to repeat.
+func (e *Error) Retryable() bool {
+	switch e.Code {
+	case "disk_full", "audit_unavailable", "prepared_stale", "revocation_pending":
+		return true
+	}
+	return e.Code != ErrOutcomeUnknown && e.failsOver()
+}
+
+// failsOver reports whether another node, or the same one a moment later, may succeed.
+func (e *Error) failsOver() bool {
+	switch e.Code {
+	case ErrSealed, ErrUnavailable, ErrNotCommitted, ErrOutcomeUnknown,
+		"leadership_lost", "closing", "overloaded", "data_damaged":
+		return true
+	}
+	return false
+}
+
+// refusal returns the error that a node has sent.
+func refusal(code, subcode, message, requestID string) *Error {
+	// Before 0.4.0, only the message shows that the token is invalid.
+	if Code(code) == ErrPermissionDenied && message == "permission denied" {
+		subcode = cmp.Or(subcode, "invalid_token")
+	}
+	uncertain := Code(code) == ErrOutcomeUnknown || code == "audit_outcome_unknown"
+	return &Error{Code: Code(code), Subcode: subcode, Message: message, RequestID: requestID, uncertain: uncertain}
+}
+
+func invalid(format string, args ...any) *Error {
+	return &Error{Code: ErrOptions, Message: fmt.Sprintf(format, args...)}
+}
+
+func unexpected(format string, args ...any) *Error {
+	return &Error{Code: ErrResponse, Message: fmt.Sprintf(format, args...)}
+}
+
+func errClosed() *Error { return invalid("the client is closed") }
+
+func isRetryable(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Retryable()
+}
+
+func isInvalidToken(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Subcode == "invalid_token"
+}

@@ -1,0 +1,179 @@
+package strongroom
+
+import (
+	"context"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/protobuf/proto"
+
+	"strongroom/internal/pb"
+)
+
+// An invoker lets the generated clients make their unary calls with failover.
+type invoker struct {
+	grpc.ClientConnInterface // Nil: streams are opened on one node's connection.
+	c                        *Client
+	token                    *string // Nil stands for the client's token, which a new login may replace.
+}
+
+func (c *Client) rpc() invoker               { return invoker{c: c} }
+func (c *Client) rpcAs(token string) invoker { return invoker{c: c, token: &token} }
+
+func (v invoker) Invoke(ctx context.Context, method string, request, reply any, _ ...grpc.CallOption) error {
+	c := v.c
+	if _, ok := ctx.Deadline(); !ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.timeout)
+		defer cancel()
+	}
+	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), namespace: c.namespace}
+	if v.token != nil {
+		call.token = *v.token
+		return c.failOver(ctx, &call)
+	}
+	held := c.token.current.Load()
+	call.token, call.batchable = held.value.text, true
+	err := c.failOver(ctx, &call)
+	if err = c.recoverToken(ctx, held, err); err == errNewToken {
+		call.token = c.token.get().text
+		return c.failOver(ctx, &call)
+	}
+	return err
+}
+
+type call struct {
+	method           string
+	request, reply   proto.Message
+	token, namespace string
+	batchable        bool
+}
+
+func withHeaders(ctx context.Context, token, namespace string) context.Context {
+	// The metadata of the caller's own gRPC calls must not reach the cluster.
+	return metadata.NewOutgoingContext(ctx, metadata.Pairs("x-vault-token", token, "x-vault-namespace", namespace))
+}
+
+// failOver tries the nodes in turn until the context's deadline. All attempts of a write have one idempotency key.
+func (c *Client) failOver(ctx context.Context, call *call) error {
+	deadline, _ := ctx.Deadline()
+	limit := time.Until(deadline)
+	if len(c.nodes) > 1 {
+		limit = max(time.Second, limit/3) // A node that hangs leaves time for the others.
+	}
+	var last, doubt *Error
+	var sealed []*node
+	for tries := 1; ctx.Err() == nil; tries++ {
+		if c.life.Err() != nil {
+			last = errClosed()
+			break
+		}
+		n, leave := c.pick()
+		attempt, cancel := context.WithTimeout(ctx, limit)
+		err := n.invoke(attempt, call)
+		cancel()
+		if err == nil {
+			return nil
+		}
+		if err.Address = n.address; err.uncertain {
+			doubt = err
+		}
+		// An attempt that the deadline has cut short says less than the one before it.
+		if last == nil || time.Now().Before(deadline) {
+			last = err
+		}
+		if !err.failsOver() {
+			last = err
+			break
+		}
+		if ctx.Err() != context.Canceled {
+			leave()
+		}
+		if sealed = slices.DeleteFunc(sealed, func(m *node) bool { return m == n }); err.Code == ErrSealed {
+			sealed = append(sealed, n)
+		}
+		// Only an operator can unseal a node, so the call does not wait for that.
+		if len(sealed) == len(c.nodes) || doubt != nil && ignoresKey(call.request) {
+			break
+		}
+		if tries%len(c.nodes) == 0 {
+			sleep(ctx, backoff(tries/len(c.nodes), 500*time.Millisecond))
+		}
+	}
+	return verdict(ctx, call, last, doubt)
+}
+
+// verdict returns the error of a call from its last attempt, and from one that may have taken effect.
+func verdict(ctx context.Context, call *call, last, doubt *Error) *Error {
+	result := Error{Code: ErrUnavailable, Message: "the context has ended"}
+	if last != nil {
+		result = *last
+	}
+	result.cause = ctx.Err()
+	if deadline, _ := ctx.Deadline(); result.cause == nil && !time.Now().Before(deadline) {
+		result.cause = context.DeadlineExceeded // gRPC can notice the deadline before the context does.
+	}
+	keyed, ok := call.request.(interface{ GetRequestId() string })
+	switch {
+	case !ok || keyed.GetRequestId() == "":
+		if result.Code == "leadership_lost" || result.Code == "closing" || result.Code == ErrOutcomeUnknown {
+			result.Code = ErrUnavailable
+		}
+	case doubt != nil && !settles(last):
+		result.Code, result.Subcode, result.RequestID = ErrOutcomeUnknown, "", doubt.RequestID
+		result.Message = "the write may have taken effect; read before you repeat it: " + doubt.Message
+	case result.failsOver() && result.Code != ErrSealed:
+		result.Code = ErrNotCommitted
+	}
+	return &result
+}
+
+// settles reports whether a refusal also decides the earlier attempts. One that had taken effect would have been
+// answered from its idempotency key. The key belongs to the token, so a refused token decides nothing.
+func settles(e *Error) bool {
+	switch e.Code {
+	case ErrCheckAndSet, "check_and_set_required", "invalid_request", "invalid_field":
+		return true
+	}
+	return false
+}
+
+var (
+	systemPath      = regexp.MustCompile(`(?i)(^|/)sys/`)
+	keyedSystemPath = regexp.MustCompile(`^sys/(policy|policies/acl|policies/password|mounts|auth|quotas)/`)
+)
+
+// ignoresKey reports whether the server might execute a repeated write twice.
+func ignoresKey(request proto.Message) bool {
+	r, ok := request.(*pb.ExecuteRequest)
+	return ok && r.RequestId != "" && systemPath.MatchString(r.Path) && !keyedSystemPath.MatchString(r.Path)
+}
+
+// pick returns the preferred node, and a function that prefers the next one unless another call has moved on already.
+func (c *Client) pick() (n *node, leave func()) {
+	i := c.preferred.Load()
+	return c.nodes[i%uint64(len(c.nodes))], func() { c.preferred.CompareAndSwap(i, i+1) }
+}
+
+func idempotencyKey() string { return uuid.Must(uuid.NewV7()).String() }
+
+// backoff returns a random pause, whose bound doubles with each failure up to the limit.
+func backoff(failures int, limit time.Duration) time.Duration {
+	bound := min(limit, 25*time.Millisecond<<min(failures, 20))
+	return bound/2 + rand.N(bound/2)
+}
+
+// sleep reports whether the time passed before the context ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}

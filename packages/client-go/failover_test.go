@@ -1,0 +1,72 @@
+package strongroom
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+func TestWriteKeepsItsKeyAndItsDoubt(t *testing.T) {
+	for _, test := range []struct {
+		script string
+		want   error
+	}{
+		{"lost outcome_unknown not_committed", nil},
+		{"lost sealed", ErrOutcomeUnknown},
+		{"lost permission_denied", ErrOutcomeUnknown},
+		{"lost idempotency_key_expired", ErrOutcomeUnknown},
+		{"lost check_and_set_mismatch", ErrCheckAndSet},
+		{"overloaded sealed", ErrSealed},
+		{"closing disk_full", Code("disk_full")},
+	} {
+		t.Run(test.script, func(t *testing.T) {
+			c, n := connectTo(t, strings.Fields(test.script)...)
+			if _, err := c.KV("secret").Put(t.Context(), "a", nil); !errors.Is(err, test.want) {
+				t.Errorf("got %v, want %v", err, test.want)
+			}
+			if len(n.keys) < 2 || len(slices.Compact(n.keys)) != 1 {
+				t.Errorf("the attempts had the keys %q", n.keys)
+			}
+		})
+	}
+}
+
+func TestWriteIsNotRepeatedIfItsPathIgnoresKeys(t *testing.T) {
+	for path, want := range map[string]error{"sys/step-down": ErrOutcomeUnknown, "team/sys/rotate": ErrOutcomeUnknown, "sys/mounts/kv": nil} {
+		c, _ := connectTo(t, "lost")
+		if _, err := c.Write(t.Context(), path, nil); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", path, err, want)
+		}
+	}
+}
+
+func TestCallsEndWithTheirContextOrClient(t *testing.T) {
+	c, n := connectTo(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := c.KV("secret").Put(ctx, "a", nil); !errors.Is(err, context.Canceled) || !errors.Is(err, ErrNotCommitted) {
+		t.Errorf("with a cancelled context: %v", err)
+	}
+	c.Close()
+	if _, err := c.KV("secret").Get(t.Context(), "a"); !errors.Is(err, ErrOptions) || len(n.keys) > 0 {
+		t.Errorf("with a closed client: %v after %d requests", err, len(n.keys))
+	}
+}
+
+func TestServerWithoutBatchesGetsEachCallOnce(t *testing.T) {
+	c, n := connectTo(t)
+	var calls sync.WaitGroup
+	for range 200 {
+		calls.Go(func() {
+			if _, err := c.KV("secret").Get(t.Context(), "a"); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	if calls.Wait(); len(n.keys) != 200 {
+		t.Errorf("the node got %d calls", len(n.keys))
+	}
+}

@@ -1,0 +1,43 @@
+package strongroom
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestKeeperReplacesEachGrantBeforeItExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ttl, maxTTL = time.Hour, 5 * time.Hour
+		var expiry atomic.Pointer[time.Time]
+		var renewals atomic.Int32
+		issued := 0
+		k := newKeeper(t.Context(), slog.New(slog.DiscardHandler), "test", func(context.Context) (grant[int], error) {
+			issued++
+			limit := time.Now().Add(maxTTL)
+			expiry.Store(new(time.Now().Add(ttl)))
+			return grant[int]{value: issued, ttl: ttl, renew: func(context.Context) (time.Duration, error) {
+				if renewals.Add(1)%4 != 0 {
+					return 0, &Error{Code: ErrUnavailable}
+				}
+				left := min(ttl, time.Until(limit))
+				expiry.Store(new(time.Now().Add(left)))
+				return left, nil
+			}}, nil
+		})
+		if err := k.start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for range 24 * 60 {
+			if time.Sleep(time.Minute); time.Until(*expiry.Load()) < 10*time.Minute {
+				t.Fatalf("grant %d has only %v left", k.get(), time.Until(*expiry.Load()))
+			}
+		}
+		if count := k.get(); count != 6 {
+			t.Errorf("a day took %d grants, want 6", count)
+		}
+	})
+}

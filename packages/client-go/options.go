@@ -1,0 +1,213 @@
+package strongroom
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"log/slog"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+)
+
+// An Option configures a [Client]. It takes precedence over the environment.
+type Option func(*settings)
+
+// WithAddresses names the gRPC listeners of the nodes as host:port. The default is STRONGROOM_GRPC_ADDR, or else two
+// ports above each URL in VAULT_ADDR.
+func WithAddresses(addresses ...string) Option {
+	return func(s *settings) { s.addresses = slices.Clone(addresses) }
+}
+
+// WithTLS replaces the configuration that VAULT_CACERT and the other variables for TLS describe.
+func WithTLS(config *tls.Config) Option { return func(s *settings) { s.tls = config } }
+
+// WithoutTLS connects in plain text, which is allowed only for nodes on this machine.
+func WithoutTLS() Option { return func(s *settings) { s.plain = true } }
+
+// WithAuth makes the client log in, renew its token, and log in again when the token ends. Without it, the client uses
+// VAULT_TOKEN or ~/.vault-token as it is.
+func WithAuth(auth Auth) Option { return func(s *settings) { s.auth = auth } }
+
+// WithNamespace sets the namespace of logins and paths. The default is VAULT_NAMESPACE.
+func WithNamespace(namespace string) Option { return func(s *settings) { s.namespace = namespace } }
+
+// WithTimeout limits calls whose context has no deadline, with all their attempts. The default is 10 seconds.
+func WithTimeout(timeout time.Duration) Option { return func(s *settings) { s.timeout = timeout } }
+
+// WithCache makes [KV.Get] serve secrets from memory. One watch for each mount removes those that change.
+func WithCache(limits CacheLimits) Option { return func(s *settings) { s.cache = &limits } }
+
+// WithConsumer reports the versions that the program uses, so that "strongroom consumers" lists it. The instance must
+// differ between the processes of a host. An empty host stands for this machine's name.
+func WithConsumer(host, instance string) Option {
+	return func(s *settings) {
+		machine, _ := os.Hostname()
+		s.host, s.instance, s.consumer = cmp.Or(host, machine), instance, true
+	}
+}
+
+// WithLogger receives the failures of background work, such as a renewal. The default is [slog.Default].
+func WithLogger(log *slog.Logger) Option { return func(s *settings) { s.log = log } }
+
+type settings struct {
+	addresses       []string
+	tls             *tls.Config
+	fingerprint     []byte
+	plain, consumer bool
+	auth            Auth
+	token           string
+	namespace       string
+	timeout         time.Duration
+	cache           *CacheLimits
+	host, instance  string
+	log             *slog.Logger
+}
+
+func newSettings(options []Option) (*settings, error) {
+	s := &settings{namespace: env("NAMESPACE"), token: env("TOKEN"), timeout: 10 * time.Second, log: slog.Default()}
+	for _, option := range options {
+		option(s)
+	}
+	if home, err := os.UserHomeDir(); err == nil && s.token == "" && s.auth == nil {
+		stored, _ := os.ReadFile(filepath.Join(home, ".vault-token"))
+		s.token = strings.TrimSpace(string(stored))
+	}
+	switch {
+	case s.timeout <= 0:
+		return nil, invalid("the timeout must be positive")
+	case !isHeader(s.namespace):
+		return nil, invalid("the namespace must be printable ASCII")
+	case s.consumer && !(isName(s.host) && isName(s.instance)):
+		return nil, invalid("the host and the instance of a consumer must each have 1 to 253 printable characters")
+	}
+	if err := s.resolveAddresses(); err != nil || s.plain || s.tls != nil {
+		return s, err
+	}
+	return s, s.tlsFromEnv()
+}
+
+func (s *settings) resolveAddresses() error {
+	offset := 0
+	if list := os.Getenv("STRONGROOM_GRPC_ADDR"); len(s.addresses) == 0 && list != "" {
+		s.addresses = strings.Split(list, ",")
+	} else if len(s.addresses) == 0 {
+		s.addresses, offset = strings.Split(cmp.Or(env("ADDR"), "127.0.0.1"), ","), 2
+		s.plain = s.plain || s.tls == nil && strings.HasPrefix(s.addresses[0], "http://")
+	}
+	for i, text := range s.addresses {
+		if text = strings.TrimSpace(text); !strings.Contains(text, "://") {
+			text = "//" + text
+		}
+		u, err := url.Parse(text)
+		if err != nil || u.Hostname() == "" {
+			return invalid("address %d is not host:port", i+1)
+		}
+		port, err := strconv.Atoi(cmp.Or(u.Port(), strconv.Itoa(8202-offset)))
+		if err != nil || port < 1 || port+offset > 65535 {
+			return invalid("address %d has no valid port", i+1)
+		}
+		s.addresses[i] = net.JoinHostPort(u.Hostname(), strconv.Itoa(port+offset))
+		if s.plain && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
+			return invalid("%s is not on this machine, so it needs TLS", s.addresses[i])
+		}
+	}
+	return nil
+}
+
+func (s *settings) transport(address string) credentials.TransportCredentials {
+	if s.plain {
+		return insecure.NewCredentials()
+	}
+	config := s.tls.Clone()
+	if s.fingerprint != nil {
+		host, _, _ := net.SplitHostPort(address)
+		config.InsecureSkipVerify = true // VerifyConnection verifies the chain and the name instead.
+		config.VerifyConnection = pinnedTo([sha256.Size]byte(s.fingerprint), cmp.Or(config.ServerName, host))
+	}
+	return credentials.NewTLS(config)
+}
+
+func (s *settings) tlsFromEnv() error {
+	config := &tls.Config{MinVersion: tls.VersionTLS13, ServerName: env("TLS_SERVER_NAME")}
+	s.tls = config
+	if cert, key := env("CLIENT_CERT"), env("CLIENT_KEY"); cert != "" || key != "" {
+		// Each handshake reads the files, because they may have been renewed.
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			pair, err := tls.LoadX509KeyPair(cert, key)
+			return &pair, err
+		}
+		if _, err := config.GetClientCertificate(nil); err != nil {
+			return invalid("VAULT_CLIENT_CERT and VAULT_CLIENT_KEY cannot be used: %v", err)
+		}
+	}
+	if text := os.Getenv("STRONGROOM_CA_FINGERPRINT"); text != "" {
+		digest, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
+		if err != nil || len(digest) != sha256.Size {
+			return invalid("STRONGROOM_CA_FINGERPRINT must have 64 hexadecimal digits")
+		}
+		s.fingerprint = digest
+		return nil
+	}
+	pem, source := []byte(env("CACERT_BYTES")), "VAULT_CACERT_BYTES"
+	if len(pem) == 0 {
+		if source = cmp.Or(env("CACERT"), env("CAPATH")); source == "" {
+			return nil
+		}
+		files, _ := filepath.Glob(filepath.Join(source, "*"))
+		for _, file := range append(files, source) {
+			data, _ := os.ReadFile(file)
+			pem = append(append(pem, data...), '\n')
+		}
+	}
+	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
+		return invalid("no CA certificate can be read from %s", source)
+	}
+	return nil
+}
+
+// pinnedTo verifies a chain against its own member with the given SHA-256.
+func pinnedTo(digest [sha256.Size]byte, host string) func(tls.ConnectionState) error {
+	return func(state tls.ConnectionState) error {
+		options := x509.VerifyOptions{DNSName: host, Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+		pinned := false
+		for _, cert := range state.PeerCertificates {
+			options.Intermediates.AddCert(cert)
+			if sha256.Sum256(cert.Raw) == digest {
+				options.Roots.AddCert(cert)
+				pinned = true
+			}
+		}
+		if !pinned {
+			return errors.New("the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT")
+		}
+		_, err := state.PeerCertificates[0].Verify(options)
+		return err
+	}
+}
+
+func env(name string) string {
+	return cmp.Or(os.Getenv("STRONGROOM_"+name), os.Getenv("BAO_"+name), os.Getenv("VAULT_"+name))
+}
+
+func isHeader(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+func isName(text string) bool {
+	return text != "" && utf8.RuneCountInString(text) <= 253 &&
+		!strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsGraphic(r) })
+}

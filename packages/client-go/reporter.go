@@ -1,0 +1,173 @@
+package strongroom
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// A report names the version of one secret that the program uses.
+type report struct {
+	Path     string    `json:"path"`
+	Version  uint64    `json:"version,omitzero"`
+	Time     time.Time `json:"time,omitzero"`
+	Username string    `json:"username,omitzero"`
+	Digest   string    `json:"digest,omitzero"`
+}
+
+// A reporter sends reports to sys/consumer-reports. It passes no failure on, because a cluster that takes no reports
+// still serves secrets. A nil reporter does nothing.
+type reporter struct {
+	c              *Client
+	host, instance string
+	wake           chan struct{}
+	stop           func()
+
+	// Only the goroutine that sends uses these.
+	refresh time.Duration
+	refused bool // The cluster takes no reports, so only the next refresh tries again.
+
+	mu   sync.Mutex
+	held map[string]report
+	due  map[string]bool // The paths whose state the cluster may not know.
+}
+
+func newReporter(c *Client, host, instance string) *reporter {
+	r := &reporter{c: c, host: host, instance: instance, refresh: 10 * time.Minute}
+	r.wake, r.held, r.due = make(chan struct{}, 1), map[string]report{}, map[string]bool{}
+	ctx, cancel := context.WithCancel(c.life)
+	var running sync.WaitGroup
+	running.Go(func() { r.run(ctx) })
+	r.stop = sync.OnceFunc(func() {
+		cancel()
+		running.Wait()
+		r.repeat()
+		r.mu.Lock()
+		clear(r.held)
+		r.mu.Unlock()
+		ctx, cancel := context.WithTimeout(c.life, 2*time.Second)
+		defer cancel()
+		r.send(ctx)
+	})
+	return r
+}
+
+func (r *reporter) hold(secret report) { r.set(secret.Path, secret) }
+
+func (r *reporter) release(path string) { r.set(path, report{}) }
+
+// close reports that no secret is in use any more.
+func (r *reporter) close() {
+	if r != nil {
+		r.stop()
+	}
+}
+
+func (r *reporter) set(path string, secret report) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.held[path] == secret {
+		return
+	}
+	if r.held[path], r.due[path] = secret, true; secret == (report{}) {
+		delete(r.held, path)
+	}
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (r *reporter) repeat() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for path := range r.held {
+		r.due[path] = true
+	}
+}
+
+func (r *reporter) run(ctx context.Context) {
+	// The first refresh comes at a random time, which spreads consumers that have started together.
+	refresh, login := time.After(rand.N(r.refresh)), r.c.token.changed.next()
+	for {
+		select {
+		case <-r.wake:
+		case <-login: // The cluster learns that the reads of the new token are this consumer's.
+			login, r.refused = r.c.token.changed.next(), false
+			r.repeat()
+		case <-refresh:
+			refresh, r.refused = time.After(r.refresh), false
+			r.repeat()
+		case <-ctx.Done():
+			return
+		}
+		// The changes of a moment share a call.
+		for pause, failures := 100*time.Millisecond, 0; sleep(ctx, pause) && !r.send(ctx); failures++ {
+			pause = time.Second + backoff(failures, time.Minute)
+		}
+	}
+}
+
+// send returns false if it should be called again after a pause.
+func (r *reporter) send(ctx context.Context) bool {
+	for !r.refused && !r.c.token.get().limited {
+		paths, secrets, released := r.take()
+		if len(paths) == 0 {
+			break
+		}
+		body := map[string]any{"host": r.host, "instance": r.instance, "secrets": secrets, "released": released}
+		response, err := r.c.Write(ctx, "sys/consumer-reports", body)
+		if period, _ := strconv.ParseUint(response.Data.Field("refresh_seconds"), 10, 32); period > 0 {
+			r.refresh = seconds(period)
+			continue
+		}
+		r.mu.Lock()
+		for _, path := range paths {
+			r.due[path] = true
+		}
+		r.mu.Unlock()
+		if e, ok := err.(*Error); ok && (e.Retryable() || e.Code == ErrOutcomeUnknown) {
+			return false
+		}
+		r.refused = true
+	}
+	return true
+}
+
+// take removes as many due paths as one call may have.
+func (r *reporter) take() (paths []string, secrets []report, released []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	secrets, released = []report{}, []string{}
+	for path := range r.due {
+		if secret, ok := r.held[path]; ok {
+			secrets = append(secrets, secret)
+		} else {
+			released = append(released, path)
+		}
+		delete(r.due, path)
+		if paths = append(paths, path); len(paths) == 256 {
+			break
+		}
+	}
+	return paths, secrets, released
+}
+
+// digest returns the SHA-256 of a password as a JSON string.
+func digest(password string) string {
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	encoder.Encode(password)
+	sum := sha256.Sum256([]byte(strings.TrimSuffix(text.String(), "\n")))
+	return hex.EncodeToString(sum[:])
+}

@@ -1,0 +1,136 @@
+package strongroom
+
+import (
+	"context"
+	"iter"
+	"log/slog"
+	"time"
+
+	"google.golang.org/grpc/metadata"
+
+	"strongroom/internal/pb"
+)
+
+// An EventType tells what an [Event] means for a read of the secret.
+type EventType string
+
+// The types of events.
+const (
+	EventPut      EventType = "put"      // A read returns a new value.
+	EventDelete   EventType = "delete"   // A read no longer returns a value.
+	EventMetadata EventType = "metadata" // Only settings or older versions have changed.
+	EventBookmark EventType = "bookmark" // All changes up to the revision were delivered.
+	EventResync   EventType = "resync"   // Changes may be missing, so read the secrets again.
+)
+
+// An Event is one message of a watch.
+type Event struct {
+	Type     EventType
+	Revision string
+	Path     string
+	Version  uint64 // The secret's current version after the change.
+	Data     Data   // Empty without Values, and if the version can no longer be read.
+}
+
+// LogValue implements [slog.LogValuer].
+func (e Event) LogValue() slog.Value { return printed(e) }
+
+// A WatchOption changes a watch.
+type WatchOption func(*watch)
+
+// After continues a watch after the revision of an earlier event, even from another process.
+func After(revision string) WatchOption { return func(w *watch) { w.after = revision } }
+
+// Values adds the data to events of the type [EventPut]. Each value counts as a read.
+func Values() WatchOption { return func(w *watch) { w.values = true } }
+
+// Watch yields the changes of a secret and of those below it, each once and in order. The first event is a bookmark or
+// a resync: read the secrets after it. The watch continues on other nodes and with new tokens. An error is its last
+// element, and means that the cluster refused it, the context ended, or the client was closed.
+func (kv *KV) Watch(ctx context.Context, path string, options ...WatchOption) iter.Seq2[Event, error] {
+	w := watch{c: kv.c, mount: kv.mount, path: path}
+	for _, option := range options {
+		option(&w)
+	}
+	return func(yield func(Event, error) bool) {
+		if err := w.run(ctx, func(e Event) bool { return yield(e, nil) }); err != nil {
+			yield(Event{}, err)
+		}
+	}
+}
+
+type watch struct {
+	c                  *Client
+	mount, path, after string
+	values             bool
+	onDisconnect       func() // Optional.
+}
+
+// run returns nil when yield has returned false.
+func (w watch) run(ctx context.Context, yield func(Event) bool) error {
+	c := w.c
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	for failures := 1; ; failures++ {
+		n, leave := c.pick()
+		held := c.token.current.Load()
+		request := &pb.WatchRequest{Mount: w.mount, Path: w.path, After: w.after, Values: w.values}
+		stream, err := pb.NewWatchServiceClient(n.conn).Watch(withHeaders(ctx, held.value.text, c.namespace), request)
+		var trailer metadata.MD
+		for err == nil {
+			var response *pb.WatchResponse
+			if response, err = stream.Recv(); err != nil {
+				trailer = stream.Trailer()
+			} else if failures, w.after = 1, response.Revision; !yield(eventOf(response)) {
+				return nil
+			}
+		}
+		if w.onDisconnect != nil {
+			w.onDisconnect()
+		}
+		failure := n.failure(err, trailer, false)
+		if failure.Address = n.address; failure.failsOver() && ctx.Err() == nil {
+			leave()
+		}
+		switch err = c.recoverToken(ctx, held, failure); {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case c.life.Err() != nil:
+			return errClosed()
+		case err != errNewToken && !isRetryable(err):
+			return err
+		case failures == 2*len(c.nodes):
+			c.log.Warn("strongroom: a watch reaches no node, and keeps trying", "mount", w.mount, "error", err)
+		}
+		sleep(ctx, backoff(failures, 2*time.Second))
+	}
+}
+
+// follow runs a watch for the library itself until the context ends, and pauses after each refusal.
+func (w watch) follow(ctx context.Context, handle func(Event)) {
+	for {
+		err := w.run(ctx, func(e Event) bool { handle(e); return true })
+		if ctx.Err() == nil {
+			w.c.log.Warn("strongroom: a watch was refused", "mount", w.mount, "error", err)
+		}
+		if !sleep(ctx, 30*time.Second) {
+			return
+		}
+	}
+}
+
+func eventOf(response *pb.WatchResponse) Event {
+	change := response.GetChange()
+	event := Event{EventBookmark, response.Revision, change.GetPath(), change.GetVersion(), dataOf(change.GetData())}
+	switch {
+	case response.GetResync() != nil:
+		event.Type = EventResync
+	case change.GetKind() == pb.ChangeKind_CHANGE_KIND_PUT:
+		event.Type = EventPut
+	case change.GetKind() == pb.ChangeKind_CHANGE_KIND_DELETE:
+		event.Type = EventDelete
+	case change != nil:
+		event.Type = EventMetadata
+	}
+	return event
+}

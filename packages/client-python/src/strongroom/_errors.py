@@ -1,0 +1,110 @@
+"""The errors of the library. Their classes group the stable codes by the reaction that they need."""
+
+#: After these codes another node, or the same one a moment later, may succeed.
+FAILS_OVER = frozenset(
+    {"sealed", "unavailable", "leadership_lost", "closing", "overloaded", "data_damaged", "not_committed"}
+)
+_TEMPORARY = FAILS_OVER | {"disk_full", "audit_unavailable", "prepared_stale", "revocation_pending"}
+
+FORKED = "this client belongs to the parent process: create a new one after the fork"
+
+
+class StrongroomError(Exception):
+    """A failed call. An error without a more specific class is a refusal whose reason is in `code`."""
+
+    code = "refused"
+    #: Tells apart errors with one code, such as "invalid_token".
+    subcode = ""
+    #: The node of the last attempt.
+    address = ""
+    #: The request's ID in the audit trail, if a node responded.
+    request_id = ""
+    #: Whether the node may have executed the request.
+    _uncertain = False
+
+    @property
+    def retryable(self) -> bool:
+        """Whether the same call may succeed later, and is safe to repeat."""
+        return self.code in _TEMPORARY
+
+
+class NotFoundError(StrongroomError):
+    """The secret does not exist, or is deleted."""
+
+    code = "not_found"
+
+
+class PermissionDeniedError(StrongroomError):
+    """The token is missing or invalid, or its policies refuse the call."""
+
+    code = "permission_denied"
+
+
+class CheckAndSetError(StrongroomError):
+    """The write's `cas` is not the current version, or the secret requires one."""
+
+    code = "check_and_set_mismatch"
+
+
+class UnavailableError(StrongroomError):
+    """No node served the read or the login in time."""
+
+    code = "unavailable"
+
+
+class SealedError(StrongroomError):
+    """All nodes are sealed."""
+
+    code = "sealed"
+
+
+class NotCommittedError(StrongroomError):
+    """The write has not taken effect, and never will."""
+
+    code = "not_committed"
+
+
+class OutcomeUnknownError(StrongroomError):
+    """The write may have taken effect, or may still do so."""
+
+    code = "outcome_unknown"
+
+
+class ResponseError(StrongroomError):
+    """The response lacks what the method needs."""
+
+    code = "unexpected_response"
+
+
+class OptionsError(StrongroomError, ValueError):
+    """An option or an argument is invalid, or the client is closed."""
+
+    code = "client_options"
+
+
+class ForkError(OptionsError):
+    """The client was created before this process was forked."""
+
+
+_CLASSES: dict[str, type[StrongroomError]] = {
+    **{cls.code: cls for cls in StrongroomError.__subclasses__()},
+    "missing_token": PermissionDeniedError,
+    "check_and_set_required": CheckAndSetError,
+}
+
+
+def refusal(code: str, message: str, subcode: str = "", request_id: str = "") -> StrongroomError:
+    """Returns the error that a node has sent."""
+    error = _CLASSES.get(code, StrongroomError)(message)
+    error.code, error.subcode, error.request_id = code, subcode, request_id
+    error._uncertain = code in ("outcome_unknown", "audit_outcome_unknown")
+    # Before 0.4.0, only the message shows that the token is invalid.
+    if code == "permission_denied" and message == "permission denied":
+        error.subcode = subcode or "invalid_token"
+    return error
+
+
+def no_response(address: str, reason: str, *, sent: bool) -> UnavailableError:
+    error = UnavailableError(f"{address} did not respond: {reason}")
+    error._uncertain = sent
+    return error

@@ -1,0 +1,163 @@
+"""Keeps a token or a database credential valid: renews it, and replaces it before it expires."""
+
+import asyncio
+import contextlib
+import contextvars
+import itertools
+import logging
+import random
+import time
+from collections.abc import Awaitable, Callable, Coroutine
+from dataclasses import dataclass, field
+from typing import Any, Generic, TypeVar
+
+from ._errors import OptionsError, StrongroomError
+
+T = TypeVar("T")
+
+log = logging.getLogger("strongroom")
+
+
+def backoff(failures: int, limit: float) -> float:
+    """Returns a random pause in seconds, whose bound doubles with each failure up to the limit."""
+    return min(limit, 0.025 * (1 << min(failures, 20))) * random.uniform(0.5, 1)
+
+
+async def wait(event: asyncio.Event, seconds: float | None) -> bool:
+    """Returns whether the event was set within the time."""
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await event.wait()
+    return event.is_set()
+
+
+class Tasks:
+    """The background work of a client."""
+
+    def __init__(self) -> None:
+        self._running: set[asyncio.Task[Any]] = set()
+
+    def start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+        # An empty context keeps the time limit of the current call out of the task.
+        task = asyncio.create_task(work, context=contextvars.Context())
+        self._running.add(task)
+        task.add_done_callback(self._running.discard)
+        return task
+
+    async def cancel(self) -> None:
+        for task in self._running:
+            task.cancel()
+        await asyncio.gather(*self._running, return_exceptions=True)
+
+
+class Signal:
+    """Wakes all tasks that wait for the next event."""
+
+    def __init__(self) -> None:
+        self.next = asyncio.Event()
+
+    def fire(self) -> None:
+        self.next.set()
+        self.next = asyncio.Event()
+
+
+@dataclass(eq=False, repr=False)
+class Grant(Generic[T]):
+    value: T
+    #: In seconds. None if it never expires.
+    ttl: float | None = None
+    #: Returns the new TTL.
+    renew: Callable[[], Awaitable[float]] | None = None
+    #: Set if it must be replaced early.
+    superseded: asyncio.Event = field(default_factory=asyncio.Event)
+
+
+class Keeper(Generic[T]):
+    def __init__(
+        self,
+        kind: str,
+        tasks: Tasks,
+        acquire: Callable[[], Awaitable[Grant[T]]],
+        on_change: Callable[[T | None, T], object] = lambda previous, value: None,
+    ) -> None:
+        self.current: Grant[T] | None = None
+        self.changed = Signal()
+        self._kind, self._tasks, self._acquire, self._on_change = kind, tasks, acquire, on_change
+        self._replacing: asyncio.Task[StrongroomError | None] | None = None
+        self._keeping: asyncio.Task[None] | None = None
+        self._not_before = 0.0
+        self._stopped = False
+
+    async def replace(self, old: Grant[T] | None) -> Grant[T]:
+        """Returns the successor of a grant. Simultaneous calls share one request, and for a second its failure."""
+        if self._stopped:
+            raise OptionsError(f"the {self._kind} is closed")
+        if self.current is old:
+            if self._replacing is None or (self._replacing.done() and time.monotonic() >= self._not_before):
+                self._replacing = self._tasks.start(self._succeed())
+            # The request outlives a cancelled caller: it may spend a single-use secret ID, or create a database user.
+            await asyncio.wait([replacing := self._replacing])
+            if error := OptionsError("the client is closed") if replacing.cancelled() else replacing.result():
+                raise error
+        assert self.current is not None
+        return self.current
+
+    async def stop(self) -> None:
+        """Returns once no replacement is running."""
+        self._stopped = True
+        if self._replacing is not None:
+            await asyncio.wait([self._replacing])
+        if self._keeping is not None:
+            self._keeping.cancel()
+
+    async def _succeed(self) -> StrongroomError | None:
+        start = time.monotonic()  # The server starts the TTL later, so this errs on the early side.
+        try:
+            grant = await self._acquire()
+        except StrongroomError as error:
+            self._not_before = time.monotonic() + 1
+            return error
+        previous, self.current = self.current, grant
+        if self._keeping is not None:
+            self._keeping.cancel()
+        self._keeping = self._tasks.start(self._keep(grant, start))
+        if previous is None or previous.value != grant.value:
+            self._on_change(None if previous is None else previous.value, grant.value)
+            self.changed.fire()
+        return None
+
+    async def _keep(self, grant: Grant[T], start: float) -> None:
+        await self._renew_until_due(grant, start)
+        for failures in itertools.count():
+            try:
+                await self.replace(grant)
+                return
+            except StrongroomError as error:
+                log.warning("the %s could not be replaced: %s", self._kind, error)
+            await asyncio.sleep(1 + backoff(failures, 10))
+
+    async def _renew_until_due(self, grant: Grant[T], start: float) -> None:
+        """Renews when about a third of the TTL is left. Returns when the grant must be replaced."""
+        if grant.ttl is None:
+            await grant.superseded.wait()
+            return
+        expiry, renew, failures = start + grant.ttl, grant.renew, 0
+        reserve = grant.ttl * random.uniform(0.33, 0.43)
+        while not await wait(grant.superseded, max(expiry - reserve - time.monotonic(), 0.2, backoff(failures, 10))):
+            # In an outage, the end of the lifetime is kept for a replacement.
+            start = time.monotonic()
+            if renew is None or (left := expiry - min(reserve / 2, 30) - start) <= 0:
+                return
+            try:
+                async with asyncio.timeout(left):
+                    ttl = await renew()
+            except TimeoutError:
+                return
+            except StrongroomError as error:
+                log.warning("the %s could not be renewed: %s", self._kind, error)
+                if not error.retryable:
+                    return
+                failures += 1
+            else:
+                expiry, failures = start + ttl, 0
+                renew = renew if ttl >= grant.ttl else None  # A shorter TTL means that the maximum is reached.

@@ -1,0 +1,131 @@
+"""The KV engine, version 2."""
+
+import builtins
+import contextlib
+from collections.abc import AsyncGenerator, Iterable, Iterator, Mapping
+
+from ._cache import SecretCache
+from ._errors import NotFoundError, OptionsError, StrongroomError, refusal
+from ._reporter import Reporter
+from ._session import Session, idempotency_key
+from ._types import Body, Event, Metadata, Secret, Version, encode
+from ._watch import watch
+from .v1 import kv_pb2, watch_pb2
+
+
+class KV:
+    """A mount of the KV engine, version 2."""
+
+    def __init__(self, session: Session, reporter: Reporter, mount: str) -> None:
+        self._session, self._reporter, self._mount = session, reporter, mount
+        limits = session.settings.cache
+        self._cache = None if limits is None else SecretCache(session, mount, limits, self._read)
+
+    async def get(self, path: str) -> Secret:
+        """Returns the newest version, from the cache if the client has one. Raises `NotFoundError` if there is none."""
+        if self._cache is not None and (secret := self._cache.peek(path)) is not None:
+            return secret
+        try:
+            secret = await (self._read(path) if self._cache is None else self._cache.load(path))
+        except NotFoundError:
+            self._report(path, None)
+            raise
+        self._report(path, secret)
+        return secret
+
+    async def get_version(self, path: str, version: int) -> Secret:
+        """Reads one version from the cluster, or with 0 the newest. A consumer does not report it."""
+        return await self._read(path, version)
+
+    async def get_many(self, paths: Iterable[str]) -> dict[str, Secret | StrongroomError]:
+        """Reads up to 1,000 secrets from the cluster, as they were at one moment. Each of them fails alone."""
+        request = kv_pb2.GetManyRequest(mount=self._mount, paths=paths)
+        results: dict[str, Secret | StrongroomError] = {}
+        if request.paths:
+            for each in (await self._session.call("KvService/GetMany", request, kv_pb2.GetManyResponse)).results:
+                if each.HasField("error"):
+                    results[each.path] = refusal(each.error.code, each.error.message)
+                else:
+                    self._report(each.path, secret := _secret(each.secret))
+                    results[each.path] = _missing(each.path) if secret is None else secret
+        return results
+
+    async def put(self, path: str, data: Body, *, cas: int | None = None) -> Version:
+        """Writes a new version. With `cas`, the secret must have that version, or with 0 it must not exist."""
+        request = kv_pb2.PutRequest(
+            mount=self._mount, path=path, data=encode(data), cas=cas, request_id=idempotency_key()
+        )
+        with self._writing([path]):
+            return Version._of((await self._session.call("KvService/Put", request, kv_pb2.PutResponse)).version)
+
+    async def put_many(
+        self, secrets: Mapping[str, Body], *, cas: Mapping[str, int] | None = None
+    ) -> dict[str, Version]:
+        """Writes up to 500 secrets, all or none. `cas` has the expected versions by path. It needs servers of 0.4.0."""
+        cas = cas or {}
+        if cas.keys() - secrets.keys():
+            raise OptionsError("cas names a path that is not written")
+        writes = [kv_pb2.SecretWrite(path=path, data=encode(data), cas=cas.get(path)) for path, data in secrets.items()]
+        if not writes:
+            return {}
+        request = kv_pb2.PutManyRequest(mount=self._mount, writes=writes, request_id=idempotency_key())
+        with self._writing(paths := [write.path for write in writes]):
+            reply = await self._session.call("KvService/PutMany", request, kv_pb2.PutManyResponse)
+        return dict(zip(paths, map(Version._of, reply.versions), strict=True))
+
+    async def delete(self, path: str, versions: Iterable[int] = ()) -> None:
+        """Deletes the given versions, or else the newest one. They can be restored."""
+        request = kv_pb2.DeleteRequest(mount=self._mount, path=path, versions=versions, request_id=idempotency_key())
+        with self._writing([path]):
+            await self._session.call("KvService/Delete", request, kv_pb2.DeleteResponse)
+
+    async def list(self, path: str = "") -> builtins.list[str]:
+        """Returns the names directly below a path. Those of folders end in a slash."""
+        request = kv_pb2.ListRequest(mount=self._mount, path=path)
+        return list((await self._session.call("KvService/List", request, kv_pb2.ListResponse)).keys)
+
+    async def metadata(self, path: str) -> Metadata:
+        """Returns the versions of a secret, including deleted ones."""
+        request = kv_pb2.GetMetadataRequest(mount=self._mount, path=path)
+        reply = await self._session.call("KvService/GetMetadata", request, kv_pb2.GetMetadataResponse)
+        return Metadata(reply.current_version, list(map(Version._of, reply.versions)), dict(reply.custom_metadata))
+
+    def watch(self, path: str = "", *, after: str = "", values: bool = False) -> AsyncGenerator[Event]:
+        """Yields the changes of a secret and of those below it, each once and in order.
+
+        The first event is a bookmark or a resync: read the secrets after it. The watch continues on other nodes and
+        with new tokens. `after` is the revision of an earlier event, and `values` adds the data to each "put".
+        """
+        return watch(self._session, watch_pb2.WatchRequest(mount=self._mount, path=path, after=after, values=values))
+
+    async def _read(self, path: str, version: int = 0) -> Secret:
+        request = kv_pb2.GetRequest(mount=self._mount, path=path, version=version)
+        if (secret := _secret(await self._session.call("KvService/Get", request, kv_pb2.GetResponse))) is None:
+            raise _missing(path)
+        return secret
+
+    def _report(self, path: str, secret: Secret | None) -> None:
+        if secret is None:
+            self._reporter.hold(f"{self._mount}/data/{path}", None)
+        elif self._session.settings.consumer is not None:
+            time = secret.version.created.isoformat(timespec="milliseconds")
+            self._reporter.hold(f"{self._mount}/data/{path}", {"version": secret.version.number, "time": time})
+
+    @contextlib.contextmanager
+    def _writing(self, paths: Iterable[str]) -> Iterator[None]:
+        succeeded = False
+        try:
+            yield
+            succeeded = True
+        finally:
+            if self._cache is not None:
+                for path in paths:
+                    self._cache.written(path, succeeded=succeeded)
+
+
+def _secret(response: kv_pb2.GetResponse) -> Secret | None:
+    return Secret(response.data, Version._of(response.version)) if response.HasField("data") else None
+
+
+def _missing(path: str) -> NotFoundError:
+    return NotFoundError(f"{path} does not exist, or is deleted")

@@ -1,0 +1,258 @@
+"""The connection to one node.
+
+It uses gRPC's blocking interface, whose threads report to the event loop. `grpc.aio` has one poller for the whole
+process, which neither survives a fork nor suits several event loops.
+"""
+
+import asyncio
+import contextlib
+import hashlib
+import queue
+import socket
+import ssl
+import threading
+import time
+from collections.abc import AsyncGenerator, Callable, Iterator
+from typing import Any
+
+import grpc
+
+from ._errors import StrongroomError, UnavailableError, no_response, refusal
+from ._settings import Settings
+from .v1 import batch_pb2
+
+Headers = tuple[tuple[str, str], ...]
+
+_OPTIONS = {
+    "grpc.enable_retries": 0,  # The session retries on other nodes.
+    "grpc.enable_http_proxy": 0,
+    "grpc.use_local_subchannel_pool": 1,
+    "grpc.service_config_disable_resolution": 1,
+    "grpc.dns_min_time_between_resolutions_ms": 1000,
+    "grpc.max_send_message_length": 4 << 20,
+    "grpc.max_receive_message_length": 64 << 20,
+    "grpc.initial_reconnect_backoff_ms": 100,
+    "grpc.max_reconnect_backoff_ms": 1000,
+    "grpc.min_reconnect_backoff_ms": 5000,  # In spite of its name, the time limit of a connection attempt.
+    # Pings end the calls and watches of a node that hangs or has vanished.
+    "grpc.keepalive_time_ms": 10_000,
+    "grpc.keepalive_timeout_ms": 5000,
+    "grpc.http2.ping_timeout_ms": 5000,
+    "grpc.http2.max_pings_without_data": 0,
+}
+_BROKEN = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "INTERNAL"}
+#: Only these texts show that gRPC had no connection for a call. After any other, the node may have received it.
+_NOT_SENT = ("failed to connect to all addresses", "errors resolving", "DNS resolution failed")
+
+#: A stream takes calls for so many seconds, so that a server or proxy can close the connection without breaking it.
+_BATCH_SECONDS = 10
+#: Half of the server's limit, because it counts a result for a moment after the client has received it.
+_BATCH_CALLS = 256
+#: A message is sent once it has this size, and a longer request is sent alone. The server accepts 64 KiB.
+_BATCH_BYTES = 16 << 10
+
+
+class Node:
+    def __init__(self, address: str, settings: Settings) -> None:
+        self.address = address
+        self._settings = settings
+        self._channel: grpc.Channel | None = None
+        self._batch: _Batch | None = None
+        self._busy_until = 0.0
+        self._closed = False
+
+    async def call(self, method: str, request: bytes, headers: Headers, timeout: float, *, batchable: bool) -> bytes:
+        """Makes one attempt. Frequent calls share a stream, which takes far less CPU time on both sides."""
+        channel = self._channel or await self._connect(timeout)
+        now = time.monotonic()
+        busy, self._busy_until = now < self._busy_until, now + 0.1
+        if busy and batchable and len(request) <= _BATCH_BYTES:
+            if self._batch is None or self._batch.headers != headers or now > self._batch.until:
+                self._batch = _Batch(self.address, channel, headers)
+            if self._batch.has_room and (response := await self._batch.call(method, request, timeout)) is not None:
+                return response
+        stub: Any = channel.unary_unary(f"/{method}")
+        call = stub.future(request, timeout=timeout, metadata=headers)
+        loop, done = asyncio.get_running_loop(), asyncio.Event()
+        call.add_done_callback(lambda _: _post(loop, done.set))
+        try:
+            await done.wait()
+        finally:
+            call.cancel()
+        if call.code() != grpc.StatusCode.OK:
+            raise self._failure(call)
+        return bytes(call.result())
+
+    async def stream(self, method: str, request: bytes, headers: Headers) -> AsyncGenerator[bytes]:
+        """Yields the messages of a stream that has no regular end."""
+        channel = self._channel or await self._connect(self._settings.timeout)
+        stub: Any = channel.unary_stream(f"/{method}")
+        call = stub(request, metadata=headers)
+        loop, room = asyncio.get_running_loop(), threading.Semaphore(64)
+        messages: asyncio.Queue[bytes | None] = asyncio.Queue()
+
+        def deliver(message: bytes | None) -> None:
+            _post(loop, messages.put_nowait, message)
+            if message is not None:
+                room.acquire()
+
+        _read_in_thread(call, deliver)
+        try:
+            while (message := await messages.get()) is not None:
+                room.release()
+                yield message
+        finally:
+            call.cancel()
+            room.release(2)
+        raise self._failure(call)
+
+    def close(self) -> None:
+        self._closed = True
+        if self._channel is not None:
+            channel, self._channel = self._channel, None
+            channel.close()
+
+    async def _connect(self, timeout: float) -> grpc.Channel:
+        settings = self._settings
+        ca = settings.ca
+        if settings.fingerprint and not settings.insecure and not self._closed:
+            ca = await asyncio.to_thread(self._pinned_ca, timeout)
+        if self._closed:
+            raise UnavailableError("the client is closed")
+        if self._channel is None:
+            options: list[tuple[str, int | str]] = list(_OPTIONS.items())
+            if settings.insecure:
+                self._channel = grpc.insecure_channel(f"dns:///{self.address}", options)
+            else:
+                options += [("grpc.ssl_target_name_override", settings.server_name)] if settings.server_name else []
+                cert, key = settings.identity
+                trust = grpc.ssl_channel_credentials(ca, key, cert)
+                self._channel = grpc.secure_channel(f"dns:///{self.address}", trust, options)
+        return self._channel
+
+    def _pinned_ca(self, timeout: float) -> bytes:
+        """Returns the certificate with the fingerprint from the node's chain. Nothing is sent on this connection."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.set_alpn_protocols(["h2"])
+        host, _, port = self.address.rpartition(":")
+        try:
+            with context.wrap_socket(socket.create_connection((host.strip("[]"), int(port)), timeout)) as tls:
+                # The public method of this name exists only from Python 3.13 on.
+                chain: list[str] = [cert.public_bytes() for cert in tls._sslobj.get_unverified_chain()]  # type: ignore[attr-defined]
+        except OSError as error:
+            raise no_response(self.address, str(error), sent=False) from error
+        for pem in chain:
+            if hashlib.sha256(ssl.PEM_cert_to_DER_cert(pem)).hexdigest() == self._settings.fingerprint:
+                return pem.encode()
+        reason = "the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT"
+        raise no_response(self.address, reason, sent=False)
+
+    def _failure(self, call: Any) -> StrongroomError:
+        trailer, details = dict(call.trailing_metadata() or ()), call.details() or "the stream ended"
+        code, subcode, request_id = (trailer.get(f"strongroom-{n}", "") for n in ("code", "subcode", "request-id"))
+        if code:
+            return refusal(code, details, subcode, request_id)
+        if call.code().name in _BROKEN or call.code() == grpc.StatusCode.OK:
+            return no_response(self.address, details, sent=not details.startswith(_NOT_SENT))
+        return StrongroomError(details)
+
+
+class _Batch:
+    """One stream of BatchService.
+
+    It takes no call until the server has responded on it, so a proxy or an old server that cannot run it loses none.
+    """
+
+    def __init__(self, address: str, channel: grpc.Channel, headers: Headers) -> None:
+        self.headers, self.until = headers, time.monotonic() + _BATCH_SECONDS
+        self._address, self._loop = address, asyncio.get_running_loop()
+        self._confirmed = self._retired = False
+        self._last_id = self._size = 0
+        #: A call stays here until the server has answered it.
+        self._pending: dict[int, asyncio.Future[bytes | None]] = {}
+        self._next = batch_pb2.RunRequest()
+        self._outbox: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
+        run: Any = channel.stream_stream("/strongroom.v1.BatchService/Run")
+        self._stream = run(iter(self._outbox.get, None), metadata=headers)
+        self._timer = self._loop.call_later(_BATCH_SECONDS, self._retire)
+        _read_in_thread(self._stream, lambda message: _post(self._loop, self._receive, message))
+
+    @property
+    def has_room(self) -> bool:
+        return self._confirmed and not self._retired and len(self._pending) < _BATCH_CALLS
+
+    async def call(self, method: str, request: bytes, timeout: float) -> bytes | None:
+        """Returns None if the node has not started the call. The calls of one turn of the loop share a message."""
+        self._last_id += 1
+        result: asyncio.Future[bytes | None] = self._loop.create_future()
+        self._pending[self._last_id] = result
+        timeout_ms = max(1, int(min(timeout * 1000, 2**31 - 1)))
+        self._next.calls.add(id=self._last_id, method=method, request=request, timeout_ms=timeout_ms)
+        if not self._size:
+            self._loop.call_soon(self._flush)
+        self._size += len(request) + len(method) + 32
+        if self._size > _BATCH_BYTES:
+            self._flush()
+        timer = self._loop.call_later(timeout, self._fail, result, "the deadline has passed")
+        try:
+            return await result
+        finally:
+            timer.cancel()
+
+    def _flush(self) -> None:
+        if self._size:
+            self._outbox.put(self._next.SerializeToString())
+            self._next, self._size = batch_pb2.RunRequest(), 0
+
+    def _receive(self, message: bytes | None) -> None:
+        if message is None:
+            return self._end()
+        response = batch_pb2.RunResponse.FromString(message)
+        self._confirmed, self._retired = True, self._retired or response.closing
+        for each in response.results:
+            result = self._pending.pop(each.id, None)
+            if result is None or result.done():
+                continue
+            if each.HasField("error"):
+                result.set_exception(refusal(each.error.code, each.error.message, each.error.subcode, each.request_id))
+            else:
+                result.set_result(each.response)
+
+    def _retire(self) -> None:
+        self._retired = True
+        idle = all(result.done() for result in self._pending.values())
+        if idle:
+            self._outbox.put(None)
+        self._timer = self._loop.call_later(1, self._stream.cancel if idle else self._retire)
+
+    def _end(self) -> None:
+        self._retired = True
+        self._timer.cancel()
+        self._outbox.put(None)
+        for result in self._pending.values():
+            if self._stream.code() != grpc.StatusCode.OK:
+                self._fail(result, self._stream.details())
+            elif not result.done():
+                result.set_result(None)
+
+    def _fail(self, result: asyncio.Future[bytes | None], reason: str) -> None:
+        if not result.done():
+            result.set_exception(no_response(self._address, reason, sent=True))
+
+
+def _read_in_thread(stream: Iterator[bytes], deliver: Callable[[bytes | None], None]) -> None:
+    """Delivers each message, and None at the end."""
+
+    def read() -> None:
+        with contextlib.suppress(grpc.RpcError):  # The stream keeps its status.
+            for message in stream:
+                deliver(message)
+        deliver(None)
+
+    threading.Thread(target=read, name="strongroom-stream", daemon=True).start()
+
+
+def _post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:
+    with contextlib.suppress(RuntimeError):  # The loop is closed.
+        loop.call_soon_threadsafe(callback, *args)

@@ -1,0 +1,104 @@
+"""Reports the secrets that the program uses. A failure is not passed on, because the cluster still serves secrets."""
+
+import asyncio
+import itertools
+import random
+
+from ._errors import OutcomeUnknownError, StrongroomError
+from ._keeper import Tasks, backoff
+from ._session import Session, timeout
+from ._types import encode
+from .v1 import logical_pb2
+
+Report = dict[str, str | int]
+
+_PATHS_PER_CALL = 256
+
+
+class Reporter:
+    def __init__(self, session: Session) -> None:
+        self._session, self._name, self._tasks = session, session.settings.consumer, Tasks()
+        self._held: dict[str, Report] = {}
+        #: The paths whose state the cluster may not know.
+        self._due: set[str] = set()
+        self._wake = asyncio.Event()
+        self._period = 600.0
+        #: The cluster takes no reports, so only the next refresh tries again.
+        self._refused = False
+        self._started = False
+
+    def hold(self, path: str, report: Report | None) -> None:
+        """Records the version in use, or with None that the secret is no longer used."""
+        if self._name is None or self._held.get(path) == report:
+            return
+        if report is None:
+            del self._held[path]
+        else:
+            self._held[path] = report
+        self._due.add(path)
+        self._wake.set()
+        if not self._started:
+            self._started = True
+            for work in (self._send_changes(), self._repeat_in_time(), self._repeat_after_logins()):
+                self._tasks.start(work)
+
+    async def close(self) -> None:
+        """Reports that no secret is in use any more."""
+        self._started = True
+        await self._tasks.cancel()
+        self._due.update(self._held)
+        self._held.clear()
+        with timeout(2):
+            await self._send()
+
+    async def _send_changes(self) -> None:
+        while await self._wake.wait():
+            await asyncio.sleep(0.1)  # The changes of a moment share a call.
+            self._wake.clear()
+            for failures in itertools.count():
+                if await self._send():
+                    break
+                await asyncio.sleep(1 + backoff(failures, 60))
+
+    async def _repeat_in_time(self) -> None:
+        await asyncio.sleep(random.uniform(0, self._period))  # Spreads consumers that have started together.
+        while True:
+            self._repeat()
+            await asyncio.sleep(self._period)
+
+    async def _repeat_after_logins(self) -> None:
+        """Tells the cluster that the reads of a new token are this consumer's."""
+        while await self._session.token.changed.next.wait():
+            self._repeat()
+
+    def _repeat(self) -> None:
+        self._refused = False
+        self._due.update(self._held)
+        self._wake.set()
+
+    async def _send(self) -> bool:
+        """Returns False if it should be called again after a pause."""
+        token = self._session.token.current
+        while self._name and self._due and not self._refused and token and not token.value.limited:
+            sent = {path: self._held.get(path) for path in itertools.islice(self._due, _PATHS_PER_CALL)}
+            body = {
+                "host": self._name.host,
+                "instance": self._name.instance,
+                "secrets": [{"path": path, **report} for path, report in sent.items() if report],
+                "released": [path for path, report in sent.items() if not report],
+            }
+            request = logical_pb2.ExecuteRequest(
+                operation=logical_pb2.OPERATION_WRITE, path="sys/consumer-reports", body=encode(body)
+            )
+            try:
+                period = (await self._session.execute(request)).data.get("refresh_seconds")
+            except StrongroomError as error:
+                if error.retryable or isinstance(error, OutcomeUnknownError):
+                    return False
+                period = None
+            if period:
+                self._period = float(period)
+                self._due -= {path for path, report in sent.items() if self._held.get(path) == report}
+            else:
+                self._refused = True
+        return True

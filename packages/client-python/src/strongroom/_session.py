@@ -1,0 +1,220 @@
+"""Makes calls with failover between the nodes, and with a token that stays valid."""
+
+import asyncio
+import contextlib
+import itertools
+import os
+import random
+import re
+import time
+import uuid
+from collections.abc import Iterator
+from contextvars import ContextVar
+from typing import NamedTuple, TypeVar
+
+from google.protobuf.message import Message
+
+from ._errors import (
+    FAILS_OVER,
+    FORKED,
+    ForkError,
+    NotCommittedError,
+    NotFoundError,
+    OptionsError,
+    OutcomeUnknownError,
+    ResponseError,
+    StrongroomError,
+    UnavailableError,
+)
+from ._keeper import Grant, Keeper, Tasks, backoff
+from ._node import Headers, Node
+from ._settings import Settings, checked_token
+from ._types import Response, encode
+from .v1 import logical_pb2, token_pb2
+
+M = TypeVar("M", bound=Message)
+
+#: These refusals also decide earlier attempts: one that had taken effect would have been answered from its key.
+_SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_request", "invalid_field"}
+#: The server might execute a repeated write to these paths twice.
+_IGNORES_KEY = re.compile(r"(^|/)sys/(?!(policy|policies/acl|policies/password|mounts|auth|quotas)/)", re.IGNORECASE)
+
+_timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
+
+
+@contextlib.contextmanager
+def timeout(seconds: float) -> Iterator[None]:
+    """Gives each call in the block this time limit, in place of its client's."""
+    if not seconds > 0:
+        raise OptionsError("the timeout must be positive")
+    previous = _timeout.set(seconds)
+    try:
+        yield
+    finally:
+        _timeout.reset(previous)
+
+
+def idempotency_key() -> str:
+    """Returns a UUIDv7 (RFC 9562 §5.7)."""
+    bits = time.time_ns() // 1_000_000 << 80 | int.from_bytes(os.urandom(10))
+    return str(uuid.UUID(int=bits & ~(0xF << 76 | 0x3 << 62) | 0x7 << 76 | 0x2 << 62))
+
+
+class Token(NamedTuple):
+    text: str
+    #: Whether each request spends one of its uses.
+    limited: bool = False
+
+    def __repr__(self) -> str:
+        return "Token([redacted])"
+
+
+class Session:
+    def __init__(self, settings: Settings) -> None:
+        self.settings, self.tasks = settings, Tasks()
+        # A random order spreads clients over the nodes, and those of a failed node over the others.
+        self.nodes = [Node(each, settings) for each in random.sample(settings.addresses, len(settings.addresses))]
+        self.preferred = self.nodes[0]
+        self.token = Keeper("token", self.tasks, self._log_in)
+        if settings.auth is None:
+            self.token.current = Grant(Token(settings.token))
+        self.closed = False
+        self._pid = os.getpid()
+
+    def check_usable(self) -> None:
+        if self._pid != os.getpid():
+            raise ForkError(FORKED)
+        if self.closed:
+            raise OptionsError("the client is closed")
+
+    async def close(self) -> None:
+        self.closed = True
+        for node in self.nodes:
+            node.close()
+        await self.tasks.cancel()
+
+    def headers(self, token: str) -> Headers:
+        return (("x-vault-token", token), ("x-vault-namespace", self.settings.namespace))
+
+    def leave(self, node: Node) -> None:
+        """Prefers the next node, unless another call has moved on already."""
+        if self.preferred is node:
+            self.preferred = self.nodes[(self.nodes.index(node) + 1) % len(self.nodes)]
+
+    def needs_login(self, error: StrongroomError) -> bool:
+        return error.subcode == "invalid_token" and self.settings.auth is not None
+
+    async def call(self, method: str, request: Message, reply: type[M], *, token: str | None = None) -> M:
+        """Calls a method such as "KvService/Get". If the client's token has ended, it logs in and calls again."""
+        self.check_usable()
+        deadline = time.monotonic() + (_timeout.get() or self.settings.timeout)
+        if token is not None:
+            return reply.FromString(await self._fail_over(method, request, token, deadline, batchable=False))
+        held = self.token.current or await self._next_token(None, deadline)
+        try:
+            return reply.FromString(await self._fail_over(method, request, held.value.text, deadline))
+        except StrongroomError as error:
+            if not self.needs_login(error):
+                raise
+        held = await self._next_token(held, deadline)
+        return reply.FromString(await self._fail_over(method, request, held.value.text, deadline))
+
+    async def execute(self, request: logical_pb2.ExecuteRequest, *, token: str | None = None) -> Response:
+        if request.operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST):
+            request.request_id = idempotency_key()
+        reply = await self.call("LogicalService/Execute", request, logical_pb2.ExecuteResponse, token=token)
+        if reply.status == 404:
+            raise NotFoundError(f"{request.path} has no data")
+        return Response._of(reply.status, reply.content_type, reply.body)
+
+    async def _fail_over(
+        self, method: str, request: Message, token: str, deadline: float, *, batchable: bool = True
+    ) -> bytes:
+        """Tries the nodes in turn until the deadline. All attempts of a write have one idempotency key."""
+        method, data, headers = f"strongroom.v1.{method}", request.SerializeToString(), self.headers(token)
+        left = max(0.001, deadline - time.monotonic())
+        limit = max(1, left / 3) if len(self.nodes) > 1 else left  # A node that hangs leaves time for the others.
+        last: StrongroomError | None = None
+        doubt: StrongroomError | None = None
+        sealed: set[Node] = set()
+        for tries in itertools.count(1):
+            node = self.preferred
+            try:
+                return await node.call(method, data, headers, min(limit, left), batchable=batchable)
+            except StrongroomError as error:
+                error.address = node.address
+                doubt = error if error._uncertain else doubt
+                final = error.code not in FAILS_OVER and error.code != "outcome_unknown"
+                # An attempt that the deadline has cut short says less than the one before it.
+                last = error if last is None or final or time.monotonic() < deadline else last
+            if final:
+                break
+            self.leave(node)
+            sealed = sealed | {node} if last.code == "sealed" else sealed - {node}
+            # Only an operator can unseal a node, so the call does not wait for that.
+            if len(sealed) == len(self.nodes) or (doubt and _ignores_key(request)):
+                break
+            if tries % len(self.nodes) == 0 and not self.closed:
+                await asyncio.sleep(min(backoff(tries // len(self.nodes), 0.5), deadline - time.monotonic()))
+            if (left := deadline - time.monotonic()) <= 0 or self.closed:
+                break
+        assert last is not None
+        raise _verdict(request, OptionsError("the client is closed") if self.closed else last, doubt)
+
+    async def _next_token(self, old: Grant[Token] | None, deadline: float) -> Grant[Token]:
+        try:
+            return await asyncio.wait_for(self.token.replace(old), deadline - time.monotonic())
+        except TimeoutError:
+            raise UnavailableError("the login did not finish in time") from None
+
+    async def _log_in(self) -> Grant[Token]:
+        assert self.settings.auth is not None
+        try:
+            given = await asyncio.wait_for(asyncio.to_thread(self.settings.auth), self.settings.timeout)
+        except Exception as error:
+            raise OptionsError(f"the login credential cannot be read: {type(error).__name__}: {error}") from error
+        if isinstance(given, str):
+            lookup, text = token_pb2.LookupSelfRequest(), checked_token(given)
+            found = await self.call("TokenService/LookupSelf", lookup, token_pb2.LookupSelfResponse, token=text)
+            ttl = found.info.ttl_seconds if found.HasField("expire_time") else None
+            return self._grant(Token(text, found.info.num_uses != 0), ttl, found.info.renewable)
+        path, body = given
+        request = logical_pb2.ExecuteRequest(operation=logical_pb2.OPERATION_WRITE, path=path, body=encode(body))
+        try:
+            auth = (await self.execute(request, token="")).auth
+        except (NotCommittedError, OutcomeUnknownError) as error:  # A lost response only leaves an unused token.
+            raise UnavailableError(str(error.__cause__ or error)) from error
+        if not auth or not auth["client_token"]:
+            raise ResponseError(f"{path} returned no token: it is not a login, or it requires a second factor")
+        token = Token(auth["client_token"], bool(auth.get("num_uses")))
+        return self._grant(token, auth["lease_duration"] or None, auth["renewable"])
+
+    def _grant(self, token: Token, ttl: float | None, renewable: bool) -> Grant[Token]:
+        async def renew() -> float:
+            request = token_pb2.RenewSelfRequest()
+            reply = await self.call("TokenService/RenewSelf", request, token_pb2.RenewSelfResponse, token=token.text)
+            return reply.info.ttl_seconds
+
+        return Grant(token, ttl, renew if renewable else None)
+
+
+def _ignores_key(request: Message) -> bool:
+    is_write = isinstance(request, logical_pb2.ExecuteRequest) and request.request_id
+    return bool(is_write and _IGNORES_KEY.search(getattr(request, "path", "")))
+
+
+def _verdict(request: Message, last: StrongroomError, doubt: StrongroomError | None) -> StrongroomError:
+    """Returns the error of a call from its last attempt, and from one that may have taken effect."""
+    error: StrongroomError
+    if not getattr(request, "request_id", ""):
+        if last.code not in ("leadership_lost", "closing", "outcome_unknown"):
+            return last
+        error = UnavailableError(str(last))
+    elif doubt is not None and last.code not in _SETTLING:
+        error, last = OutcomeUnknownError(f"the write may have taken effect; read before you repeat it: {doubt}"), doubt
+    elif last.code in FAILS_OVER and last.code != "sealed":
+        error = NotCommittedError(str(last))
+    else:
+        return last
+    error.address, error.request_id, error.__cause__ = last.address, last.request_id, last
+    return error

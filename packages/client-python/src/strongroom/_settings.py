@@ -1,0 +1,156 @@
+"""Combines the options of a client with the variables of the strongroom command."""
+
+import contextlib
+import ipaddress
+import os
+import re
+import socket
+import ssl
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TypedDict
+from urllib.parse import urlsplit
+
+from ._errors import OptionsError
+from .auth import Method
+
+_GRPC_PORT = 8202
+
+
+@dataclass(frozen=True, kw_only=True)
+class Cache:
+    """The limits of the cache of secrets. Times are in seconds."""
+
+    #: The number of secrets for each mount.
+    entries: int = 1000
+    #: The time until a secret is read again, so that changed policies apply.
+    max_age: float = 300
+    #: The greatest age of a secret that is served in an outage.
+    max_stale: float = 86_400
+
+
+@dataclass(frozen=True)
+class Consumer:
+    """The name under which `strongroom consumers` lists a process. The instance must be unique on its host."""
+
+    instance: str
+    host: str = field(default_factory=socket.gethostname)
+
+    def __post_init__(self) -> None:
+        if not all(0 < len(name) <= 253 and name.isprintable() for name in (self.instance, self.host)):
+            raise OptionsError("the host and the instance of a consumer must each have 1 to 253 printable characters")
+
+
+class Options(TypedDict, total=False):
+    """The keyword arguments of a client. Each takes precedence over its variable."""
+
+    #: The gRPC listeners as host:port. Default: STRONGROOM_GRPC_ADDR, or two ports above each URL in VAULT_ADDR.
+    addresses: Sequence[str]
+    #: The file or folder with the CA of the nodes. Default: VAULT_CACERT.
+    ca_cert: str | os.PathLike[str]
+    #: The files of a client certificate and its key. Default: VAULT_CLIENT_CERT and VAULT_CLIENT_KEY.
+    client_cert: tuple[str | os.PathLike[str], str | os.PathLike[str]]
+    #: Connects without TLS, which is allowed only for nodes on this machine.
+    insecure: bool
+    #: Logs in, renews the token, and logs in again. Default: VAULT_TOKEN or ~/.vault-token is used as it is.
+    auth: Method
+    #: Default: VAULT_NAMESPACE.
+    namespace: str
+    #: The seconds for a call with all its attempts. Default: 10.
+    timeout: float
+    #: Makes `KV.get` serve secrets from memory. One watch for each mount removes those that change.
+    cache: Cache
+    #: Reports the versions that the program uses.
+    consumer: Consumer
+
+
+class Settings:
+    def __init__(self, options: Options) -> None:
+        if unknown := options.keys() - Options.__optional_keys__:
+            raise TypeError(f"there is no option {min(unknown)}")
+        self.auth, self.cache, self.consumer = options.get("auth"), options.get("cache"), options.get("consumer")
+        self.token = "" if self.auth else checked_token(_env("TOKEN") or _stored_token())
+        self.namespace = options.get("namespace", _env("NAMESPACE"))
+        self.timeout = options.get("timeout", 10)
+        if not (self.namespace.isascii() and self.namespace.isprintable()):
+            raise OptionsError("the namespace must be printable ASCII")
+        if not self.timeout > 0:
+            raise OptionsError("the timeout must be positive")
+
+        given = options.get("addresses") or os.getenv("STRONGROOM_GRPC_ADDR")
+        listed = given or _env("ADDR") or "127.0.0.1"
+        texts = listed.split(",") if isinstance(listed, str) else listed
+        plain_url = not given and texts[0].startswith("http://") and "ca_cert" not in options
+        self.insecure = options.get("insecure", plain_url)
+        self.addresses = [_address(text.strip(), 0 if given else 2, self.insecure) for text in texts]
+
+        self.server_name = _env("TLS_SERVER_NAME")
+        pinned = "" if "ca_cert" in options else os.getenv("STRONGROOM_CA_FINGERPRINT", "")
+        self.fingerprint = pinned.replace(":", "").lower()
+        if pinned and not re.fullmatch("[0-9a-f]{64}", self.fingerprint):
+            raise OptionsError("STRONGROOM_CA_FINGERPRINT must have 64 hexadecimal digits")
+        self.ca = None if self.insecure or pinned else _authorities(options.get("ca_cert"))
+        self.identity = _identity(*options.get("client_cert", (_env("CLIENT_CERT"), _env("CLIENT_KEY"))))
+
+
+def checked_token(token: str) -> str:
+    """Refuses a token that cannot be sent. gRPC's own error would quote it."""
+    if not (token.isascii() and token.isprintable()):
+        raise OptionsError("the token contains a character that no token has")
+    return token
+
+
+def _env(name: str) -> str:
+    return os.getenv(f"STRONGROOM_{name}") or os.getenv(f"BAO_{name}") or os.getenv(f"VAULT_{name}", "")
+
+
+def _stored_token() -> str:
+    with contextlib.suppress(OSError, RuntimeError):
+        return (Path.home() / ".vault-token").read_text(errors="replace").strip()
+    return ""
+
+
+def _address(text: str, offset: int, insecure: bool) -> str:
+    try:
+        url = urlsplit(text if "://" in text else f"//{text}")
+        host, port = url.hostname, _GRPC_PORT if url.port is None else url.port + offset
+    except ValueError:
+        host, port = None, 0
+    if not host or not 0 < port < 65_536:
+        raise OptionsError("an address is not host:port")
+    if insecure and not _is_loopback(host):
+        raise OptionsError(f"{host} is not on this machine, so it needs TLS")
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def _is_loopback(host: str) -> bool:
+    with contextlib.suppress(ValueError):
+        return ipaddress.ip_address(host).is_loopback
+    return host == "localhost"
+
+
+def _authorities(given: str | os.PathLike[str] | None) -> bytes | None:
+    pem = b"" if given else _env("CACERT_BYTES").encode()
+    if not pem:
+        if not (source := given or _env("CACERT") or _env("CAPATH")):
+            return None
+        files = filter(Path.is_file, Path(source).iterdir()) if os.path.isdir(source) else [Path(source)]
+        try:
+            pem = b"\n".join(file.read_bytes() for file in files)
+        except OSError as error:
+            raise OptionsError(f"the CA certificate cannot be read: {error}") from error
+    # For gRPC, an empty text would stand for the public authorities.
+    if b"-----BEGIN CERTIFICATE-----" not in pem:
+        raise OptionsError("the CA is not a certificate in PEM")
+    return pem
+
+
+def _identity(cert: str | os.PathLike[str], key: str | os.PathLike[str]) -> tuple[bytes | None, bytes | None]:
+    if not cert and not key:
+        return None, None
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(cert, key, password="")
+        return Path(cert).read_bytes(), Path(key).read_bytes()
+    except OSError as error:
+        raise OptionsError(f"the client certificate and its key cannot be used: {error}") from error

@@ -1,0 +1,65 @@
+"""A watch that continues on another node, or with another token, after the last revision that it delivered."""
+
+import asyncio
+import contextlib
+from collections.abc import AsyncGenerator, Callable
+from typing import Literal
+
+from ._errors import StrongroomError
+from ._keeper import backoff, log
+from ._session import Session
+from ._types import Data, Event
+from .v1 import watch_pb2
+
+_TYPES: dict[int, Literal["put", "delete"]] = {watch_pb2.CHANGE_KIND_PUT: "put", watch_pb2.CHANGE_KIND_DELETE: "delete"}
+
+
+async def watch(
+    session: Session, request: watch_pb2.WatchRequest, on_disconnect: Callable[[], None] = lambda: None
+) -> AsyncGenerator[Event]:
+    failures, expired = 0, None
+    while True:
+        session.check_usable()
+        node, held = session.preferred, None
+        try:
+            held = await session.token.replace(expired)
+            headers = session.headers(held.value.text)
+            stream = node.stream("strongroom.v1.WatchService/Watch", request.SerializeToString(), headers)
+            async with contextlib.aclosing(stream):
+                async for message in stream:
+                    response = watch_pb2.WatchResponse.FromString(message)
+                    failures, request.after = 0, response.revision
+                    yield _event(response)
+        except StrongroomError as error:
+            on_disconnect()
+            if held is not None and session.needs_login(error):
+                expired = held
+            elif error.retryable:
+                session.leave(node)
+            else:
+                raise
+            if (failures := failures + 1) == 2 * len(session.nodes):
+                log.warning("a watch of %s reaches no node, and keeps trying: %s", request.mount, error)
+        session.check_usable()
+        await asyncio.sleep(backoff(failures, 2))
+
+
+async def follow(
+    session: Session, mount: str, path: str, handle: Callable[[Event], None], on_disconnect: Callable[[], None]
+) -> None:
+    """Runs a watch for the library itself until it is cancelled, and pauses after each refusal."""
+    while True:
+        try:
+            async for event in watch(session, watch_pb2.WatchRequest(mount=mount, path=path), on_disconnect):
+                handle(event)
+        except StrongroomError as error:
+            log.warning("a watch of %s was refused: %s", mount, error)
+        await asyncio.sleep(30)
+
+
+def _event(response: watch_pb2.WatchResponse) -> Event:
+    if not response.HasField("change"):
+        return Event("resync" if response.HasField("resync") else "bookmark", response.revision, "", 0, None)
+    change = response.change
+    data = Data(change.data) if change.HasField("data") else None
+    return Event(_TYPES.get(change.kind, "metadata"), response.revision, change.path, change.version, data)

@@ -1,0 +1,30 @@
+/** Installs the libraries in empty folders with the commands of their pages, and runs the first programs there. */
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { present } from "@strongroom/runtime";
+import { run } from "../../../install/command.ts";
+import { go, ROOT } from "./toolchains.ts";
+
+const FILES = { go: "main.go", python: "main.py" };
+
+/** Returns what the program has printed, and what its page shows. `directory` must not exist. */
+export async function runFirstProgram(
+  language: keyof typeof FILES,
+  directory: string,
+  variables: Readonly<Record<string, string>>,
+): Promise<{ printed: string; documented: string }> {
+  const page = readFileSync(join(ROOT, `docs/clients/${language}.md`), "utf8");
+  const block = (type: string): string =>
+    present(page.split(`\n\`\`\`${type}\n`)[1]?.split("```")[0], `the page has a block of ${type}`);
+  const [cwd, bin] = [join(directory, "app"), join(directory, "bin")];
+  for (const folder of [cwd, bin]) mkdirSync(folder, { recursive: true });
+  writeFileSync(join(cwd, FILES[language]), block(language));
+  // The flags of the other tests let Go use what it has compiled for them.
+  const [goRoot = "", GOFLAGS = ""] = (await go(["env", "GOROOT", "GOFLAGS"])).split("\n");
+  symlinkSync(join(goRoot, "bin/go"), join(bin, "go"));
+  const PATH = [bin, process.env["PATH"]].join(delimiter);
+  const env = { ...variables, CLONE: ROOT, PATH, GOFLAGS, CGO_ENABLED: "1", CC: "gcc" };
+  const commands = block("sh").trimEnd().split("\n");
+  await run("sh", ["-ec", commands.slice(0, -1).join("\n")], { cwd, env });
+  return { printed: await run("sh", ["-ec", commands.slice(-1).join()], { cwd, env }), documented: block("text") };
+}

@@ -1,0 +1,518 @@
+/** One suite for the libraries for Node, Go and Python. All of them run each scenario together, against three nodes. */
+import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { rootCertificates } from "node:tls";
+import { LocalCluster } from "@strongroom/cli";
+import { AzureTenant, GoogleCloud } from "@strongroom/cloud/testing";
+import { SERVICE_START_MS } from "@strongroom/network/testing";
+import { present } from "@strongroom/runtime";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { serve } from "../../../logins/login-mount.ts";
+import { hasCommit, installRelease } from "../../../upgrade/release.ts";
+import { portBlock } from "../../port-block.ts";
+import { runFirstProgram } from "./first-programs.ts";
+import type { Client, Connection, Library } from "./library.ts";
+import { GO_LIBRARY, go } from "./toolchains.ts";
+import { together, World } from "./world.ts";
+
+const PREVIOUS_RELEASE = "3a789c32";
+const SELF = { path: "auth/token/lookup-self" };
+
+const world = new World();
+const { postgres } = world;
+const oldPort = portBlock({ nodes: 1 });
+
+const codeOf = (call: Promise<unknown>) => call.then(String, (error: { code: string }) => error.code);
+const times = <T>(count: number, work: (index: number) => Promise<T>) =>
+  Promise.all(Array.from({ length: count }, (_, index) => work(index)));
+const upTo = (last: number) => Array.from({ length: last }, (_, index) => index + 1);
+const changes = async (client: Client) => (await client.events()).filter(({ type }) => type !== "bookmark");
+const exists = async (user: string) => (await postgres.users()).includes(user);
+
+async function startWatch(client: Client, path: string): Promise<void> {
+  await client.watch({ path });
+  await expect.poll(async () => (await client.events())[0]?.type).toBe("bookmark");
+}
+
+/** Writes and reads a secret under a watch, with enough calls at once that they share a stream. */
+async function roundTrip(client: Client, path: string): Promise<void> {
+  await startWatch(client, path);
+  expect(await client.put({ path, json: '{"a":1}', cas: 0 })).toBe(1);
+  const reads = await times(300, () => client.get({ path }));
+  expect(reads).toEqual(reads.map(() => ({ json: '{"a":1}', version: 1, stale: false })));
+  await expect.poll(() => changes(client)).toEqual([{ type: "put", version: 1, json: '{"a":1}' }]);
+}
+
+async function consumersOf(path: string): Promise<string[]> {
+  const listing = await world.root.logical.read<{ consumers: Record<string, string>[] }>(`sys/consumers/${path}`);
+  return listing?.data.consumers.map(({ state }) => String(state)) ?? [];
+}
+
+afterAll(() => {
+  for (const { log } of world.drivers) expect(log).not.toMatch(/DATA RACE|Traceback|never (awaited|retrieved)/);
+});
+
+describe("calls", () => {
+  it("write, read, list and delete secrets, and fail with stable codes", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library);
+      const folder = `app/kv/${library.name}`;
+      const [path, other] = [`${folder}/a`, `${folder}/b`];
+      await roundTrip(client, path);
+      expect(await codeOf(client.put({ path, json: "{}", cas: 0 }))).toBe("check_and_set_mismatch");
+      expect(await codeOf(client.putMany({ paths: [other, path], json: "{}", cas: 0 }))).toBe("check_and_set_mismatch");
+      expect(await client.getMany({ paths: [path, other, "x"] })).toEqual([1, "not_found", "permission_denied"]);
+      expect(await client.putMany({ paths: [other, `${folder}/c`], json: "{}", cas: 0 })).toEqual([1, 1]);
+      expect(await client.list({ path: folder })).toEqual(["a", "b", "c"]);
+      await client.delete({ path });
+      expect(await client.versions({ path })).toBe(1);
+      const codes = await times(90, (i) => codeOf(client.get({ path: [path, "x", "app/"][i % 3] ?? "" })));
+      expect(codes).toEqual(codes.map((_, i) => ["not_found", "permission_denied", "invalid_path"][i % 3]));
+    }));
+
+  it("keep the digits of numbers, and carry many long requests at once", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library);
+      const path = `app/digits/${library.name}`;
+      const json = '{"big":123456789012345678901234567890,"list":[0.10,1.0],"pi":3.14159265358979323846}';
+      await client.put({ path, json });
+      await client.copy({ path, to: `${path}-copy` });
+      expect((await client.get({ path: `${path}-copy` })).json).toBe(json);
+      const long = (i: number) => JSON.stringify({ text: "x".repeat(10_000 + 500 * i) });
+      expect(await times(24, (i) => client.put({ path: `${path}-${i}`, json: long(i) }))).toEqual(Array(24).fill(1));
+    }));
+
+  it("reach any path, transit and leases", async () => {
+    await world.write("transit/keys/rsa", { type: "rsa-2048" });
+    await world.each(async (library) => {
+      const client = await world.connect(library);
+      const [path, folder] = ["data", "metadata"].map((part) => `secret/${part}/app/any/${library.name}`) as [
+        string,
+        string,
+      ];
+      expect(await client.keys({ path: folder })).toEqual([]);
+      await client.write({ path: `${path}/a`, json: '{"data":{"a":1}}' });
+      await client.patch({ path: `${path}/a`, json: '{"data":{"b":"ü"}}' });
+      expect(await client.read({ path: `${path}/a` })).toMatchObject({ data: { a: 1, b: "ü" } });
+      expect(await client.keys({ path: folder })).toEqual(["a"]);
+      await client.remove({ path: `${path}/a` });
+      expect(await codeOf(client.read({ path: `${path}/a` }))).toBe("not_found");
+      expect(await client.transit({ path: "rsa", json: "ü" })).toEqual({ plaintext: "ü", valid: [true, true, false] });
+      const { username, renewed, found } = await client.lease({ role: "reader" });
+      expect([renewed, found > 3600, await exists(username)]).toEqual([7200, true, false]);
+    });
+  });
+
+  it("work in a namespace, and with the CA's fingerprint", async () => {
+    await world.write("sys/namespaces/team");
+    await world.write("team/sys/mounts/secret", { type: "kv-v2" });
+    const { fingerprint256 } = new X509Certificate(readFileSync(world.cluster.caCertificateFile));
+    const env = { VAULT_NAMESPACE: "team", VAULT_TOKEN: world.cluster.rootToken, VAULT_CACERT: "" };
+    await world.each(async (library) => {
+      const pinned = { ...env, STRONGROOM_CA_FINGERPRINT: fingerprint256 };
+      await roundTrip(await world.connect(library, { env: pinned }), library.name);
+      expect(await world.root.logical.read(`team/secret/data/${library.name}`)).toBeDefined();
+    });
+  });
+
+  it("refuse nodes whose certificates are from another CA", () =>
+    world.each(async (library) => {
+      const path = `app/wrong-ca/${library.name}`;
+      const put = async (env: Connection["env"]) =>
+        (await world.connect(library, { env, timeoutMs: 1500 })).put({ path, json: "{}" });
+      const other = { VAULT_CACERT: world.file(present(rootCertificates[0], "Node has public CAs")) };
+      // On a busy machine, the time can end before the handshake does.
+      for (const env of [other, { STRONGROOM_CA_FINGERPRINT: "ab".repeat(32) }]) {
+        await expect.poll(() => put(env).catch(String)).toMatch(/certificate/i);
+      }
+      expect(await world.root.kv("secret").get(path)).toBeUndefined();
+    }));
+
+  it("show no secret when objects are printed or logged", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library, { cache: true });
+      const path = `app/printed/${library.name}`;
+      await client.put({ path, json: '{"password":"hunter2"}' });
+      await client.keep({ role: "reader", overlapMs: 0 });
+      const printed = await client.print({ path });
+      expect(printed).toContain("Client");
+      for (const secret of ["hunter2", world.token, (await client.credential()).password]) {
+        expect(printed).not.toContain(secret);
+      }
+      await client.release();
+    }));
+});
+
+describe("logins", () => {
+  const logsIn = async (library: Library, connection: Partial<Connection>, path: string) =>
+    expect(await (await world.connect(library, connection)).read(SELF)).toMatchObject({ path });
+
+  it("use a JWT, a service account and a certificate", async () => {
+    const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+    const user = { username: "system:serviceaccount:shop:web", uid: "uid-1" };
+    const account = { namespace: "shop", serviceaccount: { name: "web", uid: user.uid } };
+    const now = Math.floor(Date.now() / 1000);
+    const claims = {
+      sub: user.username,
+      aud: "app",
+      iat: now,
+      exp: now + 3600,
+      "kubernetes.io": account,
+    };
+    const signed = [{ alg: "RS256" }, claims]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+      .join(".");
+    const file = world.file(`${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}\n`);
+    const review = JSON.stringify({ status: { authenticated: true, user } });
+    const host = await serve((request, response) => void request.resume().once("end", () => response.end(review)));
+    for (const type of ["jwt", "kubernetes", "cert"]) await world.write(`sys/auth/${type}`, { type });
+    await world.write("auth/jwt/config", {
+      jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })],
+    });
+    await world.write("auth/jwt/role/web", { role_type: "jwt", user_claim: "sub", bound_audiences: "app" });
+    await world.write("auth/kubernetes/config", { kubernetes_host: host, disable_local_ca_jwt: true });
+    const bound = { bound_service_account_names: "web", bound_service_account_namespaces: "shop" };
+    await world.write("auth/kubernetes/role/web", bound);
+    await world.write("sys/mounts/pki", { type: "pki" });
+    const ca = await world.write("pki/root/generate/internal", { common_name: "ca", key_type: "ec", ttl: "2h" });
+    await world.write("pki/roles/web", { allow_any_name: true, key_type: "ec", ttl: "1h" });
+    await world.write("auth/cert/certs/web", { certificate: ca["certificate"] });
+    const issued = await world.write("pki/issue/web", { common_name: "web" });
+    const env = {
+      VAULT_CLIENT_CERT: world.file(String(issued["certificate"])),
+      VAULT_CLIENT_KEY: world.file(String(issued["private_key"])),
+    };
+    await world.each(async (library) => {
+      for (const method of ["jwt", "kubernetes", "cert"] as const) {
+        await logsIn(library, { env, login: { method, role: "web", file } }, `auth/${method}/login`);
+      }
+    });
+  });
+
+  it("use the identity of a machine in Google Cloud and in Azure", async () => {
+    const [google, azure] = [new GoogleCloud(), new AzureTenant()];
+    for (const cloud of [google, azure]) {
+      await cloud.listen();
+      onTestFinished(() => cloud.close());
+    }
+    const account = "web@shop.iam.gserviceaccount.com";
+    for (const type of ["gcp", "azure"]) await world.write(`sys/auth/${type}`, { type });
+    await world.write("auth/gcp/config", google.fields());
+    await world.write("auth/gcp/role/gce", { type: "gce", bound_projects: "shop" });
+    await world.write("auth/gcp/role/iam", { type: "iam", bound_service_accounts: account });
+    await world.write("auth/azure/config", { ...azure.fields(), resource: "https://management.azure.com/" });
+    const bound = { bound_service_principal_ids: azure.machine.principalId, bound_resource_groups: "shop" };
+    await world.write("auth/azure/role/vm", bound);
+    const env = { ...google.environment(), ...azure.environment() };
+    // The library for Node shares these logins with the commands, and test/logins has their tests.
+    await together(world.drivers, async (library) => {
+      await logsIn(library, { env, login: { method: "gcp", role: "gce" } }, "auth/gcp/login");
+      const login = { method: "gcp", role: "iam", account, endpoint: google.url } as const;
+      await logsIn(library, { env, login }, "auth/gcp/login");
+      await logsIn(library, { env, login: { method: "azure", role: "vm" } }, "auth/azure/login");
+    });
+  });
+
+  it("fail with the server's refusal", () =>
+    world.each(async (library) => {
+      const login = { ...(await world.approle()), secret: "wrong" };
+      await expect(world.connect(library, { login })).rejects.toThrow(/invalid role or secret ID/i);
+    }));
+
+  it("renew a token, and replace it when it ends, under a watch", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library, { login: await world.approle({ token_ttl: 4, token_max_ttl: 7 }) });
+      const path = `app/expiry/${library.name}`;
+      await startWatch(client, path);
+      const isRenewed = async () => "last_renewal_time" in (await client.read(SELF));
+      await expect.poll(isRenewed, { interval: 200 }).toBe(true);
+      const { accessor } = await client.read(SELF);
+      const lookup = () => codeOf(world.write("auth/token/lookup-accessor", { accessor }).then(() => "alive"));
+      await expect.poll(() => client.put({ path, json: "{}" }).then(lookup), { interval: 200 }).not.toBe("alive");
+      const written = await client.put({ path, json: "{}" });
+      const seen = async () =>
+        (await changes(client)).filter(({ type }) => type === "put").map(({ version }) => version);
+      await expect.poll(seen).toEqual(upTo(written));
+    }));
+
+  it("follow a revocation with one new login, and a token's file", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library, { login: await world.approle({ secret_id_num_uses: 2 }) });
+      await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
+      const path = `app/revoked/${library.name}`;
+      expect(await times(20, (i) => client.put({ path: `${path}-${i}`, json: "{}" }))).toEqual(Array(20).fill(1));
+
+      const { token } = await world.root.tokens.create({ policies: ["app"] });
+      const file = world.file(`${token}\n`);
+      const follower = await world.connect(library, { login: { method: "token", file } });
+      const fixed = await world.connect(library, { env: { VAULT_TOKEN: token } });
+      writeFileSync(file, world.token);
+      await world.write("auth/token/revoke", { token });
+      expect(await follower.read(SELF)).toMatchObject({ id: world.token });
+      expect(await codeOf(fixed.read(SELF))).toBe("permission_denied");
+    }));
+});
+
+describe("a cache", () => {
+  it("follows writes and deletions, and a consumer reports what it has read", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library, { cache: true, consumer: library.name });
+      const [kv, path] = [world.root.kv("secret"), `app/cached/${library.name}`];
+      const version = () => codeOf(client.get({ path }).then((secret) => secret.version));
+      expect(await version()).toBe("not_found");
+      for (const number of upTo(3)) {
+        await kv.put(path, {});
+        await expect.poll(version).toBe(String(number));
+      }
+      await client.put({ path, json: "{}" });
+      expect(await version()).toBe("4");
+      await expect.poll(() => consumersOf(`secret/${path}`)).toEqual(["current"]);
+      await kv.delete(path);
+      await expect.poll(version).toBe("not_found");
+      await expect.poll(() => consumersOf(`secret/${path}`)).toEqual(["stopped"]);
+    }));
+});
+
+describe("a rotating credential", () => {
+  const pools = () =>
+    world.drivers.flatMap((driver) => driver.pools.map((kind) => ({ driver, kind, name: `${driver.name}_${kind}` })));
+  const url = () => `postgresql://127.0.0.1:${postgres.port}/postgres?sslmode=disable`;
+  const WHO = { sql: "SELECT current_user::text" };
+
+  it("is replaced after its lease is revoked, and revoked at the end", async () => {
+    const { data } = present(await world.root.logical.read("database/roles/reader"), "the role exists");
+    await world.write("database/roles/short", {
+      db_name: "main",
+      creation_statements: data["creation_statements"],
+      default_ttl: 6,
+    });
+    await world.each(async (library) => {
+      const client = await world.connect(library);
+      await client.keep({ role: "short", overlapMs: 0 });
+      const first = await client.credential();
+      await world.root.leases.revoke(first.lease);
+      const whoLogsIn = async () => postgres.query(WHO.sql, await client.credential());
+      await expect.poll(whoLogsIn, { interval: 250 }).toEqual([expect.not.stringContaining(first.user)]);
+      const { user } = await client.credential();
+      await client.release();
+      expect(await exists(user)).toBe(false);
+    });
+  });
+
+  it("is replaced after a new login, because a lease ends with its token", () =>
+    world.each(async (library) => {
+      const client = await world.connect(library, { login: await world.approle() });
+      await client.keep({ role: "reader", overlapMs: 0 });
+      const first = await client.credential();
+      await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
+      await client.read(SELF);
+      await expect.poll(() => client.credential()).not.toEqual(first);
+      await client.release();
+    }));
+
+  it("moves a pool to the next user, while a query of the previous one finishes", () =>
+    together(pools(), async ({ driver, kind, name }) => {
+      const client = await world.connect(driver);
+      await client.keep({ role: "reader", overlapMs: 600_000 });
+      await client.pool({ kind, url: url() });
+      const first = await client.credential();
+      const superuser = await postgres.connect({ user: "postgres", password: "parts" });
+      const lock = `pg_advisory_xact_lock(hashtext('${name}'))`;
+      await superuser.query(`BEGIN; SELECT ${lock}`);
+      const running = client.query({ sql: `${WHO.sql} FROM ${lock}` });
+      const waiting = `SELECT pid FROM pg_stat_activity WHERE usename = '${first.user}' AND wait_event = 'advisory'`;
+      await expect.poll(() => postgres.query(waiting), { interval: 250 }).toHaveLength(1);
+      expect(await client.query(WHO)).toBe(first.user);
+
+      await client.rotate();
+      const second = await client.credential();
+      expect(await client.query(WHO)).toBe(second.user);
+      await superuser.end();
+      expect(await running).toBe(first.user);
+      expect(await times(3, () => client.query(WHO))).toEqual(Array(3).fill(second.user));
+
+      // The revocation ends the sessions. A new connection then finds the lease gone, long before its renewal.
+      await world.root.leases.revoke(second.lease);
+      await expect.poll(() => client.query(WHO)).toMatch(/^v-/);
+      const third = await client.credential();
+      expect([third.user === second.user, await exists(first.user)]).toEqual([false, true]);
+      await client.release();
+      expect([await exists(first.user), await exists(third.user)]).toEqual([false, false]);
+    }));
+
+  it("revokes the previous lease after the overlap", () =>
+    together(world.drivers, async (driver) => {
+      const client = await world.connect(driver);
+      await client.keep({ role: "reader", overlapMs: 200 });
+      const { user } = await client.credential();
+      await client.rotate();
+      await expect.poll(() => exists(user), { interval: 250 }).toBe(false);
+      await client.release();
+    }));
+
+  it("follows a static role in a pool, and is reported as outdated during the overlap", async () => {
+    for (const user of ["shop_a", "shop_b"]) await postgres.query(`CREATE ROLE ${user} LOGIN`);
+    const role = { db_name: "main", username: "shop_a", alternate_username: "shop_b", rotation_period: "1h" };
+    await world.write("database/static-roles/shop", role);
+    const clients = await together(pools(), async ({ driver, kind, name }) => {
+      const client = await world.connect(driver, { consumer: name });
+      await client.keep({ role: "shop", static: true, overlapMs: kind === driver.pools[0] ? 0 : 600_000 });
+      await client.pool({ kind, url: url() });
+      return client;
+    });
+    const users = async () => new Set(await Promise.all(clients.map((client) => client.query(WHO))));
+    const states = async () => (await consumersOf("database/shop")).sort().join(" ");
+    expect(await users()).toEqual(new Set(["shop_b"]));
+    await expect.poll(states).toBe("current current current current current current");
+    await world.write("database/rotate-role/shop");
+    await expect.poll(users).toEqual(new Set(["shop_a"]));
+    await expect.poll(states).toBe("current current current outdated outdated outdated");
+    for (const client of clients) await client.release().then(() => client.close());
+    await expect.poll(states).toBe("stopped stopped stopped stopped stopped stopped");
+  });
+});
+
+describe("faults", () => {
+  async function reopen(node: number): Promise<void> {
+    await world.cluster.restart(node);
+    await world.cluster.openNode(node);
+  }
+
+  it("killed leaders lose no write and double none, and a watch sees each once and in order", async () => {
+    const WRITERS = 4;
+    const clients = await world.each(async (library) => {
+      const path = `app/failover/${library.name}`;
+      const [watcher, writer] = [await world.connect(library), await world.connect(library)];
+      await startWatch(watcher, `${path}/0`);
+      return { name: library.name, path, watcher, writer, written: Array<number>(WRITERS).fill(0) };
+    });
+    const end = new AbortController();
+    const writing = together(clients, ({ path, writer, written }) =>
+      times(WRITERS, async (i) => {
+        for (let number = 1; !end.signal.aborted; number++) {
+          expect(await writer.put({ path: `${path}/${i}`, json: "{}" })).toBe(number);
+          written[i] = number;
+        }
+      }),
+    );
+    const progress = async (): Promise<void> => {
+      const counts = () => clients.flatMap(({ written }) => written);
+      const before = counts();
+      await expect.poll(() => counts().every((count, i) => count > (before[i] ?? 0) + 1)).toBe(true);
+    };
+    const killing = async (): Promise<void> => {
+      for (const _ of upTo(2)) {
+        await progress();
+        const leader = await world.cluster.leader();
+        await world.cluster.kill(leader);
+        await progress();
+        await reopen(leader);
+      }
+    };
+    await Promise.all([writing, killing().finally(() => end.abort())]);
+    await together(clients, async ({ path, watcher, written }) => {
+      expect(await times(WRITERS, async (i) => (await watcher.get({ path: `${path}/${i}` })).version)).toEqual(written);
+      await expect
+        .poll(async () => (await changes(watcher)).map(({ version }) => version))
+        .toEqual(upTo(written[0] ?? 0));
+    });
+  });
+
+  it("a node that hangs leaves a write uncertain, and a cache serves what it has", async () => {
+    const node = ((await world.cluster.leader()) + 1) % 3;
+    const clients = await world.each(async (library) => {
+      const client = await world.connect(library, { env: world.variables([node]), cache: true, timeoutMs: 2000 });
+      const path = `app/hung/${library.name}`;
+      await world.root.kv("secret").put(path, {});
+      await startWatch(client, path);
+      await expect.poll(() => client.get({ path })).toMatchObject({ version: 1 });
+      return { name: library.name, client, path };
+    });
+    process.kill(present(world.cluster.nodes[node]?.pid, "the node runs"), "SIGSTOP");
+    try {
+      await together(clients, async ({ client, path }) => {
+        expect(await client.get({ path })).toMatchObject({ version: 1 });
+        expect(await codeOf(client.put({ path: `${path}-other`, json: "{}" }))).toBe("outcome_unknown");
+      });
+    } finally {
+      await world.cluster.kill(node);
+    }
+    await together(clients, async ({ client, path }) => {
+      await expect.poll(() => client.get({ path })).toEqual({ json: "{}", version: 1, stale: true });
+      expect(await codeOf(client.get({ path: `${path}-other` }))).toBe("unavailable");
+      await expect.poll(() => codeOf(client.put({ path, json: "{}" }))).toBe("not_committed");
+    });
+    await reopen(node);
+  });
+
+  it("a sealed node is passed over, and alone gives its own error", async () => {
+    const node = ((await world.cluster.leader()) + 1) % 3;
+    await world.cluster.request(node, { method: "PUT", path: "sys/seal" });
+    onTestFinished(() => world.cluster.openNode(node));
+    await world.each(async (library) => {
+      const path = `app/sealed/${library.name}`;
+      const alone = await world.connect(library, { env: world.variables([node]) });
+      expect([await codeOf(alone.get({ path })), await codeOf(alone.put({ path, json: "{}" }))]).toEqual([
+        "sealed",
+        "sealed",
+      ]);
+      // A client begins with a random node, and most of these addresses are the sealed node's.
+      const env = world.variables([node, node, node, node, (node + 1) % 3]);
+      for (const number of upTo(3)) {
+        expect(await (await world.connect(library, { env })).put({ path, json: "{}" })).toBe(number);
+      }
+    });
+  });
+});
+
+describe("installations", { timeout: SERVICE_START_MS }, () => {
+  it("work with a server of the previous release", async ({ skip }) => {
+    if (!(await hasCommit(PREVIOUS_RELEASE))) skip();
+    const release = join(world.folder, "release");
+    await installRelease(PREVIOUS_RELEASE, release);
+    const launcher = join(release, "apps/cli/bin/strongroom.js");
+    const old = await LocalCluster.create({
+      directory: join(world.folder, "old"),
+      nodes: 1,
+      basePort: await oldPort(),
+      launcher,
+    });
+    onTestFinished(() => old.close());
+    await old.up();
+    const post = async (path: string, body: object) =>
+      (await old.request(0, { method: "POST", path, body: JSON.stringify(body) })).json;
+    await post("sys/policies/acl/app", { policy: 'path "secret/data/app/*" { capabilities = ["create", "read"] }' });
+    await post("sys/auth/approle", { type: "approle" });
+    await post("auth/approle/role/app", { role_id: "app", token_policies: "app" });
+    const secret = String((await post("auth/approle/role/app/secret-id", {}))?.data?.["secret_id"]);
+    const env = { VAULT_ADDR: old.nodes[0]?.apiAddress ?? "", VAULT_CACERT: old.caCertificateFile };
+    await world.each(async (library) => {
+      const login = { method: "approle", role: "app", secret } as const;
+      const client = await world.connect(library, { env, login, consumer: library.name });
+      await roundTrip(client, `app/${library.name}`);
+      const { accessor } = await client.read(SELF);
+      expect(await codeOf(client.get({ path: "x" }))).toBe("permission_denied");
+      expect(await client.read(SELF)).toMatchObject({ accessor });
+      await post("auth/token/revoke-accessor", { accessor });
+      expect(await client.read(SELF)).not.toMatchObject({ accessor });
+      expect(await codeOf(client.putMany({ paths: ["app/many"], json: "{}", cas: 0 }))).toMatch(
+        /^(refused|bad_batch)$/,
+      );
+    });
+  });
+
+  it("run the examples of the library for Go", async () => {
+    const output = await go(["test", "-v", "-count=1", "-run=^Example", "."], {
+      cwd: GO_LIBRARY,
+      env: world.variables(),
+    });
+    expect(output.match(/^--- PASS: Example/gm)).toHaveLength(3);
+  });
+
+  it.each(["go", "python"] as const)("run the first program in %s from an empty folder", async (language) => {
+    await world.root.logical.delete("secret/metadata/app/db");
+    const { printed, documented } = await runFirstProgram(language, join(world.folder, language), world.variables());
+    expect(printed).toBe(documented);
+  });
+});
