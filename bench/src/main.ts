@@ -23,6 +23,7 @@ import { kubernetesCheckBench } from "./kubernetes-check.ts";
 import { leakFormsBench } from "./leak-forms.ts";
 import { leaksBench } from "./leaks.ts";
 import { leasesBench } from "./leases.ts";
+import { librariesBench } from "./libraries.ts";
 import { loginTimingBench } from "./login-timing.ts";
 import { maskBench } from "./mask.ts";
 import { memoryBench } from "./memory.ts";
@@ -62,6 +63,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   "leak-forms": leakFormsBench,
   leaks: leaksBench,
   leases: leasesBench,
+  libraries: librariesBench,
   "login-timing": loginTimingBench,
   mask: maskBench,
   memory: memoryBench,
