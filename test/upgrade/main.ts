@@ -24,8 +24,8 @@ const VERSION_TIMEOUT_SECONDS = 120;
 const commit = process.argv[2];
 if (commit === undefined) throw new Error("usage: npm run check:upgrade -- COMMIT");
 const current = resolve(import.meta.dirname, "../..");
+const released = await installRelease(commit);
 const folder = await mkdtemp(join(tmpdir(), "strongroom-upgrade-"));
-const released = join(folder, "released");
 const launcher = join(folder, "strongroom.js");
 const cluster = await LocalCluster.create({
   directory: join(folder, "cluster"),
@@ -35,7 +35,6 @@ const cluster = await LocalCluster.create({
 });
 
 try {
-  await installRelease(commit, released);
   await launchFrom(released);
   await cluster.up();
   const api = apiOf(cluster);

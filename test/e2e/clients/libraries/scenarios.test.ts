@@ -469,9 +469,7 @@ describe("faults", () => {
 describe("installations", { timeout: SERVICE_START_MS }, () => {
   it("work with a server of the previous release", async ({ skip }) => {
     if (!(await hasCommit(PREVIOUS_RELEASE))) skip();
-    const release = join(world.folder, "release");
-    await installRelease(PREVIOUS_RELEASE, release);
-    const launcher = join(release, "apps/cli/bin/strongroom.js");
+    const launcher = join(await installRelease(PREVIOUS_RELEASE), "apps/cli/bin/strongroom.js");
     const old = await LocalCluster.create({
       directory: join(world.folder, "old"),
       nodes: 1,
