@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { startBao } from "./bao.ts";
+import { builtPackage } from "./built-package.ts";
 import { DistantCluster, type Load, type Probe, type Sample } from "./distance/distant-cluster.ts";
 import { GroupCommitSwitch } from "./distance/group-commit-switch.ts";
 import { compareLeases } from "./distance/read-leases.ts";
@@ -87,10 +88,15 @@ function save(file: string, figures: object): void {
 }
 
 async function measureLeases(delayMs: number, options: Options): Promise<object> {
+  const launcher = builtPackage();
   const directory = mkdtempSync(join(tmpdir(), "strongroom-distance-"));
   let cluster: DistantCluster | undefined;
   try {
-    cluster = await DistantCluster.start(startStrongroom, { directory, basePort: options["base-port"], nodes: 3 });
+    cluster = await DistantCluster.start((common) => startStrongroom({ ...common, launcher }), {
+      directory,
+      basePort: options["base-port"],
+      nodes: 3,
+    });
     await cluster.fill();
     await cluster.warmUp(options["warm-up"]);
     cluster.network.delayAll(delayMs);

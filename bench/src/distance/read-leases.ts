@@ -28,7 +28,7 @@ interface LoadRow {
 interface PauseRow {
   readonly stopped: "follower" | "leader";
   readonly leases: Mode;
-  /** The longest time without an acknowledged write, in each trial. */
+  /** The latency of a write that began when the node stopped, in each trial. */
   readonly pausesMs: readonly number[];
 }
 
@@ -65,7 +65,9 @@ export async function compareLeases(cluster: DistantCluster, seconds: number): P
     "reads",
     "stale",
   ]);
-  for (const row of loads) printLoad(Object.values(row));
+  for (const { writesPerSecond, leases, readP50Ms, readP99Ms, writeP50Ms, writeP99Ms, reads, staleReads } of loads) {
+    printLoad([writesPerSecond, leases, readP50Ms, readP99Ms, writeP50Ms, writeP99Ms, reads, staleReads]);
+  }
   const pauses: PauseRow[] = [];
   const printPause = startTable(["stopped", "leases", "pauses of writes, ms"]);
   for (const stopped of ["follower", "leader"] as const) {

@@ -94,7 +94,7 @@ describe("the monotonic clock", () => {
     const worker = new Worker("require('node:worker_threads').parentPort.postMessage(performance.now())", {
       eval: true,
     });
-    const [threadMs] = await once(worker, "message");
+    const [threadMs]: unknown[] = await once(worker, "message");
     expect(threadMs).toBeGreaterThan(beforeMs);
     expect(threadMs).toBeLessThan(nodeClock.monotonicMs());
   });

@@ -3,6 +3,7 @@
  * keep a write from the holder, and try a read there after every event.
  */
 import { type PeerMessage, READ_LEASE_MS } from "@strongroom/cluster";
+import { toNodeId, toTerm } from "@strongroom/raft";
 import { describe, expect, it } from "vitest";
 import { RAISE_VERSION, setReadLeases } from "../replica-settings.ts";
 import type { Client, Ticket } from "./client.ts";
@@ -157,9 +158,11 @@ describe("a read lease", () => {
     const isApart = (id: number) => id === 1 || id === HOLDER;
     scene.loses = (_, from, to) => isApart(from) !== isApart(to);
     // The old leader does not step down, because delayed responses keep arriving.
-    const delayed = scene.sent.filter(({ message }) => message.type === "MsgHeartbeatResp").slice(-4);
+    const { term } = scene.process(1).replica.status();
+    const response = { type: "MsgHeartbeatResp", to: toNodeId(1), term: toTerm(term), readPosition: 0 } as const;
     const arriving = (): void => {
-      for (const { from, message } of delayed) scene.process(1).receive(from, scene.process(1).wallMs(), [message]);
+      const from = toNodeId(4);
+      scene.process(1).receive(from, scene.process(1).wallMs(), [{ ...response, from }]);
       scene.time.after(50, arriving);
     };
     arriving();
