@@ -58,8 +58,8 @@ export const READ_LEASE_MUTANTS: readonly Mutant[] = [
     [
       "lease-from-grant",
       "a lease is counted from the arrival of its grant",
-      "else this.shared.set(this.#askedAt,",
-      "else this.shared.set((this.#askedAt.late ??= { monotonicMs: nowMs, wallMs: this.#askedAt.wallMs + nowMs - this.#askedAt.monotonicMs }),",
+      "this.#askedAt = askedAt;",
+      "this.#askedAt = askedAt; this.publish = (status, nowMs) => { delete this.publish; this.#askedAt &&= { monotonicMs: nowMs, wallMs: askedAt.wallMs + nowMs - askedAt.monotonicMs }; this.publish(status, nowMs); };",
     ],
   ]),
   ...mutantsOf({ file: `${CLUSTER}/replica/reads.ts`, test }, [

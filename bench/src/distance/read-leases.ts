@@ -137,7 +137,7 @@ async function runLoad(
     samples.readsMs.push(performance.now() - dueMs);
   };
   const failed = (error: unknown): void => void failures.push(error);
-  const readGapMs = (): number => (-Math.log(1 - random.next()) * 1000) / READS_PER_SECOND;
+  const readGapMs = (): number => (-Math.log((random.below(2 ** 30) + 1) / 2 ** 30) * 1000) / READS_PER_SECOND;
   await Promise.all([
     openLoop({ gapMs: () => 1000 / writesPerSecond, seconds }, (dueMs) => write(dueMs).catch(failed)),
     openLoop({ gapMs: readGapMs, seconds }, (dueMs) => timedRead(dueMs).catch(failed)),
