@@ -54,7 +54,7 @@ const PLAIN_VIEWS = {
 /** The policy store of one worker. */
 export class PolicyClient {
   readonly #world: ReplicaWorld;
-  readonly #policies = new PolicyStore(PLAIN_VIEWS, { ofToken: () => undefined });
+  readonly #policies = new PolicyStore(PLAIN_VIEWS, { ofToken: () => undefined }, () => 0);
   #invalidatedUpTo = 0;
 
   constructor(world: ReplicaWorld) {

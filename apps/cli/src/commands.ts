@@ -8,6 +8,7 @@ import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
+import { POLICY_COMMANDS } from "./commands/policy/group.ts";
 import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
 
 export const COMMANDS: Commands = {
@@ -326,38 +327,7 @@ export const COMMANDS: Commands = {
     summary: "Check whether one issuer signed another",
     load: async () => (await import("./commands/pki/verify-sign.ts")).pkiVerifySign,
   },
-  "policy delete": {
-    summary: "Delete a policy",
-    load: async () => (await import("./commands/policy/delete.ts")).policyDelete,
-  },
-  "policy diff": {
-    summary: "Show who gains and loses by a new text",
-    load: async () => (await import("./commands/policy/diff.ts")).policyDiff,
-  },
-  "policy explain": {
-    summary: "Explain why access is allowed or denied",
-    load: async () => (await import("./commands/policy/explain.ts")).policyExplain,
-  },
-  "policy fmt": {
-    summary: "Check and format a policy file",
-    load: async () => (await import("./commands/policy/fmt.ts")).policyFmt,
-  },
-  "policy list": {
-    summary: "List policies",
-    load: async () => (await import("./commands/policy/list.ts")).policyList,
-  },
-  "policy read": {
-    summary: "Print a policy",
-    load: async () => (await import("./commands/policy/read.ts")).policyRead,
-  },
-  "policy who-can": {
-    summary: "List the holders of an access",
-    load: async () => (await import("./commands/policy/who-can.ts")).policyWhoCan,
-  },
-  "policy write": {
-    summary: "Write a policy",
-    load: async () => (await import("./commands/policy/write.ts")).policyWrite,
-  },
+  ...POLICY_COMMANDS,
   "print token": {
     summary: "Print the token that commands use",
     load: async () => (await import("./commands/print-token.ts")).printToken,

@@ -90,7 +90,7 @@ export function createServices(
     ...endpoints.identityJobs(() => services),
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
-  const policies = new PolicyStore(keys, identities);
+  const policies = new PolicyStore(keys, identities, () => store.logTimeMs());
   const passwordPolicies = new PasswordPolicyStore(keys);
   const auditTable = new AuditTable(barrier);
   const leaseQuotas = new LeaseQuotas(dependencies);

@@ -5,14 +5,21 @@ import { noticeJobs } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
 import { membershipJobs } from "./identity/membership-end.ts";
 import { metricsResponse } from "./node/metrics.ts";
+import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
 import { ROLLOUT_JOBS } from "./rollouts/groups.ts";
 import { stoppedRolloutSource } from "./rollouts/stopped-source.ts";
 import { systemBackends } from "./system-backend.ts";
 
 export const ENDPOINTS: Endpoints = {
   backends: systemBackends,
-  identityJobs: (services) => [ROLLOUT_JOBS, ...REQUEST_JOBS, noticeJobs(services), membershipJobs(services)],
+  identityJobs: (services) => [
+    ROLLOUT_JOBS,
+    ...REQUEST_JOBS,
+    noticeJobs(services),
+    membershipJobs(services),
+    policyEndJobs(services),
+  ],
   gatekeeper: GATEKEEPER,
-  expiring: (services) => [stoppedRolloutSource(services)],
+  expiring: (services) => [stoppedRolloutSource(services), expiringPolicySource(services)],
   metrics: metricsResponse,
 };

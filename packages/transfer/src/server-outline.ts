@@ -7,6 +7,7 @@ import { Failures } from "./failures.ts";
 import { type Entry, type KvMount, kvPath, type LeftOut, type Outline } from "./items.ts";
 import { BUILT_IN, type MountInfo, mountTable } from "./mount-table.ts";
 import type { PacedApi } from "./paced-api.ts";
+import { policySettings } from "./policy-settings.ts";
 import { POLICIES, type Selection } from "./selection.ts";
 import { AUTH_METHODS, BUILT_IN_MOUNTS, type Collection, ENGINES } from "./uncopied.ts";
 
@@ -123,13 +124,10 @@ class OutlineReader {
 
   async #policy(path: string, name: string): Promise<void> {
     if (isImmutablePolicy(name)) return;
-    const { policy, expiration } = (await this.#unread.attempt(path, () => this.#data(path))) ?? {};
+    const data = (await this.#unread.attempt(path, () => this.#data(path))) ?? {};
+    const { policy } = data;
     if (typeof policy !== "string" || (name === DEFAULT_POLICY && !isEditedDefault(policy))) return;
-    // Go writes a time that is not set as the year 1.
-    if (typeof expiration === "string" && Date.parse(expiration) > 0) {
-      const reason = `It expires at ${expiration}, and a copy would grant its access forever`;
-      this.#leftOut.push({ what: `policy ${name}`, names: [], reason });
-    } else this.#entries.push({ kind: "policy", path, body: { policy } });
+    this.#entries.push({ kind: "policy", path, body: { policy, ...policySettings(data) } });
   }
 
   async #otherMount(path: string, { type }: MountInfo, kind: "auth method" | "engine"): Promise<void> {

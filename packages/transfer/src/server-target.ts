@@ -14,6 +14,7 @@ import {
   type VersionedSecret,
 } from "./items.ts";
 import type { PacedApi } from "./paced-api.ts";
+import { casFor, policySettings } from "./policy-settings.ts";
 import { predictedRefusal } from "./refusals.ts";
 import { scannedNames } from "./server-outline.ts";
 import { ServerSource } from "./server-source.ts";
@@ -48,6 +49,9 @@ export class ServerTarget implements Target {
     // Existing mounts keep their own lifetimes and descriptions.
     const isMount = kind === "mount" || kind === "auth method";
     const wanted = isMount ? { type: body["type"], options: body["options"] } : withoutOlderNames(body);
+    const found = json?.data ?? {};
+    if (kind === "policy" && canonicalJson(policySettings(found)) !== canonicalJson(policySettings(body)))
+      return "different";
     return includes(json?.data, wanted) ? "same" : "different";
   }
 
@@ -91,7 +95,8 @@ export class ServerTarget implements Target {
   async putEntry({ kind, path, body }: Entry): Promise<void> {
     // The password is discarded, so the user cannot log in until an operator sets another one.
     const password = kind === "user" ? { password: randomBytes(PASSWORD_BYTES).toString("base64url") } : {};
-    await this.#put(path, { ...body, ...password });
+    const cas = kind === "policy" ? await casFor(this.#api, path, body) : {};
+    await this.#put(path, { ...body, ...password, ...cas });
   }
 
   async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {

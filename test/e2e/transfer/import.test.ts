@@ -202,7 +202,6 @@ describe("what import leaves behind", () => {
     await post("sys/policies/acl/default", { policy: `${policy}\n${DENY}` });
     const own = `path "secret/data/{{identity.entity.aliases.${accessor}.name}}" { capabilities = ["read"] }`;
     await post("sys/policies/acl/own", { policy: own });
-    await post("sys/policies/acl/for-a-day", { policy: DENY, ttl: "24h" });
     await post("sys/policies/acl/rule-ends", {
       policy: 'path "a" { capabilities = ["read"]\n expiration = "2099-01-01T00:00:00Z" }',
     });
@@ -218,7 +217,6 @@ describe("what import leaves behind", () => {
     const done = await run(["import", "-rate=0", "-replace", bao.address]);
     const [, result = ""] = done.output.split("The copy is incomplete.");
     for (const line of [
-      "policies: for-a-day. It expires",
       "keys of transit/: cards. The source does not hand them out",
       "sys/policies/acl/rule-ends: failed to parse policy",
     ]) {

@@ -289,10 +289,33 @@ describe("a transit key that is exportable, but allows no backup", () => {
   });
 });
 
+describe("a policy with an expiry and check-and-set", () => {
+  it("arrives with both, and follows their changes", async () => {
+    const path = "t0/sys/policies/acl/brief";
+    await team("t0");
+    await there(path, { ...rule("kv/a", "read"), ttl: "24h", cas: -1, cas_required: true });
+    expect(await importedNamespace("t0")).toMatchObject({ code: 0, different: [] });
+    const expiration = String((await bao.ask("GET", path))["expiration"]);
+    expect(await read(path)).toMatchObject({
+      cas_required: true,
+      expiration: expect.stringContaining(expiration.slice(0, 19)),
+    });
+    await there(path, { ...rule("kv/a", "read"), cas: 1 });
+    expect(await importedNamespace("t0", "-replace")).toMatchObject({ code: 0, different: [] });
+    expect(await read(path)).toMatchObject({ version: 2, cas_required: false });
+    expect(await read(path)).not.toHaveProperty("expiration");
+  });
+});
+
 describe("a restriction that cannot move", () => {
+  /** Strongroom has no expiry of single rules. */
+  const endingRule = (path: string, capability: string) => ({
+    policy: rule(path, capability).policy.replace(/\}\s*$/, '\n expiration = "2099-01-01T00:00:00Z" }'),
+  });
+
   it("leaves the members of its group disabled, until it has arrived", async () => {
     const { id } = await team("t1");
-    await there("t1/sys/policies/acl/not-pay", { ...rule("kv/pay", "deny"), ttl: "24h" });
+    await there("t1/sys/policies/acl/not-pay", endingRule("kv/pay", "deny"));
     await there("t1/identity/group", { name: "temps", policies: ["not-pay"], member_entity_ids: [id] });
     expect(await importedNamespace("t1")).toMatchObject({ code: 2, access: { gains: [] } });
     expect(await read("t1/identity/entity/name/ada")).toMatchObject({ disabled: true, aliases: [{ name: "ada" }] });
@@ -304,10 +327,12 @@ describe("a restriction that cannot move", () => {
 
   it("withholds a user whose narrower rule is missing, but not one that only loses access", async () => {
     await team("t2");
-    await there("t2/sys/policies/acl/narrow", { ...rule("kv/pay", "list"), ttl: "24h" });
-    await there("t2/sys/policies/acl/extra", { ...rule("other", "read"), ttl: "24h" });
-    await there("t2/auth/people/users/bo", { password: SECRET, token_policies: "reader,narrow" });
-    await there("t2/auth/people/users/cy", { password: SECRET, token_policies: "reader,extra" });
+    // Strongroom can read these policies, but refuses their long names.
+    const [narrow, extra] = ["n".repeat(257), "e".repeat(257)];
+    await there(`t2/sys/policies/acl/${narrow}`, rule("kv/pay", "list"));
+    await there(`t2/sys/policies/acl/${extra}`, rule("other", "read"));
+    await there("t2/auth/people/users/bo", { password: SECRET, token_policies: `reader,${narrow}` });
+    await there("t2/auth/people/users/cy", { password: SECRET, token_policies: `reader,${extra}` });
     const { withheld, access } = await importedNamespace("t2");
     expect(Object.keys(withheld)).toEqual(["auth/people/users/bo"]);
     expect(access).toMatchObject({ gains: [], losses: [{ subject: "auth/people/users/cy", path: "other" }] });

@@ -61,7 +61,7 @@ export function refusalOf(state: State, access: Access): Reason | undefined {
 export function mayUpdate(state: State, token: Token, path: string): boolean {
   if ((closureOf(state, path) ?? endOfToken(state, token)) !== undefined || !path.startsWith(token.namespace))
     return false;
-  const rules = policiesOf(state, token).flatMap((name) => state.policies.get(name) ?? []);
+  const rules = policiesOf(state, token).flatMap((name) => state.rulesOf(name) ?? []);
   return token.policies.includes("root") || grants(rules, "update", path.slice(token.namespace.length));
 }
 
@@ -137,8 +137,7 @@ function denialOf(
   { namespace, held, chosen }: Bounds,
 ): Reason | undefined {
   if (!path.startsWith(namespace)) return "the token is of another namespace";
-  const rulesOf = (names: readonly string[]): readonly Rule[] =>
-    names.flatMap((name) => state.policies.get(name) ?? []);
+  const rulesOf = (names: readonly string[]): readonly Rule[] => names.flatMap((name) => state.rulesOf(name) ?? []);
   const allows = (names: readonly string[], capability: Capability, asked: string): boolean =>
     names.includes("root") || grants(rulesOf(names), capability, asked);
   const own = path.slice(namespace.length);

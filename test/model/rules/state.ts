@@ -78,6 +78,10 @@ export class State {
   readonly sealed = new Set<string>();
   readonly locked = new Set<string>();
   readonly policies = new Map<string, readonly Rule[]>();
+  /** The times at which policies expire, by name. */
+  readonly policyEnds = new Map<string, number>();
+  /** The rules of each write of a policy. The first has the version 1. */
+  readonly policyVersions = new Map<string, readonly (readonly Rule[])[]>();
   readonly users = new Map<string, User>();
   /** By the name of the user. */
   readonly entities = new Map<string, Entity>();
@@ -94,6 +98,11 @@ export class State {
 
   constructor(layout: Layout) {
     this.layout = layout;
+  }
+
+  /** Undefined if the policy was deleted or has expired. */
+  rulesOf(name: string): readonly Rule[] | undefined {
+    return this.nowMs < (this.policyEnds.get(name) ?? Infinity) ? this.policies.get(name) : undefined;
   }
 
   store(path: string, ...markers: readonly string[]): void {

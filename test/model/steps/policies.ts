@@ -1,4 +1,4 @@
-/** Steps that write and delete policies. */
+/** Steps that write, delete and restore policies. */
 
 import fc from "fast-check";
 import { APPROVERS } from "../rules/access.ts";
@@ -21,6 +21,9 @@ export const GENEROUS: Grants = { "secret/data/*": "all", "secret/metadata/*": "
 /** The endpoints that move values, but no value other than the follower's. Every user has this policy. */
 export const TOOLS = "tools";
 
+/** Shorter than the step `wait`, so that the policy ends within the next one. */
+const TTL_SECONDS = 20;
+
 const PATTERN = fc.constantFrom(
   ...["*", "app/*", "app/db", "app/deep/*", "misc/*"].map((each) => `secret/data/${each}`),
   ...["*", "app/*", "app/deep/*"].map((each) => `secret/metadata/${each}`),
@@ -28,11 +31,7 @@ const PATTERN = fc.constantFrom(
 );
 
 export async function writePolicy(world: World, name: string, grants: Grants): Promise<void> {
-  const rules = Object.entries(grants).map(([pattern, level]) => ({
-    ...inPlace(world, pattern, LEVELS[level]),
-    approvers: level === "gated" ? APPROVERS : undefined,
-  }));
-  await writeRules(world, name, rules);
+  await writeRules(world, name, rulesOf(world, grants));
 }
 
 export async function writeTools(world: World): Promise<void> {
@@ -79,11 +78,43 @@ export const POLICY_STEPS: readonly StepKind[] = [
       world.state.policies.delete(name);
     },
   }),
+  defineStep("grant for a time", {
+    weight: 3,
+    withdraws: true,
+    args: { name: POLICY, except: fc.dictionary(PATTERN, fc.constant("deny"), { maxKeys: 1 }) },
+    applies: homeIsOpen,
+    async run(world, { name, except }) {
+      await writeRules(world, name, rulesOf(world, { ...GENEROUS, ...except }), { ttl: TTL_SECONDS });
+      world.state.policyEnds.set(name, world.state.nowMs + 1000 * TTL_SECONDS);
+    },
+  }),
+  defineStep("roll back policy", {
+    weight: 3,
+    args: { name: POLICY, back: fc.nat(2) },
+    applies: (world, { name, back }) => homeIsOpen(world) && back < (world.state.policyVersions.get(name)?.length ?? 0),
+    async run(world, { name, back }) {
+      const versions = world.state.policyVersions.get(name) ?? [];
+      const cas = world.state.rulesOf(name) === undefined ? -1 : versions.length;
+      // The server refuses the write unless that version has this text.
+      await writeRules(world, name, versions.at(-1 - back) ?? [], { cas, restored_from: versions.length - back });
+    },
+  }),
 ];
 
-async function writeRules(world: World, name: string, rules: readonly Rule[]): Promise<void> {
-  await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: policyText(rules) });
-  world.state.policies.set(name, rules);
+async function writeRules(world: World, name: string, rules: readonly Rule[], fields: object = {}): Promise<void> {
+  const { state } = world;
+  await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: policyText(rules), ...fields });
+  const continues = state.rulesOf(name) !== undefined || "restored_from" in fields;
+  state.policyVersions.set(name, [...((continues && state.policyVersions.get(name)) || []), rules]);
+  state.policies.set(name, rules);
+  state.policyEnds.delete(name);
+}
+
+function rulesOf(world: World, grants: Grants): readonly Rule[] {
+  return Object.entries(grants).map(([pattern, level]) => ({
+    ...inPlace(world, pattern, LEVELS[level]),
+    approvers: level === "gated" ? APPROVERS : undefined,
+  }));
 }
 
 /** A policy names the paths of a namespace below its own with that namespace. */

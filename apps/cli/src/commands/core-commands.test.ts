@@ -395,6 +395,22 @@ describe("policy", () => {
     expect((await harness.run(["policy", "read", "app"])).out).toBe('path "a" {}\n');
   });
 
+  it("is rolled back with its settings, and not revived for ever by accident", async () => {
+    const rollBack = async (state: object, ...flags: string[]) => {
+      const data = { version: 3, cas_required: true, versions: [{ version: 1 }], policy: "# first", ...state };
+      harness.routes = { "PUT /v1/sys/policies/acl/app": [204], "GET /v1/sys/policies/acl/app": [200, { data }] };
+      const { code, err } = await harness.run(["policy", "rollback", "-version=1", ...flags, "app"]);
+      return code === 0 ? JSON.parse(harness.seen.at(-1)?.body ?? "") : err;
+    };
+    const written = { policy: "# first", restored_from: 1, cas_required: true };
+    const [future, past] = ["2999-01-01T00:00:00Z", "2020-01-01T00:00:00Z"];
+    expect(await rollBack({ expiration: future })).toEqual({ ...written, cas: 3, expiration: future });
+    const expired = { expiration: past, deletion_time: past };
+    expect(await rollBack(expired)).toContain("Give a new -ttl");
+    expect(await rollBack(expired, "-ttl=1h")).toEqual({ ...written, cas: -1, ttl: "1h" });
+    expect(await rollBack({ versions: undefined })).toContain("keeps no versions");
+  });
+
   it("is explained, with an exit code that shows the decision", async () => {
     const data = {
       path: "secret/data/a",

@@ -12,6 +12,7 @@ export type EntryKind =
   | "stopped_access"
   | "stopped_rollout"
   | "unowned_access"
+  | "policy"
   | "ca"
   | "listener_certificate"
   | "token"

@@ -1,3 +1,3 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { type Entry, pathTo, type Source, type Viewer } from "./entry.ts";
+export { type Entry, pathTo, type Source, type Survey, type Viewer } from "./entry.ts";

@@ -13,7 +13,7 @@ let policies: PolicyStore;
 beforeEach(async () => {
   node = new TestNode([]);
   await node.initialize();
-  policies = new PolicyStore(node.barrier, new Identities(new IdentityRows(node.barrier), () => 0));
+  policies = new PolicyStore(node.barrier, new Identities(new IdentityRows(node.barrier), () => 0), () => 0);
   node.store.onInvalidation((event) => policies.onInvalidation(event));
 });
 

@@ -1,7 +1,7 @@
 /**
  * A namespace's policies: one encrypted system row each. Every request reads them and few change them, so compiled ACLs
  * are cached by the set of policy names and by the identity values in their templates. Each change raises the policy's
- * epoch, which outdates the sets that name it on every node. No entry expires by time.
+ * epoch, which outdates the sets that name it on every node. A set is also outdated when one of its policies expires.
  */
 import type { BarrierView } from "@strongroom/barrier";
 import { JsonRow, LogicalError, policyNameOf } from "@strongroom/logical";
@@ -45,7 +45,11 @@ import { allPolicies } from "../identity/token-identity.ts";
 import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 
 const DIRECTORY = "core/policies/acl";
-const ROW = new JsonRow<{ readonly text: string }>("a policy's row", { version: 1 });
+const ROW = new JsonRow<StoredPolicy>("a policy's row", {
+  version: 2,
+  older: { 1: (stored) => stored as StoredPolicy },
+  versionOf: ({ expiresMs }) => (expiresMs === undefined ? 1 : 2),
+});
 /** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
 const CACHED_SETS = 1_000;
 const CACHED_ACLS = 2_000;
@@ -53,7 +57,15 @@ const CACHED_ACLS = 2_000;
 const GUARDED_POLICIES = 8;
 const GUARDED_POLICIES_AFTER_CONFLICT = 4_096;
 
+interface StoredPolicy {
+  readonly text: string;
+  /** The log time from which the policy counts as deleted. */
+  readonly expiresMs?: number | undefined;
+}
+
 interface PolicySet extends Stamp {
+  /** The earliest expiry of the policies, if one has any. */
+  readonly untilMs: number | undefined;
   /** Differs from that of every other set, also of an earlier one with the same names. */
   readonly id: string;
   /** Undefined if they are too large for one token. */
@@ -78,9 +90,12 @@ export class PolicyStore {
   readonly #acls = new StateCache<CompiledAcl>(CACHED_ACLS);
   readonly #shared = new StateCache<WeakRef<Policy>>(CACHED_ACLS);
   readonly #epochs = new Epochs();
+  readonly #nowMs: () => number;
   #loadedSets = 0;
 
-  constructor(barrier: BarrierViews, identities: Pick<Identities, "ofToken">) {
+  /** `nowMs` gives the log time. */
+  constructor(barrier: BarrierViews, identities: Pick<Identities, "ofToken">, nowMs: () => number) {
+    this.#nowMs = nowMs;
     this.#barrier = barrier;
     this.#identities = identities;
   }
@@ -123,7 +138,11 @@ export class PolicyStore {
   ): CompiledAcl {
     const setKey = home.id + keyOf(names);
     let set = this.#sets.get(setKey, tx.appliedIndex);
-    if (set === undefined || !this.#epochs.isCurrent(tx, set)) {
+    if (
+      set === undefined ||
+      !this.#epochs.isCurrent(tx, set) ||
+      (set.untilMs !== undefined && this.#isPast(set.untilMs))
+    ) {
       set = inNamespace(tx, home, () => this.#load(tx, setKey, names));
     }
     const prefix = namespaceOf(tx).path.slice(home.path.length);
@@ -142,12 +161,17 @@ export class PolicyStore {
 
   /** `name` is in canonical form; finds stored and built-in policies. */
   get(tx: Transaction, name: string): Policy | undefined {
-    return this.#parsed(tx, name, this.#textOf(tx, name));
+    return this.#parsed(tx, name, this.#inForce(tx, name)?.text);
+  }
+
+  /** Returns the policy's row, also if it has expired and is not removed yet. */
+  stored(tx: Transaction, name: string): StoredPolicy | undefined {
+    return policyNameOf(name) === name ? ROW.read(this.#view(tx), pathOf(name)) : undefined;
   }
 
   /** `name` is in canonical form. */
   exists(tx: Transaction, name: string): boolean {
-    return BUILT_IN_POLICIES.has(name) || this.#view(tx).exists(pathOf(name));
+    return BUILT_IN_POLICIES.has(name) || this.#inForce(tx, name) !== undefined;
   }
 
   /** All names except those that cannot be assigned to tokens, in order; `root` is last, as in Vault. */
@@ -161,11 +185,11 @@ export class PolicyStore {
    * `name` is in canonical form. Returns the parsed policy. Throws `PolicyParseError`, and `LogicalError` for a policy
    * that cannot be changed.
    */
-  put(tx: Transaction, name: string, text: string): Policy {
+  put(tx: Transaction, name: string, text: string, expiresMs?: number): Policy {
     if (isImmutablePolicy(name))
       throw new LogicalError("invalid_request", `cannot update ${JSON.stringify(name)} policy`);
     const policy = parsePolicy(name, text);
-    this.#view(tx).put(pathOf(name), ROW.encode({ text }));
+    this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs }));
     this.#raise(tx, name);
     return policy;
   }
@@ -201,7 +225,7 @@ export class PolicyStore {
 
   #load(tx: Transaction, key: string, names: readonly string[]): PolicySet {
     const unique = [...new Set(names)];
-    const policies = tx.unguarded(() => this.#all(tx, unique));
+    const { policies, untilMs } = tx.unguarded(() => this.#all(tx, unique));
     const view = this.#view(tx);
     const policyEpochs = unique
       .filter((name) => policyNameOf(name) === name && !isImmutablePolicy(name))
@@ -209,6 +233,7 @@ export class PolicyStore {
     const set = {
       id: `${this.#loadedSets++}\n`,
       policies,
+      untilMs,
       selectors: selectorsOf(policies ?? []),
       policyEpochs,
       // The policies of a sealed namespace must not be used from the cache.
@@ -220,19 +245,27 @@ export class PolicyStore {
   }
 
   /** Parses nothing if the policies are too large. */
-  #all(tx: Transaction, names: readonly string[]): readonly Policy[] | undefined {
+  #all(tx: Transaction, names: readonly string[]): Pick<PolicySet, "policies" | "untilMs"> {
     const texts: (string | undefined)[] = [];
     let characters = 0;
+    let untilMs: number | undefined;
     for (const name of names) {
-      texts.push(this.#textOf(tx, name));
-      characters += texts.at(-1)?.length ?? 0;
-      if (isOversized(namespaceOf(tx), characters)) return undefined;
+      const row = this.#inForce(tx, name);
+      texts.push(row?.text);
+      characters += row?.text.length ?? 0;
+      if (row?.expiresMs !== undefined) untilMs = Math.min(row.expiresMs, untilMs ?? row.expiresMs);
+      if (isOversized(namespaceOf(tx), characters)) return { policies: undefined, untilMs };
     }
-    return names.flatMap((name, i) => this.#parsed(tx, name, texts[i]) ?? []);
+    return { policies: names.flatMap((name, i) => this.#parsed(tx, name, texts[i]) ?? []), untilMs };
   }
 
-  #textOf(tx: Transaction, name: string): string | undefined {
-    return policyNameOf(name) === name ? ROW.read(this.#view(tx), pathOf(name))?.text : undefined;
+  #inForce(tx: Transaction, name: string): StoredPolicy | undefined {
+    const row = this.stored(tx, name);
+    return row?.expiresMs !== undefined && this.#isPast(row.expiresMs) ? undefined : row;
+  }
+
+  #isPast(timeMs: number): boolean {
+    return timeMs <= this.#nowMs();
   }
 
   /** The sets that name a policy share its rules, for as long as one of them is cached. */

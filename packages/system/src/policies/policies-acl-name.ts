@@ -11,9 +11,12 @@ import { type FieldSchemas, type LogicalResponse, listResponse, refused, withWar
 import { requirePolicyName } from "@strongroom/policy";
 import { policiesBelow } from "./policies-acl.ts";
 import { policyTextOf } from "./policy-body.ts";
-import { putPolicy, UNENFORCED_FIELDS } from "./policy-write.ts";
+import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
+import { READ_FIELDS, readPolicy } from "./policy-read.ts";
+import { SETTING_FIELDS } from "./policy-settings.ts";
+import { putPolicy } from "./policy-write.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "policies">;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices;
 
 const FIELDS = {
   name: { type: "string", description: "The policy's name; case-insensitive." },
@@ -23,7 +26,8 @@ const FIELDS = {
     description: "The policy's text in HCL or JSON, plain or in base64.",
     default: "",
   },
-  ...UNENFORCED_FIELDS,
+  ...SETTING_FIELDS,
+  ...READ_FIELDS,
 } as const satisfies FieldSchemas;
 
 export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
@@ -37,22 +41,28 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
     fields: FIELDS,
     operations: {
       read: {
-        summary: "Show a policy's text.",
-        handler: (context, fields) => readPolicy(services, context, { name: fields.get("name"), textName: "policy" }),
+        summary: "Show a policy, one of its versions, or its history.",
+        handler: (context, fields) =>
+          readPolicy(services, context, fields, { name: nameOf(fields), textName: "policy" }),
       },
       update: {
         summary: "Write a policy.",
         handler: (context, fields) =>
-          putPolicy(services, systems(), context.transaction, { fields, text: policyTextOf(fields.get("policy")) }),
+          putPolicy(services, systems(), context, {
+            name: nameOf(fields),
+            fields,
+            text: policyTextOf(fields.get("policy")),
+          }),
       },
       patch: {
         summary: "Change an existing policy.",
-        handler: ({ transaction }, fields) => {
-          const before = services.policies.get(transaction, requirePolicyName(fields.get("name") ?? ""));
+        handler: (context, fields) => {
+          const name = nameOf(fields);
+          const before = services.policies.get(context.transaction, name);
           if (before === undefined) throw refused("policy not found");
           const isGiven = fields.has("policy") || fields.isNull("policy");
           const text = isGiven ? policyTextOf(fields.get("policy")) : before.text;
-          return putPolicy(services, systems(), transaction, { fields, text });
+          return putPolicy(services, systems(), context, { name, fields, text, isPatch: true });
         },
       },
       list: {
@@ -61,7 +71,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
       },
       delete: {
         summary: "Delete a policy.",
-        handler: (context, fields) => deletePolicy(services, context, fields.get("name")),
+        handler: (context, fields) => deletePolicy(services, context, nameOf(fields)),
       },
     },
     synopsis: "Read, write and delete policies.",
@@ -85,15 +95,16 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
     },
     operations: {
       read: {
-        summary: "Show a policy's text.",
-        handler: (context, fields) => readPolicy(services, context, { name: fields.get("name"), textName: "rules" }),
+        summary: "Show a policy, one of its versions, or its history.",
+        handler: (context, fields) =>
+          readPolicy(services, context, fields, { name: nameOf(fields), textName: "rules" }),
       },
       update: {
         summary: "Write a policy.",
         handler: async (context, fields) => {
           const old = fields.get("policy") === "" && fields.get("rules") !== "";
           const text = policyTextOf(old ? fields.get("rules") : fields.get("policy"));
-          const written = await putPolicy(services, systems(), context.transaction, { fields, text });
+          const written = await putPolicy(services, systems(), context, { name: nameOf(fields), fields, text });
           return withWarnings(written, old ? ["'rules' is deprecated, please use 'policy' instead"] : []);
         },
       },
@@ -106,7 +117,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
       },
       delete: {
         summary: "Delete a policy.",
-        handler: (context, fields) => deletePolicy(services, context, fields.get("name")),
+        handler: (context, fields) => deletePolicy(services, context, nameOf(fields)),
       },
     },
     synopsis: "Read, write and delete policies.",
@@ -114,22 +125,11 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
   });
 }
 
-/** `textName`: the member of the response that has the policy's text. */
-function readPolicy(
-  { policies }: Pick<CoreServices, "policies">,
-  { transaction }: SystemContext,
-  { name = "", textName }: { readonly name: string | undefined; readonly textName: "policy" | "rules" },
-): LogicalResponse {
-  const policy = policies.get(transaction, requirePolicyName(name));
-  if (policy === undefined) return { kind: "not-found" };
-  return { kind: "data", data: { name: policy.name, [textName]: policy.text } };
+function nameOf(fields: { get(name: "name"): string | undefined }): string {
+  return requirePolicyName(fields.get("name") ?? "");
 }
 
-function deletePolicy(
-  { policies }: Pick<CoreServices, "policies">,
-  { transaction }: SystemContext,
-  name = "",
-): LogicalResponse {
-  policies.delete(transaction, requirePolicyName(name));
+function deletePolicy(services: Services, { transaction, nowMs }: SystemContext, name: string): LogicalResponse {
+  new VersionedPolicy(services, transaction, name, nowMs).delete();
   return { kind: "empty" };
 }

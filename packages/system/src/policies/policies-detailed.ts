@@ -1,8 +1,10 @@
 /** `sys/policies/detailed/acl`: the policies with their texts, all or those below a name. */
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { policiesBelow } from "./policies-acl.ts";
+import type { HistoryServices } from "./policy-history.ts";
+import { shownPolicy } from "./policy-read.ts";
 
-export function policiesDetailedPaths(services: Pick<CoreServices, "policies">): readonly SystemPath[] {
+export function policiesDetailedPaths(services: HistoryServices): readonly SystemPath[] {
   return ["policies/detailed/acl", "policies/detailed/acl/*name"].map((pattern) =>
     defineSystemPath({
       pattern,
@@ -15,11 +17,15 @@ export function policiesDetailedPaths(services: Pick<CoreServices, "policies">):
         list: {
           summary: "List the policies with their texts.",
           handler: async (context, fields) => {
-            const keys = await policiesBelow(services, context, fields.get("name"));
-            if (keys.length === 0) return { kind: "not-found" };
-            const textOf = (name: string): string => services.policies.get(context.transaction, name)?.text ?? "";
-            const info = new Map(keys.map((name) => [name, { name, policy: textOf(name) }]));
-            return { kind: "data", data: { key_info: info, keys } };
+            const names = await policiesBelow(services, context, fields.get("name"));
+            const info = new Map(
+              names.flatMap((name) => {
+                const shown = shownPolicy(services, context, name);
+                return shown === undefined ? [] : [[name, shown] as const];
+              }),
+            );
+            if (info.size === 0) return { kind: "not-found" };
+            return { kind: "data", data: { key_info: info, keys: [...info.keys()] } };
           },
         },
       },

@@ -10,7 +10,7 @@ import {
   takesPolicy,
 } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
-import type { LogicalResponse } from "@strongroom/logical";
+import { formatTimestamp, type LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
 import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
@@ -102,10 +102,23 @@ async function addHome(
     : new PathQuestion({ ...resolve(path), operation });
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
+  const expiries = new Map<string, object>();
+  const expiryOf = (policy: string): object => {
+    const known = expiries.get(policy);
+    if (known !== undefined) return known;
+    const expiresMs = inNamespace(tx, namespace, () => services.policies.stored(tx, policy))?.expiresMs;
+    const expiry = expiresMs === undefined ? {} : { expiration: formatTimestamp(expiresMs) };
+    expiries.set(policy, expiry);
+    return expiry;
+  };
   await list.addHolders(namespace, async (holder) => {
     const found = await access.of(holder);
     if (found === undefined) return undefined;
-    const rules = found.rules.map((rule) => ({ ...rule, from: holder.sourceOf(rule.policy) }));
+    const rules = found.rules.map((rule) => ({
+      ...rule,
+      from: holder.sourceOf(rule.policy),
+      ...expiryOf(rule.policy),
+    }));
     const { conditions, parts: { reaches, except } = { reaches: [path], except: [] } } = found;
     if (!asked.isPattern) return { rules, conditions };
     return {

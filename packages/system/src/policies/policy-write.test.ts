@@ -36,7 +36,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     await put("app", "# no rules");
     expect([await patch({ policy: APP }), await patch({})]).toEqual(["ok", "ok"]);
     for (const policy of [null, ""]) expect(await patch({ policy })).toContain("not supplied or empty");
-    expect(await patch({ ttl: "1h" })).toContain("not supported");
+    expect(await patch({ ttl: "1h" })).toContain("need cluster version 9");
     expect(bodyOf(await node.call("read", "sys/policies/acl/app"))).toEqual({ name: "app", policy: APP });
   });
 
@@ -105,7 +105,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     expect(await put("dead", many)).toMatchObject({ warnings: { length: 11, 10: "2 more rules match no request" } });
   });
 
-  it("is refused if it has an expiry or check-and-set, which are not supported", async () => {
+  it("is refused if it has an expiry or check-and-set, before cluster version 9", async () => {
     const write = (more: object): Promise<string> =>
       wireCode(node.call("update", "sys/policies/acl/app", { body: { policy: APP, ...more } }));
     for (const more of [
@@ -115,7 +115,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
       { cas: 1 },
       { cas_required: true },
     ]) {
-      expect(await write(more), JSON.stringify(more)).toMatch(/^invalid_field: .* (not supported|no versions)/);
+      expect(await write(more), JSON.stringify(more)).toContain("need cluster version 9");
     }
     for (const more of [
       { ttl: "" },

@@ -283,6 +283,7 @@ export class Copier {
       const request = {
         ...body,
         ...kind.fixed,
+        ...(await kind.condition?.(target, item.path, body)),
         ...mark,
         ...placeholders,
         ...(kind.pauses && isFirst && { paused: true }),

@@ -140,11 +140,14 @@ export class Guard {
     });
   }
 
-  /** True if a holder of the policy may have more access with the text that it has here. */
+  /** True if a holder of the policy may have more access with the text or the expiry that it has here. */
   #isUnsafe(path: string): boolean {
     const policy = this.#ends.from.items.get(path) ?? this.#ends.to.items.get(path);
-    if (policy !== undefined && !this.#unsafe.has(path))
-      this.#unsafe.set(path, this.#gains(policy, this.#target.textOf(path)));
+    if (policy !== undefined && !this.#unsafe.has(path)) {
+      const [there, here] = [this.#ends.from, this.#ends.to].map(({ items }) => items.get(path)?.body["expiration"]);
+      const endsOtherwise = there !== undefined && here !== undefined && there !== here;
+      this.#unsafe.set(path, endsOtherwise || this.#gains(policy, this.#target.textOf(path)));
+    }
     return this.#unsafe.get(path) === true;
   }
 

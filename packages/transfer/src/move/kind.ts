@@ -50,6 +50,8 @@ export interface Kind {
   readonly replacesAll?: true;
   /** Further fields of each write. */
   readonly fixed?: Body;
+  /** Returns the fields that a write needs for check-and-set. */
+  readonly condition?: (target: PacedApi, path: string, body: Body) => Promise<Body>;
   /** Its credentials stay at the source, where the bridge can check them. */
   readonly bridged?: true;
   /** The mount cannot call its provider until an operator has entered the secrets of this object. */

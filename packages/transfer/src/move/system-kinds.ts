@@ -1,6 +1,7 @@
 /** The kinds of objects in the mounts that every server has: `sys/`, `identity/` and `auth/token/`. */
 import { DEFAULT_POLICY } from "@strongroom/policy";
 import { isEditedDefault } from "../default-policy.ts";
+import { casFor, policySettings } from "../policy-settings.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
 import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
 import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
@@ -97,14 +98,11 @@ export const POLICY: Kind = {
   what: "policies",
   path: "policies/acl/",
   stage: "identity",
-  // Go writes a time that is not set as the year 1.
-  body: ({ policy, expiration }) => ({ policy, ...(Date.parse(String(expiration)) > 0 && { expiration }) }),
-  lost: (data) => otherSettings(pick(data, ["cas_required"]), []),
-  isDefault: ({ policy }, name) => name === DEFAULT_POLICY && !isEditedDefault(String(policy)),
-  obstacle: ({ expiration }) =>
-    typeof expiration === "string"
-      ? `It expires at ${expiration}, and a copy would grant its access forever`
-      : undefined,
+  // Settings that the source has removed are compared too.
+  body: (data) => ({ policy: data["policy"], expiration: "", cas_required: false, ...policySettings(data) }),
+  isDefault: ({ policy, ...settings }, name) =>
+    name === DEFAULT_POLICY && !isEditedDefault(String(policy)) && otherSettings(settings, []).length === 0,
+  condition: casFor,
 };
 
 const lacking = (what: string, path: string, more?: Partial<Kind>): Kind => ({

@@ -18,7 +18,7 @@ const EVERY = Number.POSITIVE_INFINITY;
 const SUBJECTS: readonly (readonly [pattern: RegExp, subject: keyof typeof NAMES, count: number])[] = [
   [/^(?:kv enable-versioning|secrets (?:disable|move|tune))$/, "engines", 1],
   [/^auth (?:disable|help|move|tune)$/, "methods", 1],
-  [/^policy (?:delete|read|write)$/, "policies", 1],
+  [/^policy (?:delete|diff|history|read|rollback|write)$/, "policies", 1],
   [/^audit disable$/, "devices", 1],
   [/^(?:run|kv (?:copy|diff|move))$/, "secrets", EVERY],
   [/^kv /, "secrets", 1],

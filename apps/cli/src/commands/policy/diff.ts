@@ -1,5 +1,5 @@
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
+import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
@@ -17,15 +17,36 @@ interface Changed extends Holder {
 }
 
 export const policyDiff: Command = defineCommand({
-  usage: "[options] NAME (FILE | -)",
+  usage: "[options] NAME [FILE | -]",
   description: `Shows which entities, groups, tokens, login roles, links and webhooks would gain and lose access if FILE became the policy NAME. Their other policies are taken into account. Nothing is written. The token needs update and sudo on sys/policies/diff.
 
-  strongroom policy diff app app.hcl`,
-  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
-  positional: { min: 2, max: 2 },
+With -from in place of FILE, it shows the lines that differ between two versions. That needs only read on the policy.
+
+  strongroom policy diff app app.hcl
+  strongroom policy diff -from=2 -to=3 app
+  strongroom policy read -version=2 app | strongroom policy diff app -`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    ...CLIENT_FLAG,
+    from: { kind: "integer", help: "Earlier version to compare." },
+    to: { kind: "integer", help: "Later version to compare (default: the last one)." },
+  },
+  positional: { min: 1, max: 2 },
   async run(context, { flags, positional }) {
-    const [name = "", file = ""] = positional;
+    const [name = "", file] = positional;
+    const { from, to } = flags;
     const format = formatFrom(context, flags.format);
+    if (file === undefined && from !== undefined) {
+      const { versionDiff } = await import("./version-diff.ts");
+      return print(
+        context,
+        format,
+        await versionDiff(new ServerApi(connectionFrom(context, flags)), name, { from, to }),
+      );
+    }
+    if (file === undefined || (from ?? to) !== undefined)
+      throw new LocalError("Give either a FILE, or a version with -from.");
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
     const request = {

@@ -13,6 +13,7 @@ interface Granted extends Holder {
     readonly path: string;
     readonly line: number;
     readonly from: string;
+    readonly expiration?: string;
   }[];
   readonly conditions: readonly string[];
   /** Only in the answer for a pattern. */
@@ -58,9 +59,9 @@ export const policyWhoCan: Command = defineCommand({
 function text(holders: readonly Granted[]): string {
   if (holders.length === 0) return "No entity, group, token, login role, link or webhook has this access.\n";
   const rows = inOrder(holders).map((holder) => {
-    const rules = holder.rules.map(({ policy, path, line, from }) => {
+    const rules = holder.rules.map(({ policy, path, line, from, expiration }) => {
       const rule = line === 0 ? policy : `${policy}:${line} "${path}"`;
-      return from === "" ? rule : `${rule} from ${from}`;
+      return `${rule}${from === "" ? "" : ` from ${from}`}${expiration === undefined ? "" : ` until ${expiration}`}`;
     });
     const conditions = holder.conditions.map((condition) => CONDITIONS[condition] ?? condition);
     const { reaches, except = [] } = holder;

@@ -3,22 +3,30 @@ import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
+import { EXPIRY_FLAGS } from "./versions.ts";
 
 export const policyWrite: Command = defineCommand({
   usage: "[options] NAME (FILE | -)",
-  description: `Writes a policy from a file or from standard input. It replaces an existing policy of that name, and all tokens follow it at once.
+  description: `Writes a policy from a file or from standard input. It replaces an existing policy of that name, and all tokens follow it at once. The expiry and -cas-required are replaced too.
 
-  strongroom policy write app app.hcl`,
-  flags: CONNECTION_FLAGS,
+  strongroom policy write app app.hcl
+  strongroom policy write -ttl=8h incident incident.hcl`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    cas: { kind: "integer", help: "Write only if the policy has this version; -1: only if it does not exist." },
+    "cas-required": { kind: "switch", help: "Require -cas for this write and the next." },
+    ...EXPIRY_FLAGS,
+  },
   positional: { min: 2, max: 2 },
   async run(context, { flags, positional }) {
     const [name = "", file = ""] = positional;
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
+    const { cas, ttl, expiration } = flags;
     const response = await api.call({
       method: "PUT",
       path: `sys/policies/acl/${name}`,
-      body: JSON.stringify({ policy }),
+      body: JSON.stringify({ policy, cas, ttl, expiration, ...(flags["cas-required"] && { cas_required: true }) }),
     });
     for (const warning of response.json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
     context.terminal.out(`Success! Uploaded policy: ${name}\n`);

@@ -30,6 +30,13 @@ interface Draft {
   readonly text: string;
 }
 
+interface StoredPolicy {
+  readonly policy: string;
+  readonly version?: number;
+  readonly cas_required?: boolean;
+  readonly expiration?: string;
+}
+
 export function PolicyPage({ name }: { readonly name: string }): ReactNode {
   const path = `sys/policies/acl/${name}`;
   const may = useMay([path]);
@@ -75,15 +82,21 @@ function PolicyEditor({
   const { problem, warnings = [] } = useValidation(text) ?? {};
   const line = Number(useParameter("line"));
   const save = async (): Promise<void> => {
-    // Policies have no check-and-set, so this only narrows the time in which another write is lost.
-    const now = await storedText(path);
+    const current = await orMissing(read<StoredPolicy>(path));
+    const now = current?.policy ?? null;
     if (now !== base) {
       setDraft({ base: now, text });
       throw new Error(
         "Nothing was saved: the policy changed during your edit. The comparison above is with its new text.",
       );
     }
-    await write(path, { policy: text });
+    // A write replaces the settings too. A token whose rule allows only the text can save a policy without them.
+    const { version = 0, cas_required, expiration } = current ?? {};
+    await write(path, {
+      policy: text,
+      ...(expiration !== undefined && { expiration, cas: version }),
+      ...(cas_required === true && { cas_required, cas: version }),
+    });
   };
 
   if (stored === null && !mayWrite) return <Notice>No policy has this name.</Notice>;
@@ -136,7 +149,7 @@ function PolicyEditor({
 }
 
 async function storedText(path: string): Promise<string | null> {
-  return (await orMissing(read<{ policy: string }>(path)))?.policy ?? null;
+  return (await orMissing(read<StoredPolicy>(path)))?.policy ?? null;
 }
 
 interface Validation {

@@ -1,0 +1,40 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print, table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+import { type History, readHistory } from "./versions.ts";
+
+export const policyHistory: Command = defineCommand({
+  usage: "[options] NAME",
+  description: `Lists the last 20 texts of a policy, with their authors and times. They are kept for 30 days after the policy is deleted or has expired.
+
+  strongroom policy history app
+  strongroom policy diff -from=3 app`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const format = formatFrom(context, flags.format);
+    const { body, history } = await readHistory(new ServerApi(connectionFrom(context, flags)), positional[0] ?? "");
+    return print(context, format, { body, table: () => text(history) });
+  },
+});
+
+function text({ version: last, versions, expiration, deletion_time: ended, cas_required }: History): string {
+  const state = [
+    ...(ended === undefined ? ["current"] : [`${ended === expiration ? "expired" : "deleted"} ${ended}`]),
+    ...(ended === undefined && expiration !== undefined ? [`expires ${expiration}`] : []),
+    ...(last === versions.at(-1)?.version ? [] : [`written again as version ${last}`]),
+    ...(cas_required ? ["needs -cas"] : []),
+  ];
+  const rows = versions.map(({ version, created_time = "unknown", created_by, restored_from }, i) => {
+    const notes = [
+      ...(restored_from ? [`restores ${restored_from}`] : []),
+      ...(i === versions.length - 1 ? state : []),
+    ];
+    const author = withoutControls(created_by?.actor ?? "unknown");
+    return [String(version), created_time, author, created_by?.entity_id ?? "", notes.join("; ")];
+  });
+  return table(["Version", "Time", "Author", "Entity", "Notes"], rows);
+}

@@ -1,0 +1,37 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT, LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { EXPIRY_FLAGS, readHistory, readVersion } from "./versions.ts";
+
+export const policyRollback: Command = defineCommand({
+  usage: "-version=N [options] NAME",
+  description: `Writes an earlier text of a policy as its new version, also if the policy was deleted or has expired. The policy keeps its expiry and cas_required. Fails if the policy is changed at the same time. The token needs read and update on the policy.
+
+  strongroom policy rollback -version=2 app`,
+  flags: { ...CONNECTION_FLAGS, version: { kind: "integer", help: "Version to restore." }, ...EXPIRY_FLAGS },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional }) {
+    const [name = ""] = positional;
+    const { version, ttl, expiration } = flags;
+    if (version === undefined) throw new LocalError("No version given. Give one, such as -version=2.");
+    const api = new ServerApi(connectionFrom(context, flags));
+    const { history } = await readHistory(api, name);
+    const { text } = await readVersion(api, name, version);
+    const keepsExpiry = ttl === undefined && expiration === undefined;
+    if (keepsExpiry && history.expiration !== undefined && history.expiration === history.deletion_time) {
+      throw new LocalError(`The policy expired at ${history.expiration}. Give a new -ttl, or -ttl=0 for no expiry.`);
+    }
+    const body = JSON.stringify({
+      policy: text,
+      restored_from: version,
+      cas: history.deletion_time === undefined ? history.version : -1,
+      cas_required: history.cas_required,
+      ...(keepsExpiry ? { expiration: history.expiration } : { ttl, expiration }),
+    });
+    const response = await api.call({ method: "PUT", path: `sys/policies/acl/${name}`, body });
+    for (const warning of response.json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+    context.terminal.out(`Success! Restored version ${version} of policy: ${name}\n`);
+    return EXIT.ok;
+  },
+});
