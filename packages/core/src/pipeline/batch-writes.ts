@@ -14,6 +14,9 @@ import type { Attempt, RequestState } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { enterRoute, routeTo } from "./route.ts";
 
+/** The token in each namespace. No write of a batch changes it, but after the first one its caches would be bypassed. */
+type Bearers = Map<RequestState["namespace"], Attempt["bearer"]>;
+
 const ABANDONED = refused("the write was not made, because its batch has failed");
 
 /** Throws the error of the first write that is refused, and the transaction then commits nothing. */
@@ -22,6 +25,7 @@ export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonO
   const { body: _, idempotencyKey: __, ...shared } = whole.request;
   const announce = services.mounts.recordings.gather(tx, batch.nowMs);
   const results: CoreResult[] = [];
+  const bearers: Bearers = new Map();
   whole.parts ??= [];
   for (const part of whole.parts) part.end = undefined;
   for (const [path, body] of writes) {
@@ -38,7 +42,7 @@ export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonO
       }
       // A write counts once, however often the transaction runs.
       if (part.charged?.refusal !== undefined) throw part.charged.refusal;
-      part.end = { result: await write({ ...batch, state: Object.assign(part, route) }) };
+      part.end = { result: await write({ ...batch, state: Object.assign(part, route) }, bearers) };
       results.push(part.end.result);
     } catch (error) {
       if (part !== undefined) part.end = { error };
@@ -66,10 +70,11 @@ export async function auditParts(whole: RequestState, failure?: { readonly error
   return failure?.error;
 }
 
-async function write(batch: Attempt): Promise<CoreResult> {
+async function write(batch: Attempt, bearers: Bearers): Promise<CoreResult> {
   const { services, state, tx, mode } = batch;
   enterRoute(services, tx, state);
-  const attempt = { ...batch, ...identify(services, tx, state, mode) };
+  const attempt = { ...batch, ...identify(services, tx, state, mode, bearers.get(state.namespace)) };
+  bearers.set(state.namespace, attempt.bearer);
   if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
   const resolved = resolve(attempt, "update");
   const permit = authorize(attempt, resolved);

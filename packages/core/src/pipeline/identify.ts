@@ -16,6 +16,7 @@ export function identify(
   tx: Transaction,
   routed: RoutedRequest,
   mode: Mode,
+  known?: Attempt["bearer"],
 ): Pick<Attempt, "target" | "bearer" | "nowMs"> {
   const nowMs = dependencies.store.logTimeMs();
   const { request, system, presented, trail } = routed;
@@ -29,7 +30,7 @@ export function identify(
     return { target, bearer: undefined, nowMs };
   }
   const { remoteAddress } = request;
-  const bearer = tokens.authenticator.authenticate(tx, presented, mode, { remoteAddress, nowMs });
+  const bearer = known ?? tokens.authenticator.authenticate(tx, presented, mode, { remoteAddress, nowMs });
   trail.entry = bearer.entry;
   trail.identity = bearer.identity;
   return { target, bearer, nowMs };
