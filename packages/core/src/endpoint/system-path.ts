@@ -98,7 +98,7 @@ type Run = SystemAccess["run"];
 export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   extends SystemAccess,
     Pick<PathDefinition<S>, "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput">,
-    Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders"> {
+    Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent"> {
   readonly run: R;
   readonly operations: Readonly<
     Partial<Record<Operation, SystemOperation<S, R extends "effect" ? EffectContext : SystemContext>>>
@@ -112,7 +112,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
   const { pattern, fields, synopsis, description, takesArbitraryInput } = definition;
-  const { names, caseless, keepsSpelling, requestHeaders } = definition;
+  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     pattern,
@@ -123,6 +123,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     ...(caseless && { caseless }),
     ...(keepsSpelling && { keepsSpelling }),
     ...(requestHeaders && { requestHeaders }),
+    ...(emptyIsAbsent && { emptyIsAbsent }),
     ...(takesArbitraryInput && { takesArbitraryInput }),
     operations: Object.fromEntries(operations),
     ...(definition.existence && {

@@ -38,6 +38,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
     reply: "envelope",
     caseless: true,
     keepsSpelling: true,
+    emptyIsAbsent: "duration",
     fields: FIELDS,
     operations: {
       read: {
@@ -89,6 +90,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
     reply: "top-level",
     caseless: true,
     keepsSpelling: true,
+    emptyIsAbsent: "duration",
     fields: {
       ...FIELDS,
       rules: { type: "string", aliases: ["policy"], size: "body", description: "Older name of policy.", default: "" },

@@ -6,7 +6,11 @@ import type { History, VersionedPolicy } from "./policy-history.ts";
 
 export const SETTING_FIELDS = {
   ttl: { type: "duration", description: "The time after which the policy is deleted; 0 for never." },
-  expiration: { type: "json", description: "The same as a point in time: RFC 3339, or seconds since 1970." },
+  expiration: {
+    type: "json",
+    meaning: "time",
+    description: "The same as a point in time: RFC 3339, or seconds since 1970.",
+  },
   cas: { type: "int", description: "Write only if the policy has this version; -1: only if it does not exist." },
   cas_required: { type: "bool", description: "Whether this write and the next one need cas." },
   restored_from: { type: "int", description: "For a rollback: the version whose text this write repeats." },

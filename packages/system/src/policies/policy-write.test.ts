@@ -111,7 +111,7 @@ describe.each(ROLES)("a policy that is written on the %s", (role) => {
     for (const more of [
       { ttl: "1h" },
       { ttl: 60 },
-      { expiration: "2030-01-01T00:00:00Z" },
+      { expiration: "2999-01-01T00:00:00Z" },
       { cas: 1 },
       { cas_required: true },
     ]) {
