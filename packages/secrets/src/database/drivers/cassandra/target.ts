@@ -12,7 +12,11 @@ import { HOST_FIELDS } from "../host-fields.ts";
 
 export const CASSANDRA_FIELDS: FieldSchemas = {
   ...HOST_FIELDS,
-  hosts: { type: "string", description: "The nodes of Cassandra, separated by commas. Each may have a port." },
+  hosts: {
+    type: "string",
+    meaning: "comma-separated",
+    description: "The nodes of Cassandra, separated by commas. Each may have a port.",
+  },
   local_datacenter: { type: "string", description: "The data centre whose hosts are preferred, for Cassandra." },
   consistency: { type: "string", description: "The consistency level of Cassandra's statements (default QUORUM)." },
   connect_timeout: { type: "duration", description: "The wait for one host of Cassandra (default 5s)." },
