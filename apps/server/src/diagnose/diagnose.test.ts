@@ -9,6 +9,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { examineNode } from "./index.ts";
 
 const NONE = { apiAddress: undefined, clusterAddress: undefined, raftPath: undefined, raftNodeId: undefined };
+/** The node also takes the next ports, which any connection from 127.0.0.1 might have. */
+const HOST = "127.0.0.77";
 const DAY_MS = 86_400_000;
 
 let directory: string;
@@ -18,7 +20,7 @@ let port: number;
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-diagnose-"));
   data = join(directory, "data");
-  const free = createServer().listen({ host: "127.0.0.1", port: 0 });
+  const free = createServer().listen({ host: HOST, port: 0 });
   await once(free, "listening");
   ({ port } = free.address() as AddressInfo);
   free.close();
@@ -31,7 +33,7 @@ async function problems(listener = ""): Promise<Readonly<Record<string, string>>
   const file = join(directory, "node.hcl");
   writeFileSync(
     file,
-    `storage "raft" { path = "${data}" }\nlistener "tcp" { address = "127.0.0.1:${port}" ${listener} }`,
+    `storage "raft" { path = "${data}" }\nlistener "tcp" { address = "${HOST}:${port}" ${listener} }`,
   );
   const { findings } = await examineNode([file], NONE);
   // The limits and the swap are those of the machine that runs the test.
@@ -84,7 +86,7 @@ describe("the examination of a node", () => {
   });
 
   it("finds an address that another program uses, and plain HTTP", async () => {
-    const other = createServer().listen({ host: "127.0.0.1", port });
+    const other = createServer().listen({ host: HOST, port });
     await once(other, "listening");
     try {
       expect(await problems("tls_disable = true")).toMatchObject({
