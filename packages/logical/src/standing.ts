@@ -83,7 +83,7 @@ export interface Follower {
 /** Selects secrets of a mount: those among `name` and the secrets below it that `covers` accepts. */
 export interface SecretSelection {
   readonly name: string;
-  covers(name: string): boolean;
+  readonly covers: (name: string) => boolean;
 }
 
 /** The standing access of a mount. `path` is below the mount, and the result is false if there is nothing at it. */

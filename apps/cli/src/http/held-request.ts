@@ -7,7 +7,7 @@ export interface ApprovalSettings {
   readonly reason: string;
   readonly waits: boolean;
   /** Prints a line of progress. */
-  say(line: string): void;
+  readonly say: (line: string) => void;
 }
 
 interface Person {

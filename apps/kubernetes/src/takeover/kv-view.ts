@@ -86,10 +86,14 @@ export class KvView {
 
   /** Makes a read in the way of the controller. */
   #once<Result>(path: string, read: (reader: Reader) => Promise<Result>): Promise<Result> {
-    return this.looking(path, () => {
+    return this.looking(path, async () => {
       const { promise, resolve, reject } = Promise.withResolvers<Result>();
       const subscription = this.#delivery.subscribe({ render: read, deliver: resolve, failed: reject });
-      return promise.finally(() => subscription.close());
+      try {
+        return await promise;
+      } finally {
+        await subscription.close();
+      }
     });
   }
 

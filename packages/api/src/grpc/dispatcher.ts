@@ -218,7 +218,9 @@ export class Dispatcher {
     const pace = (calls: number): Promise<void> | undefined => {
       const charge = (): void =>
         this.#turns.spend(account, calls * (this.#batchedCalls < CROWD.calls ? CALL_START_MS : CROWD.startMs));
-      return this.#turns.isBusy(account) ? this.#turns.wait(account, charge) : void charge();
+      if (this.#turns.isBusy(account)) return this.#turns.wait(account, charge);
+      charge();
+      return undefined;
     };
     const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, pace, run, refuse });
     const end = (): void => batch.close();

@@ -21,7 +21,7 @@ interface Call extends ProviderCall {
 }
 
 /** The provider has refused a call, which therefore has had no effect. */
-export class ProviderRefusal extends LogicalError {
+class ProviderRefusal extends LogicalError {
   constructor(message: string) {
     super("external_error", message);
   }

@@ -34,9 +34,9 @@ export interface Change<Row, Item> {
   readonly work: Work;
   readonly before: Row | undefined;
   /** Returns true if the row owns the object, or if an earlier change may have left it. */
-  isOwn(object: Item): boolean;
+  readonly isOwn: (object: Item) => boolean;
   /** Records objects. Call it before any of them is created. */
-  announce(objects: readonly Item[]): Promise<void>;
+  readonly announce: (objects: readonly Item[]) => Promise<void>;
 }
 
 interface Listed<Item> {

@@ -10,7 +10,7 @@ export interface ConfigRow extends GoogleAccess, RotationState {
   readonly max_ttl: number;
 }
 
-export interface Google {
+interface Google {
   readonly accounts: GoogleAccounts;
   readonly policies: GooglePolicies;
 }

@@ -115,7 +115,7 @@ export function queueRowsOf(request: HeldRequest): readonly string[] {
 }
 
 /** The name of a request in a queue. Names sort by the time of creation. */
-export function positionOf({ id, createdMs }: HeldRequest): string {
+function positionOf({ id, createdMs }: HeldRequest): string {
   return createdMs.toString(16).padStart(TIME_DIGITS, "0") + id;
 }
 

@@ -36,7 +36,11 @@ export class MongoDatabase implements Database {
 
   async logIn(login: Login, wait: Wait): Promise<void> {
     const other = new MongoDatabase(this.#settings, this.#target, this.#sessions.as(login));
-    await other.verify(wait).finally(() => other.close());
+    try {
+      await other.verify(wait);
+    } finally {
+      await other.close();
+    }
   }
 
   async privilegesOf({ username }: Omit<Login, "password">, wait: Wait): Promise<readonly string[]> {
