@@ -51,6 +51,12 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(unit("kept-gates"), [
     ["child-sheds-gate", "a child token leaves a gate behind", "if (gated.length === 0) return;", "if (gated) return;"],
   ]),
+  ...mutantsOf(unit("public-names"), [
+    ["unknown-field-shown", "approvers see a field of any name", "PUBLIC_NAME.test(name) ||", "true ||"],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/token/issue-bound.ts", test: ACCESS }, [
+    ["token-outlasts-membership", "a token outlasts its creator's membership", "if (bound === undefined)", "if (true)"],
+  ]),
   ...mutantsOf(unit("access", ACCESS), [
     ["access-unbounded", "a membership outlasts the group's limit", "ttlSeconds > maxTtlSeconds", "false"],
   ]),

@@ -4,6 +4,7 @@ import type { AclQuery, Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
+import type { AfterCommit } from "./system-context.ts";
 import type { Target } from "./target.ts";
 
 /** `Services` are those of the core, which include the gatekeeper. */
@@ -33,7 +34,7 @@ export interface LeaseBound {
 /** The methods refuse by throwing `LogicalError`. */
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
-  hold(gated: GatedRequest<Services>): CoreResult;
+  hold(gated: GatedRequest<Services>): { readonly result: CoreResult; readonly afterCommit: AfterCommit };
   /** Requires that the held request has the approvals that its gate needs now. */
   pass(gated: GatedRequest<Services>, id: string): void;
   /** Ends the held request in the transaction that runs it. */

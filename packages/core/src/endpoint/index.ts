@@ -4,7 +4,7 @@ export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
 export type { Endpoints } from "./endpoints.ts";
 export type { GatedRequest, Gatekeeper, LeaseBound, Requester } from "./gatekeeper.ts";
 export type { CoreServices } from "./services.ts";
-export { SystemContext } from "./system-context.ts";
+export { type AfterCommit, SystemContext } from "./system-context.ts";
 export {
   accessOf,
   defineSystemPath,

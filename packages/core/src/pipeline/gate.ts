@@ -31,9 +31,9 @@ export function atGate(attempt: Attempt, resolved: Resolved, error: unknown): Pe
   state.trail.request(services.auditTable.settings(tx), true);
   const stored = once?.stored(tx);
   if (stored !== undefined) return { kind: "answer", result: stored };
-  const result = services.gatekeeper.hold(gated);
-  once?.store(tx, result);
-  return { kind: "answer", result };
+  const held = services.gatekeeper.hold(gated);
+  once?.store(tx, held.result);
+  return { kind: "answer", ...held };
 }
 
 /** Ends an approved request in the command that runs it. Of two concurrent runs, one therefore commits. */

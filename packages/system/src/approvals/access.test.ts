@@ -1,7 +1,7 @@
 import { present } from "@strongroom/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ApprovalWorld } from "../testing/approval-world.ts";
-import { bodyOf } from "../testing/test-node.ts";
+import { authOf, bodyOf } from "../testing/test-node.ts";
 
 const GROUP = "identity/group/name/prod";
 
@@ -113,6 +113,26 @@ describe("a membership with an end", () => {
     await world.nodes[0].call("delete", path());
     await expect(read()).rejects.toThrow("permission denied");
     await eventually(() => world.outside.live.size).toBe(0);
+  });
+
+  it("ends the tokens whose creation depended on it, and no others", async () => {
+    await world.write("auth/token/roles/job", { allowed_policies: ["prod"], orphan: true });
+    await world.policy("own", 'path "auth/token/create" { capabilities = ["update"] }');
+    const create = async (path: string, body: object = {}) =>
+      authOf(await world.call("ann", "update", `auth/token/${path}`, { body: { ttl: "8h", ...body } })).token;
+    const lookUp = (token: string) => world.write("auth/token/lookup", { token }).catch(() => "ended");
+    const kept = await create("create");
+    await world.policy(
+      "prod",
+      'path "auth/token/create" { capabilities = ["sudo"] } path "auth/token/create/job" { capabilities = ["update"] }',
+    );
+    const bound = [await create("create/job"), await create("create", { policies: ["prod"], no_parent: true })];
+    for (const token of bound) await world.write("auth/token/renew", { token, increment: "8h" });
+    for (const token of [...bound, await create("create/job", { type: "batch" })])
+      expect(await lookUp(token)).toMatchObject({ ttl: 3600 });
+    await world.nodes[0].call("delete", membership);
+    await eventually(() => Promise.all(bound.map(lookUp))).toEqual(["ended", "ended"]);
+    expect(await lookUp(kept)).toMatchObject({ creation_ttl: 28_800 });
   });
 
   it("is apart from member_entity_ids, and lasts once that list names its entity", async () => {

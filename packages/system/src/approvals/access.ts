@@ -6,6 +6,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatDuration, invalidField, refused } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromUtf8, present } from "@strongroom/runtime";
+import { counted } from "./approval-metrics.ts";
 import { checkedReason, requireEntity } from "./checks.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { notify } from "./notices.ts";
@@ -15,7 +16,7 @@ import type { AskedAccess, HeldRequest } from "./request-rows.ts";
 const ID_LENGTH = 24;
 const PENDING_MS = 86_400_000;
 
-export function accessPath(services: RequestServices & Pick<CoreServices, "budgets">): SystemPath {
+export function accessPath(services: RequestServices & Pick<CoreServices, "budgets" | "dependencies">): SystemPath {
   const { groups } = services.identities;
   return defineSystemPath({
     pattern: "approvals/access",
@@ -71,6 +72,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           };
           requests.add(request);
           notify(requests, request, "requested");
+          context.doAfterCommit(counted(services, "request"));
           return { kind: "data", data: requestBody(requests, request) };
         },
       },

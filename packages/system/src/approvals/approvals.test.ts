@@ -58,7 +58,7 @@ describe("a gate", () => {
       reason: "Störung 7",
       request_path: "secret/data/db",
       request_operation: "read",
-      request_entity: { id: world.id("ann"), name: "ann" },
+      request_entity: { id: world.id("ann"), name: "ann", alias_names: ["ann"] },
       authorizations: [{ entity_name: "bob" }, { entity_id: world.id("cat") }],
     });
     await world.write("secret/data/db", { data: { password: "new" } });
@@ -193,9 +193,33 @@ describe("a gate", () => {
     await world.policy("more", `${open("secret/*")} path "auth/token/create" { capabilities = ["update"] }`);
     const create = (policies: string[]) => world.call("ann", "update", "auth/token/create", { body: { policies } });
     await expect(create(["more"])).rejects.toThrow("without the approval");
+    await world.policy("more", `${open("secret/+/db")} path "auth/token/create" { capabilities = ["update"] }`);
+    await world.policy("own", gated("secret/data/*"));
+    await expect(create(["more"])).rejects.toThrow('read "secret/data/*" without the approval');
     await create(["approve"]);
     const { token } = authOf(await create(["more", "own"]));
     expect(await hold("read", "secret/data/db", { token })).toMatchObject({ ttlSeconds: 3600 });
+  });
+
+  it("stops a reference that was made before it, and refuses a new one", async () => {
+    await world.policy("own", open("secret/data/db"));
+    await world.policy("more", 'path "secret/+/web*" { capabilities = ["create", "update", "read", "sudo"] }');
+    const follow = (name: string) =>
+      world.call("ann", "update", `secret/references/${name}`, { body: { keys: { pw: "secret/db#password" } } });
+    await follow("web");
+    await world.policy("own", gated("secret/data/db"));
+    await world.write("secret/data/db", { data: { password: "new" } });
+    await world.pass(1);
+    expect(await world.read("secret/references/web")).toMatchObject({ keys: [{ state: "stopped" }] });
+    expect(await world.read("secret/data/web")).toMatchObject({ data: { pw: "hunter2" } });
+    await expect(follow("web2")).rejects.toThrow("permission denied");
+  });
+
+  it("is warned of in a policy that expires", async () => {
+    const body = { policy: gated("secret/*"), ttl: "1h" };
+    expect(await world.nodes[0].call("update", "sys/policies/acl/own", { body })).toMatchObject({
+      warnings: [expect.stringContaining("gates of this policy expire")],
+    });
   });
 
   it("waits for the cluster version", async () => {
@@ -222,6 +246,21 @@ describe("the approvers", () => {
       { password: "(hidden)", token_policies: ["admin"], token_ttl: 60 },
     ],
     ["auth/token/create", { id: "s3", policies: ["own"] }, { id: "(hidden)", policies: ["own"] }],
+    [
+      "sys/mounts/new",
+      {
+        type: "kv",
+        options: { tier: "gold", db_password: "s3" },
+        description: String.raw`PRIVATE KEY-----\n${"s3".repeat(9)}`,
+      },
+      { type: "kv", options: { tier: "gold", db_password: "(hidden)" }, description: "PRIVATE KEY-----(hidden)" },
+    ],
+    ["sys/namespaces/new", { seal: 'seal "pkcs11" { pin = "s3" }' }, { seal: "(hidden)" }],
+    [
+      "secret/references/web",
+      { keys: { password: "secret/db#password" } },
+      { keys: { password: "secret/db#password" } },
+    ],
     ["sys/policies/acl/new", { policy: open("a:b@c") }, { policy: open("a:b@c") }],
     [
       "sys/approvals/webhook",
@@ -244,6 +283,18 @@ describe("the approvers", () => {
     await world.send("cat", AUTHORIZE, ids[0]);
     const lists = [await listed("bob"), await listed("bob", { all: "true" }), await listed("eve")];
     expect(lists.map(({ requests }) => requests.length)).toEqual([2, 3, 0]);
+  });
+
+  it("have their steps counted", async () => {
+    const { accessor } = await approved();
+    await world.send("bob", AUTHORIZE, accessor);
+    await world.send("cat", "approvals/refuse", accessor);
+    const query = new Map([["format", ["prometheus"]]]);
+    const results = await Promise.all(world.nodes.map((node) => node.call("read", "sys/metrics", { query })));
+    const page = results.map((result) => (result.kind === "raw" ? Buffer.from(result.body).toString() : "")).join("");
+    expect(page.match(/(?<=^strongroom_approval_steps_total).*/gm)?.sort()).toEqual(
+      ["approval", "refusal", "request"].map((step) => `{step="${step}"} 1`),
+    );
   });
 
   it("watch requests come and go", async () => {

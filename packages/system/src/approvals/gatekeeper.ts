@@ -6,6 +6,7 @@ import type { CoreRequest, CoreResult } from "@strongroom/core/request";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { boundOf } from "../identity/membership-end.ts";
+import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { HeldRequests } from "./held-requests.ts";
 import { notify } from "./notices.ts";
@@ -26,7 +27,7 @@ const PLACEHOLDER = {
 
 export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, finish, boundOf };
 
-function hold(gated: GatedRequest<CoreServices>): CoreResult {
+function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServices>["hold"]> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
   const requesterId = requireEntity(bearer.identity).id;
   requireStorable(gated);
@@ -65,7 +66,15 @@ function hold(gated: GatedRequest<CoreServices>): CoreResult {
   });
   notify(requests, held, "requested");
   const warning = `This request has not run: it needs ${describeNamed(requests, gate.factors)}. Its ID is the accessor of the wrapping token. Unwrap that token once the request is approved.`;
-  return { kind: "data", status: 200, data: null, mountType: target.mount.type, wrap, warnings: [warning] };
+  const result: CoreResult = {
+    kind: "data",
+    status: 200,
+    data: null,
+    mountType: target.mount.type,
+    wrap,
+    warnings: [warning],
+  };
+  return { result, afterCommit: counted(services, "request") };
 }
 
 function pass(gated: GatedRequest<CoreServices>, id: string): void {

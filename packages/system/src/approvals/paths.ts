@@ -7,6 +7,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { type DataResponse, invalidField, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { accessPath } from "./access.ts";
+import { type ApprovalStep, counted } from "./approval-metrics.ts";
 import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
 import { approve, refuse, requireInvolved, requireRequester, withdraw } from "./decisions.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
@@ -27,9 +28,16 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
   const find = (context: SystemContext, id: string): FoundRequest =>
     requireRequest(new HeldRequests(services, context, context.namespace), id);
   /** Returns the request after `change`. */
-  const answer = (context: SystemContext, id: string, change: (found: FoundRequest) => HeldRequest): DataResponse => {
+  const answer = (
+    context: SystemContext,
+    id: string,
+    step: ApprovalStep,
+    change: (found: FoundRequest) => HeldRequest,
+  ): DataResponse => {
     const found = find(context, id);
-    return { kind: "data", data: requestBody(found.requests, change(found)) };
+    const changed = change(found);
+    if (changed !== found.request) context.doAfterCommit(counted(services, step));
+    return { kind: "data", data: requestBody(found.requests, changed) };
   };
   return [
     defineSystemPath({
@@ -39,11 +47,11 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
       operations: {
         update: {
           summary: "Show a request for approval.",
-          handler: (context, fields) =>
-            answer(context, fields.get("accessor"), (found) => {
-              requireInvolved(found, context.identity);
-              return found.request;
-            }),
+          handler: (context, fields) => {
+            const found = find(context, fields.get("accessor"));
+            requireInvolved(found, context.identity);
+            return { kind: "data", data: requestBody(found.requests, found.request) };
+          },
         },
       },
       synopsis: "A request, its state and its approvals.",
@@ -58,7 +66,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Approve a request.",
           handler: (context, fields) =>
-            answer(context, fields.get("accessor"), (found) => approve(found, context.identity)),
+            answer(context, fields.get("accessor"), "approval", (found) => approve(found, context.identity)),
         },
       },
       synopsis: "Approve a request.",
@@ -72,7 +80,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Refuse a request.",
           handler: (context, fields) =>
-            answer(context, fields.get("accessor"), (found) =>
+            answer(context, fields.get("accessor"), "refusal", (found) =>
               refuse(found, context.identity, checkedReason(fields.get("reason"))),
             ),
         },
@@ -88,7 +96,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
         update: {
           summary: "Withdraw a request.",
           handler: (context, fields) =>
-            answer(context, fields.get("accessor"), (found) => withdraw(found, context.identity)),
+            answer(context, fields.get("accessor"), "withdrawal", (found) => withdraw(found, context.identity)),
         },
       },
       synopsis: "Withdraw a request.",

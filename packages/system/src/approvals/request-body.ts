@@ -16,6 +16,7 @@ export function requestBody(requests: HeldRequests, request: HeldRequest): JsonM
 export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMembers {
   const { id, subject, requesterId, reason, end } = request;
   const nameOf = (entityId: string): string => requests.identityOf(entityId)?.entity?.name ?? "";
+  const requester = requests.identityOf(requesterId)?.entity;
   const state = requests.stateOf(request);
   const approvers = requests.approversOf(request);
   return {
@@ -26,7 +27,11 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     ...(subject.kind === "call"
       ? { request_path: subject.path, request_operation: subject.operation }
       : { group: { id: subject.groupId, name: subject.groupName } }),
-    request_entity: { id: requesterId, name: nameOf(requesterId) },
+    request_entity: {
+      id: requesterId,
+      name: requester?.name ?? "",
+      alias_names: requester?.aliases.map(({ name }) => name) ?? [],
+    },
     reason,
     creation_time: formatTimestamp(request.createdMs),
     expire_time: formatTimestamp(request.expiresMs),

@@ -20,7 +20,7 @@ const LEASES_PER_COMMAND = 64;
 
 /** Takes the memberships away in the order of their ends, and returns the first one without which `query` is not granted. */
 export function boundOf(
-  { services, tx, nowMs, bearer }: Requester<CoreServices>,
+  { services, tx, nowMs, bearer }: Requester<Pick<CoreServices, "identities" | "policies">>,
   query: AclQuery,
 ): LeaseBound | undefined {
   const { identities, policies } = services;

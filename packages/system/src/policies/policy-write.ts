@@ -9,6 +9,9 @@ import { locatePath } from "./policy-body.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { type PolicyWrite, recordWrite } from "./policy-settings.ts";
 
+const RESTRICTIONS_EXPIRE =
+  "the deny rules and gates of this policy expire with it, and other policies may then allow those paths";
+
 /** Stores a policy. Throws `PolicyParseError` for invalid text, and `LogicalError` for an invalid name or setting. */
 export async function putPolicy(
   services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices,
@@ -37,5 +40,7 @@ export async function putPolicy(
   if (policy.rules.some((rule) => rule.gate !== undefined))
     await requireVersion(APPROVALS, "control_group", "leave the rule out");
   const open = openRuleWarnings(policy, (path) => locatePath(services, systems, transaction, path).served);
-  return withWarnings({ kind: "empty" }, [...warnings, ...deadRuleWarnings(policy), ...open]);
+  const restricts = policy.rules.some((rule) => rule.gate !== undefined || rule.capabilities.has("deny"));
+  const lifted = restricts && expiresMs !== undefined ? [RESTRICTIONS_EXPIRE] : [];
+  return withWarnings({ kind: "empty" }, [...warnings, ...lifted, ...deadRuleWarnings(policy), ...open]);
 }

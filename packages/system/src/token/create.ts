@@ -4,13 +4,14 @@ import { namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
 import { matcher, type TokenRole } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, LogicalError, type LogicalRequest, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { requireGatesKept } from "../approvals/kept-gates.ts";
 import { decideToken, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
+import { issueBound } from "./issue-bound.ts";
 
-type Services = Pick<CoreServices, "identities" | "mounts" | "policies" | "tokens">;
+type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "policies" | "tokens">;
 
 const FIELDS = {
   id: { type: "string", description: "The token ID (default: random). Needs sudo.", default: "" },
@@ -59,9 +60,7 @@ export function tokenCreateOrphanPath(services: Services): SystemPath {
   return pathOf(services, "create-orphan", true);
 }
 
-export function tokenCreateByRolePath(
-  services: Pick<CoreServices, "identities" | "mounts" | "policies" | "roles" | "tokens">,
-): SystemPath {
+export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "roles">): SystemPath {
   const { role_name: _ignored, ...fields } = FIELDS;
   return defineSystemPath({
     pattern: "create/:role_name",
@@ -72,13 +71,13 @@ export function tokenCreateByRolePath(
     operations: {
       update: {
         summary: "Create a token with a role.",
-        handler: (context, given) => {
+        handler: (context, given, asked) => {
           const name = given.get("role_name") ?? "";
           const role = services.roles.get(context.transaction, name);
           if (role === undefined) {
             throw refused(`unknown role ${name}`);
           }
-          return create(services, context, given, { orphan: false, role: { name, role } });
+          return create(services, context, given, { asked, orphan: false, role: { name, role } });
         },
       },
     },
@@ -97,7 +96,7 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
     operations: {
       update: {
         summary: orphan ? "Create a token without a parent." : "Create a token.",
-        handler: (context, fields) => create(services, context, fields, { orphan, role: undefined }),
+        handler: (context, fields, asked) => create(services, context, fields, { asked, orphan, role: undefined }),
       },
     },
     synopsis: orphan ? "Create a token without a parent." : "Create a token.",
@@ -108,12 +107,20 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
 
 type CreateFields = Omit<typeof FIELDS, "role_name">;
 
-function create(
-  { tokens, policies, mounts, identities }: Services,
+async function create(
+  services: Services,
   context: SystemContext,
   fields: Fields<CreateFields & FieldSchemas>,
-  by: { readonly orphan: boolean; readonly role: { readonly name: string; readonly role: TokenRole } | undefined },
-): { readonly kind: "empty"; readonly warnings?: readonly string[] } {
+  {
+    asked,
+    ...by
+  }: {
+    readonly asked: LogicalRequest;
+    readonly orphan: boolean;
+    readonly role: { readonly name: string; readonly role: TokenRole } | undefined;
+  },
+): Promise<{ readonly kind: "empty"; readonly warnings?: readonly string[] }> {
+  const { tokens, policies, mounts, identities } = services;
   const { transaction, bearer, sudo, nowMs, request } = context;
   // With the mount's tuned TTLs.
   const mount = mounts.table(transaction, "read").token.info;
@@ -127,15 +134,20 @@ function create(
   if (identity === undefined || tokens.cutoffs.isOffboarded(transaction, bearer.entry)) {
     throw new LogicalError("permission_denied", "permission denied", { fromState: true });
   }
-  if (!sudo) requireGatesKept(policies, context, token);
+  if (!sudo) await requireGatesKept(services, context, token);
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }
-  context.answerAuth(withIdentity(tokens.issuer.issue(transaction, token, nowMs), identity));
+  const issued = issueBound(services, context, asked, token);
+  context.answerAuth(withIdentity(issued.auth, identity));
   const missing = decided.token.policies.filter(
     (name) => name !== "root" && policies.get(transaction, name) === undefined,
   );
-  const warnings = [...decided.warnings, ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`)];
+  const warnings = [
+    ...decided.warnings,
+    ...issued.warnings,
+    ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`),
+  ];
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
 }
 

@@ -7,8 +7,8 @@ import { withoutControls } from "../../output/stream-output.ts";
 export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Parameters"];
 
 export function rowOf(held: HeldRequest): readonly string[] {
-  const { id, state, request_entity: requester, reason } = held;
-  return [id, state, requester.name || requester.id, subjectOf(held), reason, parametersOf(held)].map(withoutControls);
+  const { id, state, reason } = held;
+  return [id, state, requesterOf(held), subjectOf(held), reason, parametersOf(held)].map(withoutControls);
 }
 
 export function detailsOf(held: HeldRequest): string {
@@ -26,6 +26,11 @@ export function detailsOf(held: HeldRequest): string {
     ["Key", "Value"],
     rows.filter(([, value]) => value !== ""),
   );
+}
+
+/** The name that a login generates for an entity tells approvers nothing. */
+function requesterOf({ request_entity: { id, name, alias_names: aliases } }: HeldRequest): string {
+  return name.startsWith("entity_") && aliases.length > 0 ? `${name} (${aliases.join(", ")})` : name || id;
 }
 
 function subjectOf({
