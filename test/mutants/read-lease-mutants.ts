@@ -33,6 +33,7 @@ export const READ_LEASE_MUTANTS: readonly Mutant[] = [
       "owedIndex: lastIndex",
       "owedIndex: commit",
     ],
+    ["lease-renewed-late", "a late renewal prolongs the pause of writes", "isLate ? lastIndex", "false ? lastIndex"],
     ["lease-not-inherited", "a new leader ignores older leases", "return confState.voters;", "return [];"],
     [
       "lease-setting-unapplied",

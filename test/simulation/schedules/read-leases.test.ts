@@ -152,6 +152,17 @@ describe("a read lease", () => {
     expect(scene.write()).toBeLessThan(20);
   });
 
+  it("is not renewed late for a holder that a write waits for", () => {
+    const scene = new Scene();
+    const requests = scene.requests();
+    scene.probe(() => scene.requests() > requests);
+    scene.probeFor(5);
+    const lostUntil = scene.time.now + 500;
+    scene.loses = ({ type }) => type === "lease-request" && scene.time.now < lostUntil;
+    scene.node(HOLDER).diskHangsUntil = scene.time.now + 20_000;
+    expect(scene.write()).toBeLessThan(1_000);
+  });
+
   it("is not granted by a leader that a majority has replaced", () => {
     const scene = new Scene({ voters: 5 });
     for (const id of [4, 5]) scene.client(id);

@@ -1,5 +1,5 @@
 /** A leader's record of the nodes that may hold a read lease. It commits nothing that they lack (ADR 57). */
-import { type ConfState, type Entry, type Index, NO_NODE, type NodeId, type RawNode, toIndex } from "@strongroom/raft";
+import { type ConfState, type Entry, type Index, NO_NODE, type NodeId, type RawNode } from "@strongroom/raft";
 import { equalBytes } from "@strongroom/runtime";
 import { decodeCommand, decodeEntryBody, isMalformed, READ_LEASES_KEY } from "@strongroom/storage";
 import { READ_LEASE_MS } from "../port/shared-read-lease.ts";
@@ -7,6 +7,8 @@ import type { LeaseRequestMessage } from "../transport/message.ts";
 
 /** A leader respects a lease for this long. The margin covers a clock that runs 10 % faster than the holder's. */
 const RESPECTED_MS: number = READ_LEASE_MS + 100;
+/** A renewal after this long is late. Together with `RESPECTED_MS`, it keeps a write's wait for a holder below a second. */
+const LATE_RENEWAL_MS = 275;
 
 /** The applied state of a node that has just become leader. */
 export interface Inheritance {
@@ -54,7 +56,9 @@ export class LeaseGrantor {
     const member = progress.get(from);
     if (member === undefined || member.isLearner || leaderTerm !== term) return;
     if (member.match < commit) return;
-    if (member.match < (this.#holders.get(from)?.owedIndex ?? toIndex(0))) return;
+    const held = this.#holders.get(from);
+    const isLate = held !== undefined && nowMs > held.untilMs - RESPECTED_MS + LATE_RENEWAL_MS;
+    if (member.match < (isLate ? lastIndex : (held?.owedIndex ?? 0))) return;
     this.#holders.set(from, { untilMs: nowMs + RESPECTED_MS, owedIndex: lastIndex });
     this.#changed();
     this.#raft.step({ type: "MsgReadIndex", from, to: id, term, context });
