@@ -8,6 +8,8 @@ export interface Advice {
   readonly ca: string;
   /** Follows a refusal with status 403. */
   readonly token: string;
+  /** Follows the refusal by a gate, for a command that cannot ask for an approval. */
+  readonly gate?: string;
 }
 
 /** The advice for the server at `-address`. */
@@ -24,7 +26,7 @@ export function hintFor(
   advice: Advice,
 ): string | undefined {
   if (subcode === "approval_required")
-    return "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
+    return advice.gate ?? "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
   if (status === 403) return advice.token;
   if (code === "namespace_sealed") return "Unseal it from its parent namespace with: strongroom namespace unseal NAME";

@@ -5,6 +5,7 @@ import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { fromUtf8, StrongroomError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
+import { DEFAULT_ADVICE } from "../http/advice.ts";
 import { callerSettings, TIMEOUT_MS } from "../http/caller-settings.ts";
 import { type Connection, MAX_TIMER_MS } from "../http/connection.ts";
 import { parseBody, ServerApi } from "../http/server-api.ts";
@@ -35,5 +36,7 @@ export async function commandError(error: Error, connection: Connection, path?: 
   if (reply === undefined) return new RemoteError(`Cannot read the secrets: ${error.message}.`, 0);
   const text = fromUtf8(reply.body);
   const response = { status: reply.status, address: new URL(error.address), refusal: refusalOf(reply), text };
-  return new ServerApi(connection).failure({ method: "GET", path }, { ...response, json: parseBody(text) });
+  const gate = "This command cannot ask for an approval. Use: strongroom kv get -approval-reason=TEXT PATH";
+  const api = new ServerApi({ ...connection, advice: { ...(connection.advice ?? DEFAULT_ADVICE), gate } });
+  return api.failure({ method: "GET", path }, { ...response, json: parseBody(text) });
 }
