@@ -1,8 +1,8 @@
 """The blocking client. It runs the client for asyncio on an event loop in a thread of its own."""
 
 import asyncio
-import concurrent.futures
 import contextlib
+import contextvars
 import functools
 import os
 import threading
@@ -20,6 +20,31 @@ T = TypeVar("T")
 P = ParamSpec("P")
 
 
+class _Call(Generic[T]):
+    """A coroutine for which a thread waits. It takes far less CPU time than a future of `concurrent.futures`."""
+
+    __slots__ = ("_context", "_done", "_task", "_work")
+
+    def __init__(self, work: Coroutine[Any, Any, T]) -> None:
+        self._work, self._context, self._done = work, contextvars.copy_context(), threading.Lock()
+        self._done.acquire()
+
+    def start(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._task = loop.create_task(self._work, context=self._context)
+        self._task.add_done_callback(lambda _: self._done.release())
+
+    def cancel(self) -> None:
+        self._task.cancel()
+
+    def wait(self) -> None:
+        self._done.acquire()
+
+    def result(self) -> T:
+        if self._task.cancelled():
+            raise OptionsError("the client is closed")
+        return self._task.result()
+
+
 class _Loop:
     def __init__(self) -> None:
         self._pid = os.getpid()
@@ -27,6 +52,7 @@ class _Loop:
         #: Ensures that no coroutine is submitted after the loop was told to stop.
         self._lock = threading.Lock()
         self._stopped = False
+        self._submitted: list[_Call[Any]] = []
         self._thread = threading.Thread(target=self._serve, name="strongroom", daemon=True)
         self._thread.start()
 
@@ -42,13 +68,18 @@ class _Loop:
             if self._stopped:
                 work.close()
                 raise OptionsError("the client is closed")
-            future = asyncio.run_coroutine_threadsafe(work, self._loop)
+            self._submitted.append(call := _Call(work))
+            first = len(self._submitted) == 1
         try:
-            return future.result()
-        except concurrent.futures.CancelledError:
-            raise OptionsError("the client is closed") from None
-        finally:
-            future.cancel()  # Ends the call after a KeyboardInterrupt.
+            # Each wake-up costs a system call and a switch of threads, so later calls share that of the first.
+            if first:
+                self._post(self._start_submitted)
+            call.wait()
+        except BaseException:  # Such as a KeyboardInterrupt.
+            self._post(self._start_submitted)
+            self._post(call.cancel)
+            raise
+        return call.result()
 
     def stop(self) -> None:
         with self._lock:
@@ -57,9 +88,20 @@ class _Loop:
                 self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
 
+    def _post(self, callback: Callable[[], None]) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop is closed, and has ended all calls.
+            self._loop.call_soon_threadsafe(callback)
+
+    def _start_submitted(self) -> None:
+        with self._lock:
+            calls, self._submitted = self._submitted, []
+        for call in calls:
+            call.start(self._loop)
+
     def _serve(self) -> None:
         async def serve() -> None:
             await self._stop.wait()
+            self._start_submitted()
             # Running calls end with their own errors, such as that of an uncertain write.
             if running := asyncio.all_tasks() - {asyncio.current_task()}:
                 await asyncio.wait(running, timeout=1)
