@@ -1,7 +1,10 @@
 import asyncio
+import concurrent.futures
+import signal
 import subprocess
 import sys
 import threading
+import traceback
 import uuid
 from pathlib import Path
 
@@ -39,7 +42,7 @@ def test_a_write_keeps_its_key_and_its_doubt(node, script, code):
 
 @pytest.mark.parametrize(
     ("path", "code"),
-    [("sys/step-down", "outcome_unknown"), ("team/sys/rotate", "outcome_unknown"), ("sys/mounts/kv", None)],
+    [("sys/step-down", "outcome_unknown"), ("team/sys/auth/a", "outcome_unknown"), ("sys/mounts/kv", None)],
 )
 def test_a_write_is_not_repeated_if_its_path_ignores_keys(node, path, code):
     node.script = ["lost"]
@@ -68,6 +71,61 @@ def test_a_closed_client_refuses_calls_and_has_no_thread(node):
     client.close()
     assert code_of(client.kv().put, "a", {}) == "client_options"
     assert "strongroom" not in [thread.name for thread in threading.enumerate()]
+
+
+def test_each_thread_gets_the_result_of_its_own_call(node):
+    def missing(path):
+        with pytest.raises(strongroom.NotFoundError) as caught:
+            client.kv().get(path)
+        return str(caught.value).split()[0]
+
+    with strongroom.Client() as client, concurrent.futures.ThreadPoolExecutor(16) as threads:
+        paths = [f"path-{index}" for index in range(100)]
+        assert list(threads.map(missing, paths)) == paths
+
+
+def test_an_interrupted_call_leaves_the_client_usable(node):
+    def interrupt(*_):
+        if node.requests:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            raise KeyboardInterrupt
+
+    node.script = ["unavailable"] * 10_000
+    previous = signal.signal(signal.SIGALRM, interrupt)
+    with strongroom.Client(timeout=3600) as client:
+        signal.setitimer(signal.ITIMER_REAL, 0.05, 0.05)
+        with pytest.raises(KeyboardInterrupt):
+            client.kv().get("a")
+        signal.signal(signal.SIGALRM, previous)
+        node.script = ["permission_denied"] * 10
+        assert code_of(client.kv().get, "a") == "permission_denied"
+
+
+def test_a_second_event_loop_is_refused(node):
+    client = strongroom.aio.Client(cache=strongroom.Cache())
+    asyncio.run(client.kv().put("a", {}))
+    with pytest.raises(strongroom.OptionsError, match="another event loop"):
+        asyncio.run(client.kv().get("a"))
+    asyncio.run(client.close())
+
+
+def test_one_path_is_not_taken_for_a_list_of_letters(node):
+    with strongroom.Client() as client:
+        assert code_of(client.kv().get_many, "app") == "client_options"
+
+
+@pytest.mark.parametrize("work", ["read", "write", "watch", "login"])
+def test_the_variables_of_a_traceback_show_no_credential(node, monkeypatch, work):
+    def fail():
+        with strongroom.Client(**({"auth": strongroom.auth.approle("a", "hunter2")} if work == "login" else {})) as c:
+            {"read": c.read, "write": c.write, "watch": lambda path: next(c.kv().watch(path))}[work]("a")
+
+    monkeypatch.setenv("VAULT_TOKEN", "hunter2")
+    node.script = ["lost", "permission_denied"]
+    with pytest.raises(strongroom.StrongroomError) as caught:
+        fail()
+    printed = traceback.TracebackException.from_exception(caught.value, capture_locals=True).format()
+    assert "hunter2" not in "".join(part for part in printed if __file__ not in part)
 
 
 FORKING = """

@@ -1,3 +1,5 @@
+import copy
+import pickle
 from decimal import Decimal
 
 import pytest
@@ -54,3 +56,17 @@ def test_values_that_json_cannot_express_are_refused(value):
 def test_data_survives_encoding():
     members = {'"\n': [None, True, "ü\ud800", 10**30, Decimal("1.10"), {"a": Decimal("1E+400")}]}
     assert dict(strongroom.Data(encode(members))) == members
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        strongroom.Event("put", "1", "a", 1, strongroom.Data(b'{"a": "hunter2"}')),
+        strongroom.Credential("a", "hunter2", "", "", None),
+        strongroom.Response(200, b"hunter2", strongroom.Data(b"")),
+    ],
+)
+def test_secrets_are_copied_but_not_pickled(value):
+    assert copy.deepcopy(value) == value
+    with pytest.raises(TypeError, match="contains secrets"):
+        pickle.dumps(value)

@@ -51,6 +51,7 @@ class SecretCache:
         return entry.copy(path) if time.monotonic() - entry.read_at < self._limits.max_age else None
 
     async def load(self, path: str) -> Secret:
+        self._session.check_loop()
         if not self._watching:
             self._watching = True
             self._session.tasks.start(follow(self._session, self._mount, "", self._apply, self._disconnect))

@@ -7,7 +7,7 @@ import json
 from collections.abc import AsyncIterator, Awaitable, Callable
 
 from ._cache import PATIENCE
-from ._errors import StrongroomError
+from ._errors import OptionsError, StrongroomError
 from ._keeper import Grant, Keeper, Signal, log, wait
 from ._leases import Leases
 from ._reporter import Reporter
@@ -31,8 +31,13 @@ class Rotating:
         return self._keeper.current.value
 
     async def next(self, known: Credential) -> Credential:
-        """Waits until the current credential is another than the known one, and returns it."""
+        """Waits until the current credential is another than the known one, and returns it.
+
+        It raises `OptionsError` when the block of the rotation ends.
+        """
         while self.current == known:
+            if self._keeper.stopped:
+                raise OptionsError("the rotation has ended")
             await self._keeper.changed.next.wait()
         return self.current
 

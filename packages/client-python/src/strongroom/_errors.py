@@ -108,3 +108,12 @@ def no_response(address: str, reason: str, *, sent: bool) -> UnavailableError:
     error = UnavailableError(f"{address} did not respond: {reason}")
     error._uncertain = sent
     return error
+
+
+def without_frames(error: StrongroomError) -> StrongroomError:
+    """Drops the frames so far, because error trackers print their variables, which hold tokens and credentials."""
+    link: BaseException | None = error
+    while link is not None:
+        link.__traceback__ = None
+        link = link.__cause__
+    return error

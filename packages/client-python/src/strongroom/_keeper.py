@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
-from ._errors import OptionsError, StrongroomError
+from ._errors import OptionsError, StrongroomError, without_frames
 
 T = TypeVar("T")
 
@@ -86,11 +86,11 @@ class Keeper(Generic[T]):
         self._replacing: asyncio.Task[StrongroomError | None] | None = None
         self._keeping: asyncio.Task[None] | None = None
         self._not_before = 0.0
-        self._stopped = False
+        self.stopped = False
 
     async def replace(self, old: Grant[T] | None) -> Grant[T]:
         """Returns the successor of a grant. Simultaneous calls share one request, and for a second its failure."""
-        if self._stopped:
+        if self.stopped:
             raise OptionsError(f"the {self._kind} is closed")
         if self.current is old:
             if self._replacing is None or (self._replacing.done() and time.monotonic() >= self._not_before):
@@ -98,13 +98,14 @@ class Keeper(Generic[T]):
             # The request outlives a cancelled caller: it may spend a single-use secret ID, or create a database user.
             await asyncio.wait([replacing := self._replacing])
             if error := OptionsError("the client is closed") if replacing.cancelled() else replacing.result():
-                raise error
+                raise without_frames(error)
         assert self.current is not None
         return self.current
 
     async def stop(self) -> None:
         """Returns once no replacement is running."""
-        self._stopped = True
+        self.stopped = True
+        self.changed.fire()
         if self._replacing is not None:
             await asyncio.wait([self._replacing])
         if self._keeping is not None:
@@ -116,7 +117,7 @@ class Keeper(Generic[T]):
             grant = await self._acquire()
         except StrongroomError as error:
             self._not_before = time.monotonic() + 1
-            return error
+            return without_frames(error)
         previous, self.current = self.current, grant
         if self._keeping is not None:
             self._keeping.cancel()

@@ -39,6 +39,8 @@ class KV:
 
     async def get_many(self, paths: Iterable[str]) -> dict[str, Secret | StrongroomError]:
         """Reads up to 1,000 secrets from the cluster, as they were at one moment. Each of them fails alone."""
+        if isinstance(paths, str):
+            raise OptionsError("get_many takes a list of paths, not one path")
         request = kv_pb2.GetManyRequest(mount=self._mount, paths=paths)
         results: dict[str, Secret | StrongroomError] = {}
         if request.paths:
@@ -105,9 +107,11 @@ class KV:
         return secret
 
     def _report(self, path: str, secret: Secret | None) -> None:
+        if self._session.settings.consumer is None:
+            return
         if secret is None:
             self._reporter.hold(f"{self._mount}/data/{path}", None)
-        elif self._session.settings.consumer is not None:
+        else:
             time = secret.version.created.isoformat(timespec="milliseconds")
             self._reporter.hold(f"{self._mount}/data/{path}", {"version": secret.version.number, "time": time})
 

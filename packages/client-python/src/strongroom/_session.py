@@ -25,6 +25,7 @@ from ._errors import (
     ResponseError,
     StrongroomError,
     UnavailableError,
+    without_frames,
 )
 from ._keeper import Grant, Keeper, Tasks, backoff
 from ._node import Headers, Node
@@ -37,7 +38,7 @@ M = TypeVar("M", bound=Message)
 #: These refusals also decide earlier attempts: one that had taken effect would have been answered from its key.
 _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_request", "invalid_field"}
 #: The server might execute a repeated write to these paths twice.
-_IGNORES_KEY = re.compile(r"(^|/)sys/(?!(policy|policies/acl|policies/password|mounts|auth|quotas)/)", re.IGNORECASE)
+_IGNORES_KEY = re.compile(r"(?!sys/(policy|policies/acl|policies/password|mounts|auth|quotas)/)(?is:(.*/)?sys/)")
 
 _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
 
@@ -80,12 +81,21 @@ class Session:
             self.token.current = Grant(Token(settings.token))
         self.closed = False
         self._pid = os.getpid()
+        self._loop: asyncio.AbstractEventLoop | None = None
 
     def check_usable(self) -> None:
         if self._pid != os.getpid():
             raise ForkError(FORKED)
         if self.closed:
             raise OptionsError("the client is closed")
+
+    def check_loop(self) -> None:
+        """Refuses a second event loop, in which the renewals and watches of the first would not run."""
+        self.check_usable()
+        if self._loop is None:
+            self._loop = asyncio.get_running_loop()
+        elif self._loop is not asyncio.get_running_loop():
+            raise OptionsError("this client belongs to another event loop: create one for each loop")
 
     async def close(self) -> None:
         self.closed = True
@@ -106,18 +116,25 @@ class Session:
 
     async def call(self, method: str, request: Message, reply: type[M], *, token: str | None = None) -> M:
         """Calls a method such as "KvService/Get". If the client's token has ended, it logs in and calls again."""
-        self.check_usable()
+        self.check_loop()
+        try:
+            return reply.FromString(await self._call(method, request, token))
+        except StrongroomError as error:
+            without_frames(error)
+            raise
+
+    async def _call(self, method: str, request: Message, token: str | None) -> bytes:
         deadline = time.monotonic() + (_timeout.get() or self.settings.timeout)
         if token is not None:
-            return reply.FromString(await self._fail_over(method, request, token, deadline, batchable=False))
+            return await self._fail_over(method, request, token, deadline, batchable=False)
         held = self.token.current or await self._next_token(None, deadline)
         try:
-            return reply.FromString(await self._fail_over(method, request, held.value.text, deadline))
+            return await self._fail_over(method, request, held.value.text, deadline)
         except StrongroomError as error:
             if not self.needs_login(error):
                 raise
         held = await self._next_token(held, deadline)
-        return reply.FromString(await self._fail_over(method, request, held.value.text, deadline))
+        return await self._fail_over(method, request, held.value.text, deadline)
 
     async def execute(self, request: logical_pb2.ExecuteRequest, *, token: str | None = None) -> Response:
         if request.operation not in (logical_pb2.OPERATION_READ, logical_pb2.OPERATION_LIST):
@@ -200,7 +217,7 @@ class Session:
 
 def _ignores_key(request: Message) -> bool:
     is_write = isinstance(request, logical_pb2.ExecuteRequest) and request.request_id
-    return bool(is_write and _IGNORES_KEY.search(getattr(request, "path", "")))
+    return bool(is_write and _IGNORES_KEY.match(getattr(request, "path", "")))
 
 
 def _verdict(request: Message, last: StrongroomError, doubt: StrongroomError | None) -> StrongroomError:

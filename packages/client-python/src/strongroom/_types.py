@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from decimal import Decimal
-from typing import Any, Literal, Self
+from typing import Any, Literal, NoReturn, Self
 
 from ._errors import OptionsError, ResponseError
 from .v1 import kv_pb2, lease_pb2
@@ -16,7 +16,22 @@ Body = Mapping[str, Any] | bytes
 _DECODER = json.JSONDecoder(parse_float=Decimal)
 
 
-class Data(Mapping[str, Any]):
+class _Confined:
+    """A read-only value with secrets. It refuses `pickle`, which log handlers, caches and task queues use unasked."""
+
+    __slots__ = ()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"{type(self).__name__} contains secrets, so it is not pickled: take the values that you need")
+
+    def __copy__(self) -> Self:
+        return self
+
+    def __deepcopy__(self, _: object) -> Self:
+        return self
+
+
+class Data(_Confined, Mapping[str, Any]):
     """A JSON object with secrets. A number with a fraction or an exponent is a `Decimal`, which keeps its digits."""
 
     __slots__ = ("_members", "json")
@@ -123,7 +138,7 @@ class Lease:
 
 
 @dataclass(frozen=True, slots=True)
-class Credential:
+class Credential(_Confined):
     """The login of a database user. The role's credential type determines which fields are set."""
 
     username: str
@@ -135,7 +150,7 @@ class Credential:
 
 
 @dataclass(frozen=True, slots=True)
-class Response:
+class Response(_Confined):
     """The result of a request to any path of the HTTP API."""
 
     #: The HTTP status. It is 400 or more only for a response with data, such as a failed batch.

@@ -5,12 +5,13 @@ import contextlib
 from collections.abc import AsyncGenerator, Callable
 from typing import Literal
 
-from ._errors import StrongroomError
+from ._errors import StrongroomError, without_frames
 from ._keeper import backoff, log
 from ._session import Session
 from ._types import Data, Event
 from .v1 import watch_pb2
 
+_METHOD = "strongroom.v1.WatchService/Watch"
 _TYPES: dict[int, Literal["put", "delete"]] = {watch_pb2.CHANGE_KIND_PUT: "put", watch_pb2.CHANGE_KIND_DELETE: "delete"}
 
 
@@ -19,12 +20,11 @@ async def watch(
 ) -> AsyncGenerator[Event]:
     failures, expired = 0, None
     while True:
-        session.check_usable()
+        session.check_loop()
         node, held = session.preferred, None
         try:
             held = await session.token.replace(expired)
-            headers = session.headers(held.value.text)
-            stream = node.stream("strongroom.v1.WatchService/Watch", request.SerializeToString(), headers)
+            stream = node.stream(_METHOD, request.SerializeToString(), session.headers(held.value.text))
             async with contextlib.aclosing(stream):
                 async for message in stream:
                     response = watch_pb2.WatchResponse.FromString(message)
@@ -37,6 +37,7 @@ async def watch(
             elif error.retryable:
                 session.leave(node)
             else:
+                without_frames(error)
                 raise
             if (failures := failures + 1) == 2 * len(session.nodes):
                 log.warning("a watch of %s reaches no node, and keeps trying: %s", request.mount, error)
@@ -54,6 +55,8 @@ async def follow(
                 handle(event)
         except StrongroomError as error:
             log.warning("a watch of %s was refused: %s", mount, error)
+        finally:
+            on_disconnect()  # Also when the end of its event loop cancels the task.
         await asyncio.sleep(30)
 
 
