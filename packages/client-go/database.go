@@ -2,6 +2,7 @@ package strongroom
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -33,6 +34,9 @@ func (c Credential) LogValue() slog.Value { return printed(c) }
 func (c *Client) Database(mount string) *Database {
 	return &Database{c, pb.NewDatabaseServiceClient(c.rpc()), strings.Trim(mount, "/")}
 }
+
+// Format prints the mount.
+func (d *Database) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "strongroom.Database(%s)", d.mount) }
 
 // Credential creates a user for a short job. Its lease is not renewed; [Database.Rotating] does that.
 func (d *Database) Credential(ctx context.Context, role string) (Credential, error) {

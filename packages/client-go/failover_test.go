@@ -3,6 +3,7 @@ package strongroom
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -68,5 +69,13 @@ func TestServerWithoutBatchesGetsEachCallOnce(t *testing.T) {
 	}
 	if calls.Wait(); len(n.keys) != 200 {
 		t.Errorf("the node got %d calls", len(n.keys))
+	}
+}
+
+func TestPrintingReadsNoSharedState(t *testing.T) {
+	c, _ := connectTo(t)
+	got := fmt.Sprintf("%s %#v %+v", c.KV("secret"), c.Database("db"), c.TransitKey("transit", "a"))
+	if want := "strongroom.KV(secret) strongroom.Database(db) strongroom.TransitKey(transit/a)"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

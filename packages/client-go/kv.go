@@ -3,6 +3,7 @@ package strongroom
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -75,6 +76,9 @@ func (c *Client) KV(mount string) *KV {
 	shared, _ := c.mounts.LoadOrStore(mount, kv)
 	return shared.(*KV)
 }
+
+// Format prints the mount. Package fmt would otherwise read the cache without its lock.
+func (kv *KV) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "strongroom.KV(%s)", kv.mount) }
 
 // Get returns the newest version of a secret, from the cache if the client has one. The error is [ErrNotFound] if the
 // secret does not exist or is deleted.

@@ -2,6 +2,7 @@ package strongroom
 
 import (
 	"context"
+	"fmt"
 
 	"strongroom/internal/pb"
 )
@@ -22,6 +23,11 @@ type TransitKey struct {
 // TransitKey returns a key of the engine at a mount, such as "transit". It makes no call.
 func (c *Client) TransitKey(mount, name string) TransitKey {
 	return TransitKey{rpc: pb.NewTransitServiceClient(c.rpc()), mount: mount, name: name}
+}
+
+// Format prints the mount and the name.
+func (k TransitKey) Format(f fmt.State, _ rune) {
+	fmt.Fprintf(f, "strongroom.TransitKey(%s/%s)", k.mount, k.name)
 }
 
 // Encrypt returns a ciphertext that names the key's version.
