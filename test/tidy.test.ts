@@ -184,6 +184,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "takeover",
   ],
   "apps/server": [
+    "backends-on-use.ts",
     "backends.ts",
     "logger.ts",
     "shared-log.ts",

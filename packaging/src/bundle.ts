@@ -28,6 +28,8 @@ export async function bundle(root: string): Promise<void> {
       "bin/compile-cache": "apps/cli/bin/compile-cache.js",
       // The X.509 writer requires this file from the folder of its own chunk, when it first writes.
       "src/chunks/schemas": "packages/x509/src/schemas.ts",
+      // A worker requires this file for the first mount of one of its types.
+      "src/chunks/backends-on-use": "apps/server/src/backends-on-use.ts",
       ...Object.fromEntries(threads.map((name) => [`src/threads/${basename(name, ".ts")}`, join(THREADS, name)])),
     },
     preserveEntrySignatures: "allow-extension",

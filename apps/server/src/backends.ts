@@ -1,27 +1,22 @@
 /** The secrets engines and auth methods that can be mounted. Register a new one here, under the cluster version of the release that adds it. */
+import { createRequire } from "node:module";
 import {
   approleFactory,
   awsAuthFactory,
-  azureAuthFactory,
   certFactory,
-  gcpAuthFactory,
-  githubFactory,
   jwtFactory,
   kerberosFactory,
   kubernetesAuthFactory,
   ldapAuthFactory,
   oidcFactory,
-  oktaFactory,
   radiusFactory,
   userpassFactory,
 } from "@strongroom/auth";
 import type { BackendFactory } from "@strongroom/logical";
 import {
   awsFactory,
-  azureFactory,
   cubbyholeFactory,
   databaseFactory,
-  gcpFactory,
   kubernetesFactory,
   kvFactory,
   ldapFactory,
@@ -32,29 +27,52 @@ import {
   transitFactory,
 } from "@strongroom/secrets";
 
-export const BACKENDS: readonly BackendFactory[] = [
-  ...since(1, [kvFactory, cubbyholeFactory, userpassFactory, approleFactory]),
-  ...since(6, [
-    transitFactory,
-    databaseFactory,
-    pkiFactory,
-    rabbitmqFactory,
-    awsFactory,
-    kubernetesFactory,
-    ldapFactory,
-    totpFactory,
-    sshFactory,
-    awsAuthFactory,
-    kubernetesAuthFactory,
-    jwtFactory,
-    oidcFactory,
-    certFactory,
-    ldapAuthFactory,
-    kerberosFactory,
-    radiusFactory,
-  ]),
-  ...since(9, [gcpFactory, azureFactory, gcpAuthFactory, azureAuthFactory, githubFactory, oktaFactory]),
-];
+type OnUse = typeof import("./backends-on-use.ts");
+
+/** `load` returns the module of the types that few clusters have. It is first called for a mount of such a type. */
+export function allBackends(load: () => OnUse = requireOnUse): readonly BackendFactory[] {
+  const onUse = (category: BackendFactory["category"], type: string, name: keyof OnUse): BackendFactory => ({
+    category,
+    type,
+    create: (mount) => load()[name].create(mount),
+  });
+  return [
+    ...since(1, [kvFactory, cubbyholeFactory, userpassFactory, approleFactory]),
+    ...since(6, [
+      transitFactory,
+      databaseFactory,
+      pkiFactory,
+      rabbitmqFactory,
+      awsFactory,
+      kubernetesFactory,
+      ldapFactory,
+      totpFactory,
+      sshFactory,
+      awsAuthFactory,
+      kubernetesAuthFactory,
+      jwtFactory,
+      oidcFactory,
+      certFactory,
+      ldapAuthFactory,
+      kerberosFactory,
+      radiusFactory,
+    ]),
+    ...since(9, [
+      onUse("secret", "gcp", "gcpFactory"),
+      onUse("secret", "azure", "azureFactory"),
+      onUse("auth", "gcp", "gcpAuthFactory"),
+      onUse("auth", "azure", "azureAuthFactory"),
+      onUse("auth", "github", "githubFactory"),
+      onUse("auth", "okta", "oktaFactory"),
+    ]),
+  ];
+}
+
+/** Loads synchronously, because a backend is created inside a transaction. The bundle has the file among its chunks. */
+function requireOnUse(): OnUse {
+  const path = import.meta.url.endsWith(".ts") ? "./backends-on-use.ts" : "../chunks/backends-on-use.js";
+  return createRequire(import.meta.url)(path) as OnUse;
+}
 
 function since(clusterVersion: number, factories: readonly BackendFactory[]): readonly BackendFactory[] {
   return factories.map((factory) => ({ ...factory, clusterVersion }));

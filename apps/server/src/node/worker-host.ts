@@ -17,7 +17,7 @@ import { Budgets, Core, type CoreDependencies, defaultBudgetLimits, type JsonMem
 import { asError, readBuild, VERSION } from "@strongroom/runtime";
 import { LevelTable } from "@strongroom/storage";
 import { ENDPOINTS } from "@strongroom/system";
-import { BACKENDS } from "../backends.ts";
+import { allBackends } from "../backends.ts";
 import { DEFAULT_PASSWORD_THREAD, PasswordThread } from "../passwords/password-hasher.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import { NodeSealGate } from "../seal/node-seal-gate.ts";
@@ -125,7 +125,7 @@ export class WorkerHost {
         reload: parts.reload,
       },
       backups,
-      backends: BACKENDS,
+      backends: allBackends(),
       budgets,
       clock,
       timers,

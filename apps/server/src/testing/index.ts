@@ -1,8 +1,8 @@
 /** The helpers and internals that the tests under `test/` use. */
-export { BACKENDS } from "../backends.ts";
 export { parseServerConfig } from "../config/server-config.ts";
 export { WorkerHost } from "../node/worker-host.ts";
 export { WorkerTurnover } from "../seal/worker-turnover.ts";
 export { type NodeSettings, resolveSettings } from "../settings/settings.ts";
 export { SharedLog } from "../shared-log.ts";
 export { prepareAuditDirectory } from "../wiring/audit-directory.ts";
+export { BACKENDS } from "./backends.ts";
