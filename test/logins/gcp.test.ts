@@ -43,6 +43,24 @@ describe("a gcp role of type iam", () => {
     expect((await asAccount()).entityId).not.toBe(first.entityId);
   });
 
+  it("takes over the entity of a role ID that no other role has, with sudo only", async () => {
+    const { asAccount, read, write, world } = await open(IAM);
+    const [{ entityId }, { role_id }] = [await asAccount(), (await read("role/web")) as Data];
+    await write("role/other", IAM);
+    await expect(write("role/other/role-id", { role_id })).rejects.toThrow("already in use");
+    await expect(write("role/other/role-id", { role_id: "100000000000000000001" })).rejects.toThrow("UUID");
+    await world.call("delete", "auth/it/role/web");
+    await write("role/web", { ...IAM, token_policies: "app" });
+    const policy = 'path "auth/it/role/*" { capabilities = ["update"] }';
+    await world.call("update", "sys/policies/acl/app", { body: { policy } });
+    const { token } = await asAccount();
+    await expect(world.call("update", "auth/it/role/web/role-id", { token, body: { role_id } })).rejects.toThrow(
+      "permission denied",
+    );
+    await write("role/web/role-id", { role_id });
+    expect((await asAccount()).entityId).toBe(entityId);
+  });
+
   it("refuses other accounts, signers, audiences and lifetimes", async () => {
     const { asAccount, google, withJwt, write } = await open(IAM);
     const other = google.addAccount("other");

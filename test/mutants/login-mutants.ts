@@ -24,6 +24,9 @@ export const LOGIN_MUTANTS: readonly Mutant[] = [
       '["id"] === undefined',
     ],
   ]),
+  ...mutantsOf({ file: "packages/auth/src/common/path-role-id.ts", test: "test/logins/gcp.test.ts" }, [
+    ["role-id-without-sudo", "a writer of roles chooses their entities", "sudo: true,"],
+  ]),
   ...mutantsOf(of("azure", "identify"), [
     ["azure-names-unchecked", "a client names another machine than its token", "!agrees(names, resource)", "false"],
   ]),

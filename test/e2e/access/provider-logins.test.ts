@@ -30,7 +30,8 @@ beforeAll(async () => {
   github.addMember("ada-token", "ada", ["Platform"]);
   await write("sys/policies/acl/app", { policy: 'path "secret/*" { capabilities = ["read"] }' });
   await write("secret/data/app", { data: { GREETING: "hello" } });
-  for (const type of ["gcp", "azure", "github", "okta"]) await write(`sys/auth/${type}`, { type });
+  for (const type of ["aws", "gcp", "azure", "github", "okta"]) await write(`sys/auth/${type}`, { type });
+  await write("auth/aws/role/web", { bound_iam_principal_arn: "arn:aws:iam::123456789012:*" });
   await write("auth/gcp/config", google.fields());
   await write("auth/gcp/role/web", { type: "gce", bound_projects: "shop", bound_labels: "team:shop", policies: "app" });
   await write("auth/azure/config", { ...azure.fields(), resource: "https://management.azure.com/" });
@@ -113,6 +114,7 @@ describe("strongroom import", () => {
       const { out } = await run(["import", "-rate=0", server.address], { environment });
       for (const secret of ["credentials", "client_secret", "api_token"]) expect(out).toContain(`${secret}=`);
       const paths = [
+        "aws/role/web",
         "gcp/role/web",
         "azure/config",
         "azure/role/web",
@@ -123,7 +125,7 @@ describe("strongroom import", () => {
         "okta/groups/local",
       ];
       for (const path of paths) {
-        const { role_id: _own, policies: _older, ...settings } = await server.ask("GET", `auth/${path}`);
+        const { policies: _older, ...settings } = await server.ask("GET", `auth/${path}`);
         expect(await target.ask("GET", `auth/${path}`), out).toMatchObject(settings);
       }
     } finally {

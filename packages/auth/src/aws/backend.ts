@@ -8,6 +8,7 @@ import {
   type PastLogin,
 } from "@strongroom/logical";
 import { roleHooks } from "../common/login-roles.ts";
+import { pathRoleId } from "../common/path-role-id.ts";
 import { CONNECTION_ROWS } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
@@ -27,6 +28,7 @@ const aws: Backend = defineBackend({
     pathConfigSts,
     ...pathRoleLists,
     pathRole,
+    pathRoleId(ROLES, "roleId"),
     pathLogin,
   ],
   ...roleHooks(ROLES, "role/", roleNameOf),

@@ -13,6 +13,7 @@ import {
 } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
+import { pathRoleId } from "../common/path-role-id.ts";
 import {
   changedSettings,
   DEFAULT_TOKEN_SETTINGS,
@@ -68,6 +69,7 @@ export const rolePaths: readonly PathDefinition[] = [
     synopsis: "Manage a role.",
     description: "A service account or an instance that meets all bounds gets a token with the role's settings.",
   }),
+  pathRoleId(ROLES, "role_id"),
   pathEdit("service-accounts", "bound_service_accounts"),
   pathEdit("labels", "bound_labels"),
 ];

@@ -233,9 +233,11 @@ export class Copier {
     const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? ["password"] : [];
     const body = without(settings, own);
     if (kind.write !== undefined || (this.#plans && found === undefined)) return { body, lost: [] };
-    const split = await this.#writable.split(kind, found?.path ?? creationPath(item), body);
+    const apart = fieldsApart(kind);
+    const split = await this.#writable.split(kind, found?.path ?? creationPath(item), without(body, apart));
     // A field that cannot be written is not lost if it has the same value here.
-    return { body: split.body, lost: differences(found?.body ?? {}, pick(body, split.unknown)) };
+    const lost = differences(found?.body ?? {}, pick(body, split.unknown));
+    return { body: { ...split.body, ...pick(body, apart) }, lost };
   }
 
   /** The reason for which the destination stays as it is. */
@@ -281,7 +283,7 @@ export class Copier {
     } else {
       const mark = kind.bridged && found === undefined && { imported_from: sourceOf(this.#ends, item) };
       const request = {
-        ...body,
+        ...without(body, fieldsApart(kind)),
         ...kind.fixed,
         ...(await kind.condition?.(target, item.path, body)),
         ...mark,
@@ -290,6 +292,11 @@ export class Copier {
       };
       const data = await put(target, found?.path ?? creationPath(item), request);
       id = data["id"] ?? data["method_id"];
+      if (kind.hasRoleIdPath && isSet(body["role_id"])) {
+        // A release before 0.4.0 lacks the endpoint. The comparison below then reports the other ID.
+        const text = JSON.stringify(pick(body, ["role_id"]));
+        await target.call({ method: "PUT", path: `${item.path}/role-id`, body: text }, [404]);
+      }
     }
     if (secrets.includes("bindpass")) this.#waiting.set(item.mount, "Enter the directory's bindpass, and import again");
     if (isFirst && kind.connects) this.#waiting.set(item.mount, "Enter the mount's credentials, and import again");
@@ -369,6 +376,11 @@ function isBegun({ kind, id }: Item, found: Item, wanted: Body): boolean {
   }
   const others = without(found.body, [...(kind.withId?.fields ?? []), ...(kind.computed ?? [])]);
   return kind.withId !== undefined && found.id === id && !Object.values(others).some(isSet);
+}
+
+/** The fields that a write to the object's own path does not take. */
+function fieldsApart({ hasRoleIdPath }: Item["kind"]): readonly string[] {
+  return hasRoleIdPath ? ["role_id"] : [];
 }
 
 function creationPath({ kind, mount, path }: Item): string {

@@ -38,6 +38,8 @@ export interface Kind {
   readonly byId?: { readonly path: string; readonly key: (body: Body) => unknown };
   /** Creates an object with the ID that it has at the source, from these of its fields. */
   readonly withId?: { readonly path: string; readonly fields: readonly string[] };
+  /** The role's `role_id` is the alias of its logins, and is written to `role-id` below the role. */
+  readonly hasRoleIdPath?: true;
   /** The path that deletes an object, if it is not the object's own. */
   readonly deletionPath?: (item: Place) => string;
   /** True for the settings that a server has before an operator changes them. */

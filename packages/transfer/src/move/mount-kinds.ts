@@ -151,8 +151,10 @@ const AZURE: readonly Kind[] = [
   roles("roles/", {
     isLookedUp: true,
     // Vault shows the application of such a role as if an operator had named it.
-    body: (data) =>
-      without(data, data["persist_app"] ? ["application_object_id", "managed_application_object_id"] : []),
+    body: (data) => ({
+      ttl: 0,
+      ...without(data, data["persist_app"] ? ["application_object_id", "managed_application_object_id"] : []),
+    }),
     obstacle: (body, item) => (body["persist_app"] ? provisioned(body, item) : undefined),
   }),
 ];
@@ -302,7 +304,7 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
       loginSettings("config/client", AWS_KEYS),
       loginSettings("config/identity"),
       settings("config/sts/"),
-      logins("role/", { computed: ["role_id", "bound_iam_principal_id"] }),
+      logins("role/", { computed: ["bound_iam_principal_id"], hasRoleIdPath: true }),
     ],
   ],
   [
@@ -348,7 +350,7 @@ export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
         secrets: secretsWith({ credentials: "client_email" }),
       }),
       logins("role/", {
-        computed: ["role_id"],
+        hasRoleIdPath: true,
         // A read shows the labels as a map, and a write takes a list.
         body: ({ bound_labels: labels, ...data }) => ({
           ...data,
