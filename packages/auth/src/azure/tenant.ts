@@ -1,7 +1,15 @@
 /** The keys of a mount's tenant, and its look-ups in Resource Manager and Graph. */
-import { azureApi, azureEndpoint, type Json, objectsOf, ProviderApi, textOf } from "@strongroom/cloud/providers";
+import {
+  allPages,
+  azureApi,
+  azureEndpoint,
+  type Json,
+  objectsOf,
+  ProviderApi,
+  queryOf,
+  textOf,
+} from "@strongroom/cloud/providers";
 import { LogicalError, type MountInfo } from "@strongroom/logical";
-import { allPages, queryOf } from "../common/provider-pages.ts";
 import { PublishedKeys } from "../common/published-keys.ts";
 import { parseKeySet } from "../jwt/key-set.ts";
 import { IDENTITY, isSame, MACHINE, type ResourceId, SCALE_SET } from "./resource-id.ts";

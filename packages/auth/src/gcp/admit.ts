@@ -19,7 +19,7 @@ export async function admit(google: Google, attempt: GcpAttempt, subject: Subjec
   const account = await google.account(subject.account, signal);
   const [email, id] = [textOf(account?.["email"]), textOf(account?.["uniqueId"])];
   if (id !== subject.account || account?.["disabled"] === true)
-    throw refused("the service account does not exist or is disabled");
+    throw refused("the service account does not exist or is disabled, or the mount may not read it");
   checkBound(role.bound_service_accounts, [email, id, "*"], "service account");
   const project = instance?.project_id ?? textOf(account?.["projectId"]);
   checkBound(role.bound_projects, [project], "project");

@@ -1,5 +1,6 @@
 /** The public keys of Google, and the look-ups of one mount in IAM, Compute Engine and Resource Manager. */
 import {
+  allPages,
   googleApi,
   googleEndpoint,
   type Json,
@@ -9,7 +10,6 @@ import {
   textOf,
 } from "@strongroom/cloud/providers";
 import type { MountInfo } from "@strongroom/logical";
-import { allPages } from "../common/provider-pages.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { PublishedKeys } from "../common/published-keys.ts";
 import type { SigningKey } from "../jwt/key-set.ts";
@@ -39,8 +39,11 @@ export class Google {
     return keysIn((await this.#anonymous.find(url, signal)) ?? {});
   }
 
-  account(account: string, signal: AbortSignal): Promise<Json | undefined> {
-    return this.#api.find(this.#url("iam", `v1/projects/-/serviceAccounts/${encodeURIComponent(account)}`), signal);
+  /** Returns undefined also for an account that the mount may not read: Google answers 403 for a missing one too. */
+  async account(account: string, signal: AbortSignal): Promise<Json | undefined> {
+    const url = this.#url("iam", `v1/projects/-/serviceAccounts/${encodeURIComponent(account)}`);
+    const answer = await this.#api.send({ method: "GET", url }, signal);
+    return [403, 404].includes(answer.status) ? undefined : this.#api.bodyOf(answer);
   }
 
   /** `path` is the list of segments after `projects`. */

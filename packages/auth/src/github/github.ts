@@ -1,14 +1,15 @@
 /** The calls to GitHub's REST API. */
 import {
+  allPages,
   checkedAddress,
   type Json,
+  linkedPage,
   objectOf,
   type ProviderAnswer,
   ProviderApi,
   textOf,
 } from "@strongroom/cloud/providers";
 import { invalid, LogicalError, refusedField } from "@strongroom/logical";
-import { allPages, linkedPage } from "../common/provider-pages.ts";
 import type { GithubConfig } from "./rows.ts";
 
 export interface Member {

@@ -1,9 +1,17 @@
 /** A login at Okta's Authentication API, with its second factor, and the groups of the user. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { checkedAddress, type Json, objectOf, objectsOf, ProviderApi, textOf } from "@strongroom/cloud/providers";
+import {
+  allPages,
+  checkedAddress,
+  type Json,
+  linkedPage,
+  objectOf,
+  objectsOf,
+  ProviderApi,
+  textOf,
+} from "@strongroom/cloud/providers";
 import { boundedWait, LogicalError } from "@strongroom/logical";
 import type { Credentials } from "../common/external-password.ts";
-import { allPages, linkedPage } from "../common/provider-pages.ts";
 import type { OktaConfig } from "./rows.ts";
 
 /** The choice of a second factor. Without `totp` it is a push. */

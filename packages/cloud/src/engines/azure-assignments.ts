@@ -1,7 +1,7 @@
 /** Role definitions and role assignments in Azure Resource Manager. The caller chooses the ID of an assignment. */
 import { createHash } from "node:crypto";
 import { toUuid } from "@strongroom/runtime";
-import { allPages, equalTo } from "./azure-directory.ts";
+import { equalTo, listAll } from "./azure-directory.ts";
 import { ProviderCalls, requiredText, type Work } from "./provider-calls.ts";
 import { type AzureAccess, azureEndpoint } from "./providers/azure-access.ts";
 import { type Json, objectOf } from "./providers/json-members.ts";
@@ -33,7 +33,7 @@ export class AzureAssignments {
     const search = `${this.#url(`${scope}/${PROVIDER}/roleDefinitions`)}&$filter=${equalTo("roleName", name)}`;
     const found: readonly (Json | undefined)[] =
       id === ""
-        ? await allPages(this.#calls, action, search)
+        ? await listAll(this.#calls, action, search)
         : [await this.#calls.find(action, { method: "GET", url: this.#url(id) })];
     return found
       .filter((json) => json !== undefined)

@@ -4,13 +4,13 @@ import { accepted, ProviderCalls, requiredText, settled, type Work } from "./pro
 import { type AzureAccess, azureApi, azureEndpoint } from "./providers/azure-access.ts";
 import { type Json, objectOf, objectsOf, textOf } from "./providers/json-members.ts";
 import type { ProviderAnswer, ProviderApi } from "./providers/provider-api.ts";
+import { allPages } from "./providers/provider-pages.ts";
 import { RootRotation, type RotationState } from "./root-rotation.ts";
 
 export type AzureApplication = { readonly objectId: string; readonly clientId: string };
 
 /** Half a year, as in Vault. */
 export const ROOT_PASSWORD_SECONDS = 15_768_000;
-const MAX_PAGES = 20;
 
 /** Each method throws `LogicalError`. */
 export class AzureDirectory {
@@ -27,7 +27,7 @@ export class AzureDirectory {
   /** Returns the objects of a collection whose member has this value. */
   search(collection: string, [member, value]: readonly [string, string]): Promise<readonly Json[]> {
     const url = `${this.#base}/${collection}?$filter=${equalTo(member, value)}`;
-    return allPages(this.#calls, `list the ${collection}`, url);
+    return listAll(this.#calls, `list the ${collection}`, url);
   }
 
   find(collection: "applications" | "groups", id: string): Promise<Json | undefined> {
@@ -183,20 +183,14 @@ export function equalTo(member: string, value: string): string {
 }
 
 /** Follows the links of Graph or Resource Manager, but only to the same server: the token goes with each request. */
-export async function allPages(calls: ProviderCalls, action: string, first: string): Promise<readonly Json[]> {
-  const [all, { origin }] = [[] as Json[], new URL(first)];
-  let url = first;
-  for (let page = 0; page < MAX_PAGES && URL.parse(url)?.origin === origin; page++) {
-    const json = await calls.require(action, { method: "GET", url });
-    if (!Array.isArray(json["value"])) break;
-    for (const object of objectsOf(json["value"])) all.push(object);
-    url = textOf(json["@odata.nextLink"] ?? json["nextLink"]);
-    if (url === "") return all;
-  }
-  throw new LogicalError(
-    "external_error",
-    `cannot ${action}: the answer is no list, has no end, or leads to another server`,
-  );
+export function listAll(calls: ProviderCalls, action: string, first: string): Promise<readonly Json[]> {
+  const { origin } = new URL(first);
+  return allPages(first, async (url) => {
+    const json = URL.parse(url)?.origin === origin ? await calls.require(action, { method: "GET", url }) : {};
+    if (!Array.isArray(json["value"]))
+      throw new LogicalError("external_error", `cannot ${action}: the answer is no list, or leads to another server`);
+    return { items: objectsOf(json["value"]), next: textOf(json["@odata.nextLink"] ?? json["nextLink"]) };
+  });
 }
 
 /** Graph refuses concurrent changes of one object. */

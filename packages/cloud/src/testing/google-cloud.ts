@@ -126,7 +126,7 @@ export class GoogleCloud extends ProviderServer {
     if (url.pathname === "/oauth2/v1/certs") return certificates(this.signingKey);
     const [, owner] = /^\/service_accounts\/v1\/metadata\/x509\/([^/]+)$/.exec(url.pathname) ?? [];
     if (owner !== undefined) {
-      const account = this.#account(owner);
+      const account = this.account(owner);
       return account ? certificates(account.email, account.keys) : googleFailure(404, "NOT_FOUND");
     }
     if (!this.#tokens.has(headers.authorization ?? "")) return googleFailure(401, "UNAUTHENTICATED");
@@ -134,7 +134,8 @@ export class GoogleCloud extends ProviderServer {
     return response ?? googleFailure(404, "NOT_FOUND");
   }
 
-  #account(name: string): GoogleAccount | undefined {
+  /** `name` is an email address or a unique ID. */
+  protected account(name: string): GoogleAccount | undefined {
     return [...this.accounts.values()].find(({ email, uniqueId }) =>
       [email, uniqueId].includes(decodeURIComponent(name)),
     );
@@ -168,7 +169,10 @@ export class GoogleCloud extends ProviderServer {
 
   #iam({ method, url, body }: TestRequest): TestResponse | undefined {
     const [, name = "", signs] = ACCOUNT.exec(url.pathname) ?? [];
-    const account = this.#account(name);
+    const account = this.account(name);
+    // With the project `-`, Google reports a missing account as a missing permission.
+    if (account === undefined && url.pathname.startsWith("/v1/projects/-/"))
+      return googleFailure(403, "PERMISSION_DENIED");
     if (account === undefined || method !== (signs ? "POST" : "GET")) return undefined;
     const { email, uniqueId, projectId, disabled } = account;
     if (signs) {

@@ -66,7 +66,7 @@ export class GoogleIam extends GoogleCloud {
     if (route === undefined || verb === ":signJwt") return undefined;
     if (!["shop", "-"].includes(project)) return googleFailure(403, "PERMISSION_DENIED");
     if (email === undefined) return this.#create(project, body);
-    const account = this.accounts.get(email);
+    const account = this.account(email);
     if (account === undefined)
       return project === "-" ? googleFailure(403, "PERMISSION_DENIED") : googleFailure(404, "NOT_FOUND");
     if (keys !== "") return this.#keys(account, { method, url, body, id: keys.slice("/keys/".length) || verb });
@@ -78,8 +78,11 @@ export class GoogleIam extends GoogleCloud {
       return { status: 200, json: { accessToken: `ya29.${account.uniqueId}`, expireTime } };
     }
     if (method !== "DELETE") return undefined;
-    this.accounts.delete(email);
-    const [member, deleted] = [`serviceAccount:${email}`, `deleted:serviceAccount:${email}?uid=${account.uniqueId}`];
+    this.accounts.delete(account.email);
+    const [member, deleted] = [
+      `serviceAccount:${account.email}`,
+      `deleted:serviceAccount:${account.email}?uid=${account.uniqueId}`,
+    ];
     for (const binding of [...this.policies.values()].flat())
       binding.members = binding.members.map((each) => (each === member ? deleted : each));
     return { status: 200, json: {} };

@@ -12,3 +12,4 @@ export { type Json, objectOf, objectsOf, textOf } from "./json-members.ts";
 export { PerMount } from "./per-mount.ts";
 export { addressChanged, checkedAddress } from "./provider-address.ts";
 export { type ProviderAnswer, ProviderApi } from "./provider-api.ts";
+export { allPages, linkedPage, queryOf } from "./provider-pages.ts";

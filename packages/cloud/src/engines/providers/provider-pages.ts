@@ -1,23 +1,24 @@
 /** Listings of a provider that have several pages. */
-import { type Json, objectsOf, type ProviderAnswer } from "@strongroom/cloud/providers";
 import { LogicalError } from "@strongroom/logical";
+import { type Json, objectsOf } from "./json-members.ts";
+import type { ProviderAnswer } from "./provider-api.ts";
 
 const MAX_PAGES = 100;
 
 interface Page<T> {
   readonly items: readonly T[];
-  /** The query of the next page, with its question mark; "" after the last. */
+  /** The position of the next page, such as its query; "" after the last. */
   readonly next: string;
 }
 
-/** Returns the items of all pages. Only the query changes, so no answer can lead a credential to another address. */
-export async function allPages<T>(first: string, page: (query: string) => Promise<Page<T>>): Promise<readonly T[]> {
+/** Returns the items of all pages. Throws `LogicalError` for a listing without an end. */
+export async function allPages<T>(first: string, page: (position: string) => Promise<Page<T>>): Promise<readonly T[]> {
   const pages: (readonly T[])[] = [];
-  for (let query = first; pages.length < MAX_PAGES; ) {
-    const { items, next } = await page(query);
+  for (let position = first; pages.length < MAX_PAGES; ) {
+    const { items, next } = await page(position);
     pages.push(items);
     if (next === "") return pages.flat();
-    query = next;
+    position = next;
   }
   throw new LogicalError("external_error", `the provider's listing has more than ${MAX_PAGES} pages`);
 }
@@ -31,6 +32,7 @@ export function linkedPage<T>({ headers, body, json }: ProviderAnswer, keep: (it
   return { items: objectsOf(json).map(keep), next: queryOf(address) };
 }
 
+/** A caller that follows only the query of a link cannot be led to send its credential to another address. */
 export function queryOf(address: string): string {
   return URL.parse(address)?.search ?? "";
 }
