@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { bodyOf, conflictOf, inputOf } from "./values.ts";
+import { bodyOf, conflictOf, inputOf, storedValue } from "./values.ts";
 
 it("a field without a type takes text, and JSON unless it is a password", () => {
   const edits = { password: '{"a": 1}', token_period: "1h", vhosts: '{"/": {}}', policy_document: "" };
@@ -20,4 +20,10 @@ it("an edit conflicts with another client's change of the same field, creation o
 
 it("a list that a read shows as a map is edited as its pairs", () => {
   expect(inputOf({ type: "array" }, { team: "shop", tier: "web" })).toEqual(["team:shop", "tier:web"]);
+});
+
+it("the delays of the azure auth method are edited in the unit that a write takes", () => {
+  const stored = { retry_delay: 4e9, max_retry_delay: 6e10, ttl: 60 };
+  const shown = Object.keys(stored).map((name) => inputOf({ format: "duration" }, storedValue(stored, name)));
+  expect(shown).toEqual(["4s", "1m", "1m"]);
 });

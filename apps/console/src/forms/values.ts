@@ -24,8 +24,10 @@ export function isSensitive(name: string): boolean {
 
 /** Returns a field's stored value. A read may group some fields, as a database's `connection_details`. */
 export function storedValue(stored: JsonObject, name: string): Json | undefined {
-  const details = stored["connection_details"];
-  return stored[name] ?? (isObject(details) ? details[name] : undefined);
+  const { [name]: value, connection_details: details } = stored;
+  // The azure auth method shows its delays in nanoseconds, and takes them in seconds.
+  if (/^(?:max_)?retry_delay$/.test(name) && typeof value === "number") return value / 1e9;
+  return value ?? (isObject(details) ? details[name] : undefined);
 }
 
 export function inputOf({ type, format }: Schema, value: Json | undefined): Input {
