@@ -55,8 +55,29 @@ describe("the engines of Google Cloud and Azure", () => {
     });
     await Promise.all([read("gcp/static-account/web/key"), read("azure/creds/app")]);
     expect([...google.objects(), ...azure.objects()]).toHaveLength(before.length + 5);
-    for (const path of ["gcp", "azure"]) await node.call("delete", `sys/mounts/${path}`);
+    for (const path of ["gcp", "azure"])
+      expect(await node.call("delete", `sys/mounts/${path}`)).not.toHaveProperty("warnings.0");
     expect([...google.objects(), ...azure.objects()]).toEqual(before);
+  });
+
+  it("name the objects that stay in the clouds when a mount or a namespace is deleted", async () => {
+    await write("sys/namespaces/shop");
+    await Promise.all([mount("shop/gcp", "gcp"), mount("shop/azure", "azure")]);
+    const bindings = 'resource "projects/shop" { roles = ["roles/viewer"] }';
+    await write("shop/gcp/static-account/web", { ...WEB, bindings });
+    await write("shop/gcp/roleset/app", { project: "shop", secret_type: "service_account_key", bindings });
+    google.fault = ({ method }) => (method === "DELETE" ? googleFailure(403, "PERMISSION_DENIED") : undefined);
+    await node.call("delete", "shop/gcp/roleset/app");
+    await write("shop/azure/roles/app", {
+      azure_roles: [{ role_name: "Reader", scope: azure.scope }],
+      persist_app: true,
+    });
+    expect(await node.call("delete", "shop/sys/mounts/gcp")).toMatchObject({
+      warnings: [expect.stringMatching(/^shop\/gcp\/ .*:\n {2}account .*\n {2}key .* of web@.*\n {2}binding of web@/)],
+    });
+    expect(await node.call("delete", "sys/namespaces/shop")).toMatchObject({
+      warnings: [expect.stringMatching(/^shop\/azure\/ .*:\n {2}application vault-.*\n {2}assignment of /)],
+    });
   });
 
   it("do not use the node's credentials in a namespace", async () => {

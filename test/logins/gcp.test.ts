@@ -189,7 +189,7 @@ describe("auth.gcp of the client library", () => {
       );
     await expect(auth.gcp({ ...common, credentials: "{}" })()).rejects.toThrow("JSON key file");
     await expect(auth.gcp({ ...common, serviceAccount: "none@shop.test" })()).rejects.toThrow(
-      "IAM gave no token: it answered 404",
+      "IAM gave no token: it answered 403",
     );
   });
 });

@@ -208,6 +208,8 @@ export interface Backend {
    * node was sealed. The backend may be used again afterwards.
    */
   release?(): void;
+  /** Names the objects in other systems that rows own and no lease ends. It may stop once it has more than `limit`. */
+  leftBehind?(storage: LogicalStorage, limit: number): Promise<readonly string[]>;
   /** Returns the names that an auth method has locked out after too many failed logins, ascending. */
   lockedNames?(context: RequestContext): Promise<readonly string[]>;
   /** Unlocks a name. No error if it was not locked out. */

@@ -81,7 +81,7 @@ resource "vault_azure_secret_backend_role" "new" {
   backend            = local.azure
   role               = each.key
   persist_app        = each.value
-  ttl                = 0
+  ttl                = each.value ? 0 : null
   permanently_delete = true
   sign_in_audience   = "AzureADMyOrg"
   tags               = ["team:shop"]

@@ -84,10 +84,14 @@ export async function print(context: Context, format: Format, printable: Printab
     case "raw":
       throw new LocalError("The raw format prints a single field. Give it with -field=NAME.");
     case "table":
-      for (const warning of body.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+      printWarnings(context, body);
       context.terminal.out(printable.table?.() ?? keyValueTable(fields));
       return EXIT.ok;
   }
+}
+
+export function printWarnings(context: Context, body: ApiBody | undefined): void {
+  for (const warning of body?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
 }
 
 /**

@@ -51,11 +51,11 @@ describe("a role", () => {
   it.each([
     ["has no end", () => `${world.cloud.url}/subscriptions/more`],
     ["leads to another server", () => "http://127.0.0.1:1/more"],
-  ])("is refused if a list %s", async (_title, link) => {
+  ])("is refused if a list %s", async (title, link) => {
     world.cloud.fault = ({ method }) =>
       method === "GET" ? { status: 200, json: { value: [], nextLink: link() } } : undefined;
     expect(await world.errorOf("POST roles/app", { azure_roles: roles("Reader") })).toContain(
-      "has no end, or leads to",
+      title === "has no end" ? "more than 100 pages" : "leads to another server",
     );
   });
 });
@@ -71,6 +71,15 @@ describe("a password of an existing application", () => {
     await world.must("DELETE config");
     await world.mount.revoke(world.mount.lease);
     expect([works(first), works(second)]).toEqual([true, false]);
+  });
+
+  it("is never one of the engine's own application", async () => {
+    const [own] = world.cloud.directory.values();
+    expect(await world.errorOf("POST roles/app", { application_object_id: own?.id })).toContain("engine's own");
+    const { id, appId } = world.cloud.add("application", "orders");
+    await world.must("POST roles/app", { application_object_id: id });
+    await world.must("POST config", { client_id: appId.toUpperCase() });
+    expect(await world.errorOf("GET creds/app")).toContain("engine's own");
   });
 
   it("does not count as revoked while Azure may not show it yet", async () => {

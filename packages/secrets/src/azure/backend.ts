@@ -31,6 +31,7 @@ function create(): Backend {
     renew: renewCredential,
     revoke: (context, lease) => revokeCredential(context, lease, connect),
     jobs: [rotation.job, persisted.job, RETIRED.job],
+    leftBehind: (storage, limit) => persisted.names(storage, limit),
     release: () => apis.clear(),
   });
 }

@@ -1,7 +1,13 @@
 /** The stored credentials of the mount. */
-import type { AzureAssignments, AzureDirectory, RotationState, Work } from "@strongroom/cloud/engines";
+import type {
+  AzureApplication,
+  AzureAssignments,
+  AzureDirectory,
+  RotationState,
+  Work,
+} from "@strongroom/cloud/engines";
 import { type AzureAccess, azureEndpoint } from "@strongroom/cloud/providers";
-import { SingleRow } from "@strongroom/logical";
+import { refused, SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 
 export interface ConfigRow extends AzureAccess, RotationState {
@@ -25,3 +31,9 @@ export const RETIRED: RetiredSettings<ConfigRow> = new RetiredSettings<ConfigRow
   read: (storage) => CONFIG.read(storage),
   serverOf: (config) => `${config.tenant_id} ${config.client_id} ${azureEndpoint(config, "graph")}`,
 });
+
+/** Throws `LogicalError` for the engine's own application: its password would give a client all rights of the engine. */
+export function refuseOwnApplication({ client_id }: AzureAccess, { clientId }: AzureApplication): void {
+  if (clientId.toLowerCase() === client_id.toLowerCase())
+    throw refused("the application is the engine's own: give the role another one");
+}

@@ -12,7 +12,7 @@ import {
 } from "@strongroom/logical";
 import { requireSettled } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
-import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
+import { CONFIG, type Connect, RETIRED, refuseOwnApplication } from "./config-row.ts";
 import { type AzureObject, applicationSettings, equip, objectsOf, remove } from "./principals.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
@@ -71,6 +71,7 @@ function create(context: RequestContext, name: string, connect: Connect): Effect
   const { storage, entropy, nowMs } = context;
   const [role, config, mark] = [ROLES.require(storage, name), CONFIG.require(storage), newMark(entropy)];
   const shared = role.existing ?? role.persisted;
+  if (shared !== undefined) refuseOwnApplication(config, shared);
   const objects: readonly AzureObject[] = shared
     ? [{ kind: "password", mark, objectId: shared.objectId, id: `password ${mark}` }]
     : // Memberships end with the application.

@@ -15,7 +15,7 @@ import {
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { nameOf } from "../common/name-field.ts";
-import { type Azure, CONFIG, type Connect } from "./config-row.ts";
+import { type Azure, CONFIG, type Connect, refuseOwnApplication } from "./config-row.ts";
 import { applicationSettings, equip, objectsOf, type PersistedObjects } from "./principals.ts";
 import { ROLE_SETTINGS, ROLES, type RoleSettings } from "./role-row.ts";
 
@@ -52,7 +52,9 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
         const role = await resolved(azure, given);
         if (role.application_object_id !== "") {
           const found = await azure.directory.find("applications", role.application_object_id);
-          return { ...role, existing: applicationOf(theOnly(`application ${role.application_object_id}`, [found])) };
+          const existing = applicationOf(theOnly(`application ${role.application_object_id}`, [found]));
+          refuseOwnApplication(config, existing);
+          return { ...role, existing };
         }
         if (!role.persist_app) return role;
         const [kept, settings] = [before?.persisted, applicationSettings(role)];
@@ -74,8 +76,10 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
     operations: {
       create: write,
       update: write,
-      read: ROLES.readOperation("Show the role.", nameOf, ({ existing: _existing, persisted, ...settings }) => ({
+      read: ROLES.readOperation("Show the role.", nameOf, ({ existing: _existing, persisted, ttl, ...settings }) => ({
         ...settings,
+        // Terraform takes a 0 for a change if its configuration has no ttl.
+        ...(ttl > 0 && { ttl }),
         ...(persisted && { managed_application_object_id: persisted.objectId }),
       })),
       delete: {

@@ -134,6 +134,19 @@ export class CloudObjects<Row extends object, Item extends CloudObject> {
     return this.change(context, name, () => Promise.resolve(undefined));
   }
 
+  /** Names the objects of the rows and of their unfinished changes, for `Backend.leftBehind`. */
+  async names(storage: LogicalStorage, limit: number): Promise<readonly string[]> {
+    const { rows } = this.#kind;
+    const ids = new Set<string>();
+    for (const name of new Set([...(await storage.list(rows.folder)), ...(await storage.list(this.#changes.folder))])) {
+      if (ids.size > limit) break;
+      const row = rows.read(storage, name);
+      for (const { id } of row ? this.#kind.objectsOf(row) : []) ids.add(id);
+      for (const { object } of this.#changes.read(storage, name)?.listed ?? []) ids.add(object.id);
+    }
+    return [...ids];
+  }
+
   async #sweepLater(context: JobContext, name: string): Promise<void> {
     const id = randomUuid(context.entropy);
     const isClaimed = await context.write((storage) => {

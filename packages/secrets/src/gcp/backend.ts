@@ -38,6 +38,10 @@ function create(): Backend {
     renew: renewKey,
     revoke: (context, lease) => revokeKey(context, lease, connect),
     jobs: [rotation.job, rolesets.job, staticAccounts.job, RETIRED.job],
+    leftBehind: async (storage, limit) => [
+      ...(await rolesets.names(storage, limit)),
+      ...(await staticAccounts.names(storage, limit)),
+    ],
     release: () => apis.clear(),
   });
 }

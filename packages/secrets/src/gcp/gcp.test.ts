@@ -192,3 +192,17 @@ describe("config/rotate-root", () => {
     expect(Object.keys(await world.must("GET config"))).toEqual(["ttl", "max_ttl", "custom_endpoint"]);
   });
 });
+
+it("no client gets a key or token of the engine's own account", async () => {
+  const accounts = [
+    ["impersonated-account/a", "token", { token_scopes }],
+    ["static-account/b", "token", { token_scopes }],
+    ["static-account/c", "key", KEYS],
+  ] as const;
+  for (const [path, , body] of accounts) await world.must(`POST ${path}`, { ...body, service_account_email: WEB });
+  await world.must("POST config", { credentials: world.cloud.addKey(WEB) });
+  for (const [path, secret] of accounts) {
+    expect(await world.errorOf(`GET ${path}/${secret}`)).toContain("engine's own account");
+    expect(await world.errorOf(`POST ${path}`)).toContain("engine's own account");
+  }
+});

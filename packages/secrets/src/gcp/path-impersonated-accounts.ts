@@ -18,7 +18,7 @@ import {
   IMPERSONATIONS,
   NAME_FIELD,
 } from "./account-rows.ts";
-import { type Connect, configOf } from "./config-row.ts";
+import { type Connect, configOf, refuseOwnAccount } from "./config-row.ts";
 import { tokenPath } from "./path-tokens.ts";
 
 const FIELDS = {
@@ -38,6 +38,7 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
     prepare: async (context, _request, fields) => {
       const before = IMPERSONATIONS.read(context.storage, nameOf(fields));
       const email = emailOf(before, fields);
+      refuseOwnAccount(context.storage, email);
       const { accounts } = connect(configOf(context.storage), boundedWork({ ...context, timers: nodeTimers }));
       return before?.account ?? existingAccount(accounts, email);
     },
@@ -80,6 +81,7 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
     }),
     tokenPath("impersonated-account/:name/token", connect, ({ storage, mount }, name) => {
       const { account, token_scopes: scopes, ttl } = IMPERSONATIONS.require(storage, name);
+      refuseOwnAccount(storage, account.email);
       const config = configOf(storage);
       const ttlSeconds = Math.min(
         ttl || Math.min(config.ttl || USUAL_SECONDS, USUAL_SECONDS),

@@ -16,7 +16,7 @@ import {
 import { requireSettled } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
 import { type AccountRow, NAME_FIELD, ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
-import { type Connect, configOf, RETIRED } from "./config-row.ts";
+import { type Connect, configOf, RETIRED, refuseOwnAccount } from "./config-row.ts";
 import { requireSecretType } from "./path-tokens.ts";
 
 const FORMAT = { key_algorithm: "KEY_ALG_RSA_2048", key_type: "TYPE_GOOGLE_CREDENTIALS_FILE" } as const;
@@ -78,6 +78,7 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect)
       const [row, config, mark] = [rows.require(storage, name), configOf(storage), newMark(entropy)];
       requireSecretType(row, "service_account_key");
       const { email, project } = row.account;
+      refuseOwnAccount(storage, email);
       const key = { name, isRoleset: rows === ROLESETS, email, project, mark, ttl: fields.get("ttl") ?? 0 };
       return {
         kind: "effect",

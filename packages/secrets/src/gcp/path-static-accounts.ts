@@ -3,7 +3,7 @@ import { definePath, type OperationDefinition, type PathDefinition } from "@stro
 import { nameOf } from "../common/name-field.ts";
 import { type AccountObjects, provision } from "./account-objects.ts";
 import { ACCOUNT_FIELDS, changedSettings, EMAIL_FIELD, emailOf, NAME_FIELD, STATIC_ACCOUNTS } from "./account-rows.ts";
-import type { Connect } from "./config-row.ts";
+import { type Connect, refuseOwnAccount } from "./config-row.ts";
 import { requireSecretType } from "./path-tokens.ts";
 
 const FIELDS = { ...NAME_FIELD, ...ACCOUNT_FIELDS, ...EMAIL_FIELD } as const;
@@ -15,6 +15,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
       const name = nameOf(fields);
       const before = STATIC_ACCOUNTS.read(context.storage, name);
       const wanted = { name, settings: changedSettings(before, fields), email: emailOf(before, fields) };
+      refuseOwnAccount(context.storage, wanted.email);
       return provision(context, objects, connect, wanted);
     },
   };

@@ -11,7 +11,7 @@ import {
 import { present } from "@strongroom/runtime";
 import { nameOf } from "../common/name-field.ts";
 import { type AccountRow, NAME_FIELD, ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
-import { type Connect, configOf } from "./config-row.ts";
+import { type Connect, configOf, refuseOwnAccount } from "./config-row.ts";
 
 /** Reads the rows in the request's transaction, and returns the call that follows it. */
 type TokenSource = (
@@ -61,6 +61,7 @@ function withKeyOf(rows: NamedRows<AccountRow>): TokenSource {
   return ({ storage }, name) => {
     const row = rows.require(storage, name);
     requireSecretType(row, "access_token");
+    refuseOwnAccount(storage, row.account.email);
     const { file } = present(row.key, "an account for tokens has a key");
     return (accounts) => accounts.tokenOfKey(file, row.token_scopes);
   };

@@ -17,6 +17,7 @@ import { type FieldSchemas, LogicalError, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { disableMount } from "./disable-mount.ts";
+import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
 import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
 import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
@@ -136,8 +137,9 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
         handler: async (context, fields) => {
           const at = mountPathOf(category, fields.get("path"));
           checkReserved(category, at, "unmount");
+          const warnings = await leftBehindWarnings(services, context, context.namespace, at);
           await disableMount(services, context, at);
-          return { kind: "empty" };
+          return { kind: "empty", ...(warnings.length > 0 && { warnings }) };
         },
       },
     },

@@ -7,6 +7,7 @@ import { NAMESPACES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type JsonNode, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { leftBehindWarnings } from "../mounts/left-behind.ts";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NO_SUCH_NAMESPACE, namespaceBody } from "./namespace-body.ts";
 import { childNamed, NAME_FIELD, nameOf } from "./namespace-name.ts";
@@ -87,11 +88,13 @@ export function namespacePath(
       },
       delete: {
         summary: "Delete a namespace with all its data.",
-        handler: ({ transaction }, fields) => {
+        handler: async (context, fields) => {
+          const { transaction } = context;
           const namespace = childNamed(services, transaction, nameOf(fields.get("path")));
           if (namespace === undefined) return { kind: "empty", warnings: [NO_SUCH_NAMESPACE] };
+          const warnings = await leftBehindWarnings(services, context, namespace);
           if (!namespace.closing) close(services, transaction, namespace);
-          return { kind: "data", data: { status: "in-progress" } };
+          return { kind: "data", data: { status: "in-progress" }, ...(warnings.length > 0 && { warnings }) };
         },
       },
     },

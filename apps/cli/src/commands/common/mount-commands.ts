@@ -7,7 +7,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { type FlagDeclarations, type FlagValues, unsupported } from "../../input/flags.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { display, print, table } from "../../output/output.ts";
+import { display, print, printWarnings, table } from "../../output/output.ts";
 
 interface Kind {
   /** First word of the commands. */
@@ -218,7 +218,8 @@ export function mountDisableCommand(kind: Kind): Command {
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
       const path = trimmed(positional[0] ?? "");
-      await new ServerApi(connectionFrom(context, flags)).call({ method: "DELETE", path: `${kind.endpoint}/${path}` });
+      const api = new ServerApi(connectionFrom(context, flags));
+      printWarnings(context, (await api.call({ method: "DELETE", path: `${kind.endpoint}/${path}` })).json);
       context.terminal.out(`Success! Disabled the ${kind.noun} (if it existed) at: ${path}/\n`);
       return EXIT.ok;
     },

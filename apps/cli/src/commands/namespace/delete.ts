@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { printWarnings } from "../../output/output.ts";
 import { namespaceEndpoint } from "./endpoints.ts";
 import { deletionText } from "./output.ts";
 
@@ -16,6 +17,7 @@ export const namespaceDelete: Command = defineCommand({
     const [name = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));
     const { json } = await api.call({ method: "DELETE", path: namespaceEndpoint(name) });
+    printWarnings(context, json);
     context.terminal.out(deletionText(name, json?.data));
     return EXIT.ok;
   },

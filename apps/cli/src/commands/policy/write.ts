@@ -3,6 +3,7 @@ import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
+import { printWarnings } from "../../output/output.ts";
 import { EXPIRY_FLAGS } from "./versions.ts";
 
 export const policyWrite: Command = defineCommand({
@@ -28,7 +29,7 @@ export const policyWrite: Command = defineCommand({
       path: `sys/policies/acl/${name}`,
       body: JSON.stringify({ policy, cas, ttl, expiration, ...(flags["cas-required"] && { cas_required: true }) }),
     });
-    for (const warning of response.json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+    printWarnings(context, response.json);
     context.terminal.out(`Success! Uploaded policy: ${name}\n`);
     return EXIT.ok;
   },

@@ -11,7 +11,7 @@ import type { Context } from "../../input/context.ts";
 import { dataMembers, jsonOf } from "../../input/data-arguments.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { printDone } from "../../output/output.ts";
+import { printDone, printWarnings } from "../../output/output.ts";
 
 /** What the command itself sends. */
 const OWN_FIELDS = ["ciphertext", "hash_function", "public_key"] as const;
@@ -51,7 +51,7 @@ export function transitImportCommand(parts: {
         path: `${mount}/keys/${name}/${endpoint}`,
         body: jsonOf(fields),
       });
-      for (const warning of response.json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+      printWarnings(context, response.json);
       return printDone(context, format, done(name));
     },
   });

@@ -50,6 +50,7 @@ export function Namespaces(): ReactNode {
       <p>
         All its secrets, keys and policies are erased, and all its tokens and leases are revoked. This cannot be undone.
       </p>
+      <p>What the roles of its Google Cloud and Azure engines own stays in the cloud. Delete those roles first.</p>
     </ActionButton>
   );
   return (

@@ -184,6 +184,9 @@ export function DisableMount({ kind, mount }: { readonly kind: MountKind; readon
       onDone={() => goTo(kind.page)}
     >
       <p>{kind.loss} This cannot be undone.</p>
+      {kind.prefix === "" && ["azure", "gcp"].includes(mount.type) && (
+        <p>The accounts, keys and applications that its roles own stay in the cloud. Delete those roles first.</p>
+      )}
     </ActionButton>
   );
 }
