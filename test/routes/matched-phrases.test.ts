@@ -31,4 +31,11 @@ describe("a phrase that a client matches", () => {
     await table.close();
     expect(error).toContain("kubernetes_ca_cert must be given");
   });
+
+  it("is in the refusal of an Azure role that binds nothing, for hvac's tests", async () => {
+    const table = await RouteTable.open("auth/azure/");
+    const { error } = await table.send("update", "auth/azure/role/unbound", { token_policies: "app" });
+    await table.close();
+    expect(error).toContain("must have at least one bound constraint when creating/updating a role");
+  });
 });

@@ -66,7 +66,7 @@ function checkCas(cas: number | undefined, current: History | undefined, isRequi
   }
   if (current === undefined ? cas === -1 || cas === 0 : cas === current.number) return;
   const state = current === undefined ? "does not exist" : `has the version ${current.number}`;
-  throw refused(`check-and-set parameter did not match the current version: the policy ${state}`);
+  throw refused(`check-and-set parameter did not match: the policy ${state}`);
 }
 
 /** Undefined if the request says nothing about it. `atMs` is undefined if it asks for no expiry. */
