@@ -1,6 +1,6 @@
 /**
  * Serializes messages, and copies their large byte strings only once. `toBinary` copies them whenever its buffer grows,
- * for each message around them, and at its end: a tenth of a second for 8 MB, in which a worker serves nobody else.
+ * for each message around them, and at its end: a tenth of a second for 8 MB, in which the worker serves no other request.
  */
 import { create, type DescField, type DescMessage, type Message, ScalarType, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";

@@ -32,7 +32,7 @@ const MISSING = azureFailure(404, "Request_ResourceNotFound");
 export class AzureGraph extends AzureTenant {
   readonly replication: Replication = new Replication();
   readonly directory: Map<string, DirectoryObject> = new Map();
-  /** By their whole ID. */
+  /** The role assignments, by their whole ID. */
   readonly assignments: Map<string, { principalId: string; roleDefinitionId: string }> = new Map();
   /** The only scope, with those below it, at which the caller may assign roles. */
   readonly scope: string = `/subscriptions/${this.subscriptionId}`;

@@ -12,7 +12,7 @@ interface GithubUser {
 const SHOP = { id: 42, login: "shop" };
 
 export class GithubServer extends ProviderServer {
-  /** By token. */
+  /** The users, by their token. */
   readonly users: Map<string, GithubUser> = new Map();
 
   /** The settings of a mount that calls this server. */

@@ -35,7 +35,7 @@ const ANCESTRY = [
 export class GoogleCloud extends ProviderServer {
   /** Further APIs. They get only requests with a valid token, and come before those of this class. */
   readonly routes: Route[] = [];
-  /** By email address. */
+  /** The service accounts, by their email address. */
   readonly accounts: Map<string, GoogleAccount> = new Map();
   /** The names of the instances in each group, by a path such as `zones/ZONE/instanceGroups/NAME`. */
   readonly instanceGroups: Map<string, string[]> = new Map();

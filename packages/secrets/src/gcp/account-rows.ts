@@ -23,7 +23,7 @@ export interface AccountRow extends AccountSettings {
 export interface ImpersonationRow {
   readonly account: GoogleAccount;
   readonly token_scopes: readonly string[];
-  /** In seconds; 0 for the default. */
+  /** The lifetime of a token in seconds, or 0 for the default. */
   readonly ttl: number;
 }
 

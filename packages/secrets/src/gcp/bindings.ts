@@ -39,7 +39,7 @@ function membersNamed(node: HclNode, name: string): readonly HclNode[] {
   return entries.map(({ value }) => value);
 }
 
-/** In JSON, repeated blocks are a list. */
+/** Returns the entries of a block, or of the list that stands for repeated blocks in JSON. */
 function entriesOf(node: HclNode): HclObject["entries"] {
   if (node.kind === "list") return node.items.flatMap(entriesOf);
   if (node.kind !== "object") throw invalidField(FORM);

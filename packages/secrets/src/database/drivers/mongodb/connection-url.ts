@@ -15,7 +15,7 @@ export interface MongoTarget {
   readonly authSource: string;
   /** The database that has the users of static roles. */
   readonly database: string;
-  /** By name in lower case. */
+  /** The URL's options, by their name in lower case. */
   readonly options: ReadonlyMap<string, string>;
 }
 
