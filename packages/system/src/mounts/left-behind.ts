@@ -13,9 +13,12 @@ export async function leftBehindWarnings(
   at?: string,
 ): Promise<string[]> {
   const warnings: string[] = [];
-  for (const mount of mounts.all(transaction, "read").of(namespace.id).byUuid.values()) {
-    const { backend, entry } = mount;
-    if (backend.leftBehind === undefined || entry.path !== (at ?? entry.path)) continue;
+  const { state, byUuid } = mounts.all(transaction, "read").of(namespace.id);
+  for (const entry of [...state.mounts, ...state.closing]) {
+    // Looking a mount up builds its engine.
+    const mount = entry.path === (at ?? entry.path) ? byUuid.get(entry.uuid) : undefined;
+    if (mount?.backend.leftBehind === undefined) continue;
+    const { backend } = mount;
     // The request's transaction writes, so it must not list.
     const { result: names = [] } = await runTransaction(
       dependencies.store,
