@@ -1,7 +1,8 @@
 /** A node with a damaged table returns nothing wrong, and gets the state from a member without an operator. */
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync, writeSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
+import { LevelManifest } from "@strongroom/storage/testing";
 import { expect, it } from "vitest";
 import { threeNodes } from "../three-nodes.ts";
 
@@ -146,13 +147,15 @@ it("a damaged node keeps the acknowledged writes that only its log has", async (
 
 it("nodes that are all damaged keep their tables, and say so", async () => {
   await Promise.all([0, 1, 2].map((index) => cluster.kill(index)));
-  const largest = [0, 1, 2].map((index) =>
-    filesOf(index, /\.ldb$/).reduce((a, b) => (statSync(a).size > statSync(b).size ? a : b)),
+  const tables = [0, 1, 2].flatMap((index) => filesOf(index, /\/CURRENT$/)).map((path) => dirname(path));
+  const inodes = tables.map((table) => statSync(table).ino);
+  // A killed node can leave files that its manifest does not list, and damage to those is harmless.
+  const largest = tables.map(
+    (table) => new LevelManifest(table).files.reduce((a, b) => (a.bytes > b.bytes ? a : b)).path,
   );
   damage(largest, 1, 1, (bytes) => bytes.writeUInt8(bytes.readUInt8() ^ 1));
   await Promise.all([0, 1, 2].map((index) => cluster.restart(index)));
-  for (const index of [0, 1, 2]) {
+  for (const index of [0, 1, 2])
     await expect.poll(async () => (await get(index, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(true);
-    expect(existsSync(largest[index] ?? "")).toBe(true);
-  }
+  expect(tables.map((table) => statSync(table).ino)).toEqual(inodes);
 }, 300_000);

@@ -1,5 +1,6 @@
-/** Test support: a replicated store of one node in memory, and the contract suite of tables. */
+/** Test support: a replicated store of one node in memory, the contract suite of tables, and their manifest. */
 
+export { LevelManifest } from "../level-manifest.ts";
 export { DistantStore } from "./distant-store.ts";
 export type { CommitFailure } from "./memory-store.ts";
 export { MemoryStore } from "./memory-store.ts";
