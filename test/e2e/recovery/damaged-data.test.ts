@@ -157,5 +157,7 @@ it("nodes that are all damaged keep their tables, and say so", async () => {
   await Promise.all([0, 1, 2].map((index) => cluster.restart(index)));
   for (const index of [0, 1, 2])
     await expect.poll(async () => (await get(index, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(true);
+  expect(largest.filter((path) => !existsSync(path))).toEqual([]);
+  // A member's state would arrive under the same names, but in another folder.
   expect(tables.map((table) => statSync(table).ino)).toEqual(inodes);
 }, 300_000);
