@@ -1,4 +1,4 @@
-# Three nodes on one machine, to try out a cluster. docs/operate/install.md says how to start and unseal them.
+# Three nodes on one machine, to try out a cluster. docs/start/install.md says how to start and unseal them.
 x-node: &node
   build: .
   image: strongroom:0.4.0

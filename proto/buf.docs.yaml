@@ -2,6 +2,6 @@
 version: v2
 plugins:
   - local: [node, --conditions=source, ../packaging/src/grpc-reference.ts]
-    out: ../docs/clients
+    out: ../docs/reference
     strategy: all
     opt: target=ts

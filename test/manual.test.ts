@@ -42,7 +42,7 @@ describe("versions", () => {
       expect.anything(),
       String(SUPPORTED_VERSION),
     ]);
-    const page = text("docs/operate/README.md");
+    const page = text("docs/guides/operate/README.md");
     expect(page).toContain(`upgrades directly to ${VERSION}.`);
     expect(page).toContain(`\`strongroom_cluster_version\` rises to ${SUPPORTED_VERSION}.`);
     expect(page).toContain(
@@ -51,7 +51,7 @@ describe("versions", () => {
   });
 
   it("of all earlier releases have a row on the upgrade page", () => {
-    const rows = tableAfter("docs/operate/README.md", "## Upgrade");
+    const rows = tableAfter("docs/guides/operate/README.md", "## Upgrade");
     expect(rows.map(([, version]) => version).reverse()).toEqual(releases.slice(1).map(([, , version]) => version));
   });
 
@@ -98,7 +98,7 @@ describe("the table of types", () => {
     ["auth methods", typesOf("auth")],
     ["databases", plugins],
   ])("has the %s that exist, and calls none of them missing", (kind, types) => {
-    const rows = tableAfter("docs/compatibility.md", "## Engines, logins and databases");
+    const rows = tableAfter("docs/reference/compatibility.md", "## Engines, logins and databases");
     const [, built, missing] = rows.find(([name]) => name?.startsWith(kind)) ?? [];
     expect(quoted(built).toSorted()).toEqual(types.toSorted());
     expect(quoted(missing).filter((name) => types.includes(name))).toEqual([]);

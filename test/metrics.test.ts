@@ -1,4 +1,4 @@
-/** Every metric is defined in the `*-metrics.ts` of its owner and described in docs/operate/reference.md, and no other is. */
+/** Every metric is defined in the `*-metrics.ts` of its owner and described in docs/reference/operations.md, and no other is. */
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -21,7 +21,7 @@ const defined = globSync(SOURCES, { cwd: root })
 
 /** The names in the first column of the page's table. */
 function described(): string[] {
-  const page = readFileSync(join(root, "docs/operate/reference.md"), "utf8");
+  const page = readFileSync(join(root, "docs/reference/operations.md"), "utf8");
   const [, section = ""] = page.split("\n## Metrics\n");
   const rows = section.split("\n## ")[0]?.matchAll(/^\| (`.*?) \|/gm) ?? [];
   return [...rows].flatMap(([, cell = ""]) => [...cell.matchAll(/`(\w+)/g)].map(([, name = ""]) => name));
@@ -32,7 +32,7 @@ describe("metrics", () => {
     expect(defined.filter(({ file }) => !file.endsWith("-metrics.ts"))).toEqual([]);
   });
 
-  it("are those that docs/operate/reference.md describes", () => {
+  it("are those that docs/reference/operations.md describes", () => {
     expect(described().sort()).toEqual([...new Set(defined.map(({ name }) => name))].sort());
   });
 

@@ -1,5 +1,5 @@
 /**
- * Writes the figures of `bench/results` into docs/performance.md, between the comments that name each result. It refuses
+ * Writes the figures of `bench/results` into docs/reference/performance.md, between the comments that name each result. It refuses
  * results of different releases, so the page never mixes them. The table of docs/internals/costs.md names its own release.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ type Figures<K extends string> = Readonly<Record<K, number>>;
 type Latency = Figures<"p50Ms" | "p99Ms">;
 
 const root = resolve(import.meta.dirname, "../..");
-const PAGES = ["docs/performance.md", "docs/internals/costs.md"].map((name) => resolve(root, name));
+const PAGES = ["docs/reference/performance.md", "docs/internals/costs.md"].map((name) => resolve(root, name));
 const { machine } = parse<object>("vault");
 
 const BLOCKS: Readonly<Record<string, () => string>> = {

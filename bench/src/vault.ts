@@ -33,7 +33,7 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
     "warm-up": [60, "seconds of writes before; a quarter of it of each other work"],
     "base-port": [18_400, "first of the nodes' ports"],
     json: ["bench/results/vault.json", "where the figures are written"],
-    chart: ["docs/performance.svg", "where the chart is written"],
+    chart: ["docs/reference/performance.svg", "where the chart is written"],
   });
   if (values.peer !== "bao" && values.peer !== "none") throw new UsageError("--peer is bao or none");
   if (!/^[1-9]\d*(?:,[1-9]\d*)*$/.test(values.clients)) throw new UsageError("--clients is a list such as 1,16,64");

@@ -1,6 +1,6 @@
 /**
  * A web service with a PostgreSQL user of its own, which is replaced without a failed query: before its lease ends, and
- * on SIGHUP. docs/clients/client.md shows how to run it.
+ * on SIGHUP. docs/guides/clients/client.md shows how to run it.
  */
 import { createServer } from "node:http";
 import { auth, StrongroomClient } from "@strongroom/client";

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Add the file to rule_files, or its groups to a PrometheusRule of the Prometheus Operator.
-# The rules expect one job for each cluster. docs/operate/repair.md has a remedy for each alert.
+# The rules expect one job for each cluster. docs/guides/operate/repair.md has a remedy for each alert.
 groups:
   - name: strongroom-availability
     rules:

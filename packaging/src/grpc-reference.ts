@@ -1,4 +1,4 @@
-/** A plugin for `buf generate` that writes docs/clients/grpc-reference.md from the comments in `proto/`. */
+/** A plugin for `buf generate` that writes docs/reference/grpc.md from the comments in `proto/`. */
 import {
   type DescEnum,
   type DescField,
@@ -20,7 +20,7 @@ runNodeJs(
     version: VERSION,
     generateTs(schema) {
       const files = PACKAGES.flatMap((name) => schema.files.filter((file) => file.proto.package === name));
-      schema.generateFile("grpc-reference.md").print(page(files));
+      schema.generateFile("grpc.md").print(page(files));
     },
   }),
 );
@@ -28,7 +28,7 @@ runNodeJs(
 function page(files: readonly DescFile[]): string {
   const paragraphs = [
     "# gRPC reference",
-    "`npm run generate` creates this page from `proto/`. [gRPC](grpc.md) describes tokens, errors and tools.",
+    "`npm run generate` creates this page from `proto/`. [gRPC](../guides/clients/grpc.md) describes tokens, errors and tools.",
     files.flatMap((file) => file.services.map((service) => `- ${link(service)}`)).join("\n"),
     ...files.flatMap((file) => [
       ...file.services.flatMap(serviceSection),

@@ -6,7 +6,7 @@ import { ERROR_CODES } from "@strongroom/api/testing";
 import { expect, it, onTestFinished } from "vitest";
 
 const root = resolve(import.meta.dirname, "../..");
-const PAGES = ["docs/clients/client.md", "packages/client/README.md", "packages/client/src/services/kv.ts"];
+const PAGES = ["docs/guides/clients/client.md", "packages/client/README.md", "packages/client/src/services/kv.ts"];
 
 /** What the examples take from the application around them. */
 const APPLICATION = `

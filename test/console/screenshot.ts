@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import { launchChromium } from "./chromium.ts";
 
-const PICTURE = join(import.meta.dirname, "../../docs/clients/console.png");
+const PICTURE = join(import.meta.dirname, "../../docs/guides/console/console.png");
 /** The charts then show a minute. */
 const LOAD_MS = 62_000;
 

@@ -1,6 +1,6 @@
 /**
  * `npm run check:install [-- WAY...]`: installs what `npm run package` has built from empty folders, in each way that
- * docs/operate/install.md describes, and runs a server and a cluster from it.
+ * docs/start/install.md describes, and runs a server and a cluster from it.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** What an engine or auth method adds to the bridge to an old server (docs/operate/bridge.md). */
+/** What an engine or auth method adds to the bridge to an old server (docs/guides/operate/bridge.md). */
 import type { EngineTransactions } from "./effect.ts";
 import type { LogicalStorage } from "./storage.ts";
 

@@ -1,4 +1,4 @@
-/** Checks the examples of docs/access/policies.md: each policy parses, and each request is decided as documented. */
+/** Checks the examples of docs/guides/access/policies.md: each policy parses, and each request is decided as documented. */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseJson } from "@strongroom/logical";
@@ -11,7 +11,7 @@ import { parsePasswordPolicy } from "./password-policy.ts";
 import { CAPABILITIES } from "./policy.ts";
 import { NO_IDENTITY, type TemplateContext } from "./template-context.ts";
 
-const page = readFileSync(fileURLToPath(new URL("../../../docs/access/policies.md", import.meta.url)), "utf8");
+const page = readFileSync(fileURLToPath(new URL("../../../docs/guides/access/policies.md", import.meta.url)), "utf8");
 const blocks = [...page.matchAll(/^```(hcl|hcl password|decisions)\n(.*?)^```$/gms)].map(
   ([, kind = "", text = ""]) => ({ kind, text }),
 );
@@ -48,7 +48,7 @@ function read(line: string): { query: AclQuery; expected: readonly string[]; ide
   };
 }
 
-describe("docs/access/policies.md", () => {
+describe("docs/guides/access/policies.md", () => {
   it("has examples, and a valid password policy", () => {
     expect(examples.length).toBeGreaterThan(25);
     const [password] = blocks.filter(({ kind }) => kind === "hcl password");

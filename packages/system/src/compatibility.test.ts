@@ -1,4 +1,4 @@
-/** Checks the list of missing Vault paths in docs/compatibility.md. */
+/** Checks the list of missing Vault paths in docs/reference/compatibility.md. */
 import { readFileSync } from "node:fs";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { TestNode } from "./testing/test-node.ts";
 import { wireCode } from "./testing/wire-code.ts";
 
-const text = readFileSync(new URL("../../../docs/compatibility.md", import.meta.url), "utf8");
+const text = readFileSync(new URL("../../../docs/reference/compatibility.md", import.meta.url), "utf8");
 const [, section = ""] = text.split("## Missing endpoints");
 const absent = [...section.matchAll(/^\| (`[^|]+) \|/gm)].flatMap(([, cell = ""]) =>
   [...cell.matchAll(/`([^`]+)`/g)].map(([, path = ""]) => path),

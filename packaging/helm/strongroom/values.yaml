@@ -171,7 +171,7 @@ controller:
   # ExternalSecrets, their stores, and VaultDynamicSecrets. Turn this off to serve only SealedSecrets.
   externalSecrets:
     enabled: true
-  # Further kinds, and the provider openBao. Beside external-secrets, read docs/kubernetes/move.md first.
+  # Further kinds, and the provider openBao. Beside external-secrets, read docs/guides/kubernetes/move.md first.
   clusterExternalSecrets:
     enabled: false
   pushSecrets:

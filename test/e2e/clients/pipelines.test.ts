@@ -1,4 +1,4 @@
-/** Runs the examples of docs/clients/pipelines.md. A key of this test signs the tokens of the CI platforms. */
+/** Runs the examples of docs/guides/clients/pipelines.md. A key of this test signs the tokens of the CI platforms. */
 import { execFile } from "node:child_process";
 import { generateKeyPairSync, randomUUID, sign } from "node:crypto";
 import { once } from "node:events";
@@ -17,7 +17,7 @@ import { DevServer } from "../dev-process.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const execute = promisify(execFile);
 const folder = mkdtempSync(join(tmpdir(), "strongroom-pipelines-"));
-const sections = readFileSync(join(root, "docs/clients/pipelines.md"), "utf8").split(/^##? /m);
+const sections = readFileSync(join(root, "docs/guides/clients/pipelines.md"), "utf8").split(/^##? /m);
 const keys = generateKeyPairSync("rsa", { modulusLength: 2048 });
 /** What `./deploy` prints: a setting, the masked password and its length. */
 const DEPLOYED = "info *** 11\n";

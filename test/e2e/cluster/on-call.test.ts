@@ -92,7 +92,7 @@ describe("the HAProxy recipe", () => {
     "serves HTTPS, gRPC and WebSockets under one name, with the client's address, through a failover",
     async () => {
       const [https, grpc] = [await freePort(), await freePort()];
-      const page = readFileSync(join(import.meta.dirname, "../../../docs/operate/load-balancer.md"), "utf8");
+      const page = readFileSync(join(import.meta.dirname, "../../../docs/guides/operate/load-balancer.md"), "utf8");
       const recipe = (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")
         .replace("bind :8200", `bind 127.0.0.1:${https}`)
         .replace("bind :8202", `bind 127.0.0.1:${grpc}`)

@@ -61,7 +61,7 @@ const logs = (pod: PodProcess, text: string) => until(() => pod.log.includes(tex
 
 /** Returns the policy that a page of the manual tells the operator to write. */
 function policyIn(page: string): string {
-  const text = readFileSync(join(import.meta.dirname, "../../../docs/kubernetes", page), "utf8");
+  const text = readFileSync(join(import.meta.dirname, "../../../docs/guides/kubernetes", page), "utf8");
   return text.match(/^path ".*$/gm)?.join("\n") ?? "";
 }
 

@@ -1,4 +1,4 @@
-/** All three nodes are destroyed under load, and come back from the bucket as `docs/operate/disaster.md` describes. */
+/** All three nodes are destroyed under load, and come back from the bucket as `docs/guides/operate/disaster.md` describes. */
 import { readFileSync } from "node:fs";
 import { BucketStore, parseBackupName } from "@strongroom/backup";
 import { SEAWEED_KEYS, seaweedIsReady } from "@strongroom/backup/testing";

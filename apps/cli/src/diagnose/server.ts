@@ -138,7 +138,7 @@ function faults(health: ApiBody): readonly Finding[] {
             "data",
             "failure",
             "Rows on the node's disk are damaged",
-            'see "Damaged data" in docs/operate/repair.md',
+            'see "Damaged data" in docs/guides/operate/repair.md',
           ),
         ]
       : []),
@@ -148,7 +148,7 @@ function faults(health: ApiBody): readonly Finding[] {
             "disk-low",
             "failure",
             "The disk is nearly full, and the cluster may refuse writes",
-            'see "Full disk" in docs/operate/repair.md',
+            'see "Full disk" in docs/guides/operate/repair.md',
           ),
         ]
       : []),

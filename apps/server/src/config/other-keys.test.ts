@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import * as notes from "./other-keys.ts";
 
-const MANUAL = readFileSync(new URL("../../../../docs/operate/configure.md", import.meta.url), "utf8");
+const MANUAL = readFileSync(new URL("../../../../docs/guides/operate/configure.md", import.meta.url), "utf8");
 
 describe("keys without an effect", () => {
   it("are documented with their reasons", () => {

@@ -67,7 +67,12 @@ function stateFinding(directory: string): Finding {
     try {
       refuse(directory);
     } catch (error) {
-      return finding("node-state", "failure", asError(error).message, 'see "Replace a node" in docs/operate/repair.md');
+      return finding(
+        "node-state",
+        "failure",
+        asError(error).message,
+        'see "Replace a node" in docs/guides/operate/repair.md',
+      );
     }
   }
   return finding("node-state", "ok", "No earlier fault keeps a server from starting on the data");

@@ -1,4 +1,4 @@
-/** Lets the instances of a group restart or reload in turn (docs/clients/rollouts.md). */
+/** Lets the instances of a group restart or reload in turn (docs/guides/clients/rollouts.md). */
 import { CallError, type JsonObject, linkedController, onAbort } from "@strongroom/client/http";
 import { asError, sleep } from "@strongroom/runtime";
 import type { Delivery } from "../delivery.ts";

@@ -9,7 +9,7 @@ const CREATE = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`;
 const authority = issue("authority");
 const identity = issue("server", { issuer: authority });
 
-/** The recipes are those of docs/engines/database.md. */
+/** The recipes are those of docs/guides/engines/database.md. */
 describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
   const postgres = new Postgres({
     version: String(version),

@@ -1,4 +1,4 @@
-/** What an import does for the bridge (docs/operate/bridge.md). A destination without a bridge ignores all of it. */
+/** What an import does for the bridge (docs/guides/operate/bridge.md). A destination without a bridge ignores all of it. */
 import { Failures } from "../failures.ts";
 import type { Copier, Ends } from "./copier.ts";
 import { UNAVAILABLE } from "./inventory.ts";

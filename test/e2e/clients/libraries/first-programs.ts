@@ -13,7 +13,7 @@ export async function runFirstProgram(
   directory: string,
   variables: Readonly<Record<string, string>>,
 ): Promise<{ printed: string; documented: string }> {
-  const page = readFileSync(join(ROOT, `docs/clients/${language}.md`), "utf8");
+  const page = readFileSync(join(ROOT, `docs/guides/clients/${language}.md`), "utf8");
   const block = (type: string): string =>
     present(page.split(`\n\`\`\`${type}\n`)[1]?.split("```")[0], `the page has a block of ${type}`);
   const [cwd, bin] = [join(directory, "app"), join(directory, "bin")];

@@ -15,7 +15,7 @@ export const CHART = join(root, "packaging/helm/strongroom");
 
 /** Returns the blocks of a language in a page, or in one of its sections without the subsections. */
 export function blocksOf(page: string, { heading = "", language = "sh" } = {}): string[] {
-  const text = readFileSync(join(root, "docs/kubernetes", page), "utf8");
+  const text = readFileSync(join(root, "docs/guides/kubernetes", page), "utf8");
   const section = heading === "" ? text : (text.split(`# ${heading}\n`)[1]?.split(/^#+ /m)[0] ?? "");
   return [...section.matchAll(/^```(\w*)\n(.*?)^```$/gms)].flatMap(([, its, block = ""]) =>
     its === language ? block : [],
