@@ -1,5 +1,4 @@
 /** Chromium for a whole test file, with pages that fail a test if the console misbehaves in them. */
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
@@ -8,6 +7,8 @@ import { launchChromium } from "./chromium.ts";
 
 /** Only ends a test that hangs. */
 const WAIT_MS = 45_000;
+
+export const PHONE = { width: 390, height: 844 } as const;
 
 /** Call at the top of a test file. Each call of the result is a browser of its own, which is closed after the test. */
 export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
@@ -77,7 +78,7 @@ export async function confirm(page: Page, verb: string): Promise<void> {
 
 /**
  * Checks the page with axe, in light and in dark. With a folder in `CONSOLE_SCREENSHOTS`, it also saves both pictures
- * there.
+ * there, and both at a phone's width.
  */
 export async function inspect(page: Page, name: string): Promise<void> {
   const folder = process.env["CONSOLE_SCREENSHOTS"];
@@ -85,14 +86,19 @@ export async function inspect(page: Page, name: string): Promise<void> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
   for (const colorScheme of ["dark", "light"] as const) {
     await page.emulateMedia({ colorScheme });
-    if (folder !== undefined) {
-      mkdirSync(folder, { recursive: true });
-      await page.screenshot({ path: join(folder, `${name}-${colorScheme}.png`), fullPage: true });
-    }
+    if (folder !== undefined) await savePictures(page, join(folder, `${name}-${colorScheme}`));
     const options = { resultTypes: ["violations"], ...(colorScheme === "dark" && { runOnly: ["color-contrast"] }) };
     const { violations } = await page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(options)})`);
     const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
     const found = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
     expect(found, `${name} in ${colorScheme}`).toEqual([]);
   }
+}
+
+async function savePictures(page: Page, stem: string): Promise<void> {
+  const size = page.viewportSize() ?? PHONE;
+  if (size.width > PHONE.width) await page.screenshot({ path: `${stem}.png`, fullPage: true });
+  await page.setViewportSize(PHONE);
+  await page.screenshot({ path: `${stem}-narrow.png`, fullPage: true });
+  await page.setViewportSize(size);
 }

@@ -1,49 +1,91 @@
-/** The sections of the console. Each is loaded when it is first opened. */
+/** The sections of the console, in the order of the menu. Each is loaded when it is first opened. */
 import { Blocks, KeyRound, LogIn, type LucideIcon, Network, ScrollText, ShieldCheck, Users } from "lucide-react";
 import { type ComponentType, lazy } from "react";
 import { useNamespace } from "../api/location.ts";
-import { useMounts } from "../api/node.ts";
-import { useMay } from "../api/queries.ts";
+import { type Mounts, useMounts } from "../api/node.ts";
+import { type Rules, useRules } from "../api/rules.ts";
 import type { SectionProps } from "../pages/section-props.ts";
 
+/** What decides whether the menu offers a section. */
+interface Standing extends Pick<Rules, "may" | "mayBelow"> {
+  readonly mounts: Mounts;
+  /** True in the root namespace. */
+  readonly isRoot: boolean;
+}
+
 export interface Section {
+  /** The first segment of its addresses. */
   readonly name: string;
   readonly title: string;
   readonly icon: LucideIcon;
   readonly View: ComponentType<SectionProps>;
+  /** True if the token can do something there. Without it, only links lead to the section. */
+  readonly isOffered?: (standing: Standing) => boolean;
 }
 
-const section = (
-  name: string,
-  title: string,
-  icon: LucideIcon,
-  load: () => Promise<{ default: Section["View"] }>,
-): Section => ({ name, title, icon, View: lazy(load) });
-
 export const SECTIONS: readonly Section[] = [
-  section("cluster", "Cluster", Network, () => import("../pages/cluster/page.tsx")),
-  section("secrets", "Secrets", KeyRound, () => import("../pages/secrets/page.tsx")),
-  section("engines", "Engines", Blocks, () => import("../pages/engines/page.tsx")),
-  section("logins", "Logins", LogIn, async () => ({ default: (await import("../pages/engines/page.tsx")).LoginsPage })),
-  section("access", "Access", ShieldCheck, () => import("../pages/access/page.tsx")),
-  section("audit", "Audit", ScrollText, () => import("../pages/audit/page.tsx")),
-  section("ceremony", "Ceremonies", Users, () => import("../pages/ceremony/page.tsx")),
+  {
+    name: "cluster",
+    title: "Cluster",
+    icon: Network,
+    View: lazy(() => import("../pages/cluster/page.tsx")),
+    isOffered: ({ may, isRoot }) => isRoot && may("sys/overview", "read"),
+  },
+  {
+    name: "secrets",
+    title: "Secrets",
+    icon: KeyRound,
+    View: lazy(() => import("../pages/secrets/page.tsx")),
+    isOffered: () => true,
+  },
+  {
+    name: "engines",
+    title: "Engines",
+    icon: Blocks,
+    View: lazy(() => import("../pages/engines/page.tsx")),
+    isOffered: ({ may, mounts }) =>
+      mounts.engines.length > 0 || may("sys/mounts/new", "update") || may("sys/leases/lookup/", "sudo"),
+  },
+  {
+    name: "logins",
+    title: "Logins",
+    icon: LogIn,
+    View: lazy(async () => ({ default: (await import("../pages/engines/page.tsx")).LoginsPage })),
+    isOffered: ({ may, mayBelow, mounts }) =>
+      mounts.logins.some(({ path }) => path !== "auth/token/" && mayBelow(path)) || may("sys/auth/new", "sudo"),
+  },
+  {
+    name: "access",
+    title: "Access",
+    icon: ShieldCheck,
+    View: lazy(() => import("../pages/access/page.tsx")),
+    isOffered: ({ may }) => may("sys/policies/explain", "update") || may("sys/policies/acl/", "list"),
+  },
+  {
+    name: "audit",
+    title: "Audit",
+    icon: ScrollText,
+    View: lazy(() => import("../pages/audit/page.tsx")),
+    isOffered: ({ may }) => may("sys/audit-tail", "sudo"),
+  },
+  {
+    name: "ceremony",
+    title: "Ceremonies",
+    icon: Users,
+    View: lazy(() => import("../pages/ceremony/page.tsx")),
+    isOffered: ({ isRoot }) => isRoot,
+  },
 ];
 
-const PROBES = ["sys/overview", "sys/audit-tail", "sys/mounts/new", "sys/auth/new", "sys/leases/lookup/"];
+const NO_MOUNTS: Mounts = { stores: [], engines: [], logins: [] };
 
 /** Returns the sections in which the token can do something, or undefined until that is known. */
 export function useUsableSections(): readonly Section[] | undefined {
-  const may = useMay(PROBES);
-  const { data: mounts, isPending } = useMounts();
+  const rules = useRules();
+  const { data: mounts = NO_MOUNTS, isPending } = useMounts();
   const isRoot = useNamespace() === "";
-  if (!may.isKnown || isPending) return undefined;
-  const usable: Record<string, boolean> = {
-    cluster: isRoot && may("sys/overview", "read"),
-    engines: Boolean(mounts?.engines.length) || may("sys/mounts/new", "update") || may("sys/leases/lookup/", "sudo"),
-    logins: mounts?.logins.some(({ path }) => path !== "auth/token/") === true || may("sys/auth/new", "sudo"),
-    audit: may("sys/audit-tail", "sudo"),
-    ceremony: isRoot,
-  };
-  return SECTIONS.filter(({ name }) => usable[name] ?? true);
+  if (!rules.isKnown || isPending) return undefined;
+  // A token that may not read its rules is offered only what its mounts show.
+  const may: Rules["may"] = rules.isBlind ? () => false : rules.may;
+  return SECTIONS.filter(({ isOffered }) => isOffered?.({ may, mayBelow: rules.mayBelow, mounts, isRoot }));
 }

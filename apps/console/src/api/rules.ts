@@ -1,0 +1,42 @@
+/** What the token may do in the page's namespace, known without a request for each path. */
+import { useMemo } from "react";
+import { useSession } from "../session/store.ts";
+import { useNamespace } from "./location.ts";
+import { useLoad } from "./queries.ts";
+import { hasStatus, read } from "./request.ts";
+import { type ResultantAcl, RuleSet } from "./rule-set.ts";
+
+export interface Rules extends Pick<RuleSet, "may" | "mayBelow" | "namesBelow" | "pathsBelow"> {
+  /** False until the node has answered. Meanwhile nothing is allowed. */
+  readonly isKnown: boolean;
+  /** True if the token may not read its rules. It is then offered everything, and the node decides. */
+  readonly isBlind: boolean;
+}
+
+const NOTHING: ResultantAcl = { root: false, exact_paths: {}, glob_paths: {} };
+const EVERYTHING: ResultantAcl = { ...NOTHING, root: true };
+
+export function useRules(): Rules {
+  const home = useSession()?.namespace;
+  const namespace = useNamespace();
+  const { data, errorUpdateCount } = useLoad(["rules"], (signal) => readRules(home ?? "", signal), {
+    enabled: home !== undefined,
+  });
+  const isBlind = data === null || (data === undefined && errorUpdateCount > 0);
+  return useMemo(() => {
+    // Rules begin at the token's namespace, and grant nothing outside it.
+    const [from, to] = [home ? `${home}/` : "", namespace ? `${namespace}/` : ""];
+    const acl = isBlind ? EVERYTHING : to.startsWith(from) ? (data ?? NOTHING) : NOTHING;
+    const { may, mayBelow, namesBelow, pathsBelow } = new RuleSet(acl, to.slice(from.length));
+    return { isKnown: isBlind || data !== undefined, isBlind, may, mayBelow, namesBelow, pathsBelow };
+  }, [data, isBlind, home, namespace]);
+}
+
+async function readRules(namespace: string, signal: AbortSignal): Promise<ResultantAcl | null> {
+  try {
+    return await read<ResultantAcl>("sys/internal/ui/resultant-acl", { namespace, signal });
+  } catch (error) {
+    if (hasStatus(error, 403)) return null;
+    throw error;
+  }
+}
