@@ -3,7 +3,7 @@ import { LocalError } from "../errors.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { dataArguments } from "../input/data-arguments.ts";
+import { DATA_FLAGS, givenData } from "../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
@@ -17,6 +17,7 @@ export const patch: Command = defineCommand({
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
+    ...DATA_FLAGS,
     force: { kind: "switch", alias: "f", help: "Send a patch without data." },
   },
   positional: { min: 1, max: 1024 },
@@ -24,10 +25,10 @@ export const patch: Command = defineCommand({
     const [typed = "", ...data] = positional;
     const path = apiPath(typed);
     const format = formatFrom(context, flags.format);
-    if (data.length === 0 && !flags.force) {
+    if (data.length + flags.ask.length === 0 && !flags.force) {
       throw new LocalError("No data given. Give key=value, @file or -, or -force to patch without data.");
     }
-    const body = data.length === 0 ? "{}" : await dataArguments(context, data);
+    const body = (await givenData(context, data, flags)) ?? "{}";
     const response = await new ServerApi(connectionFrom(context, flags)).call({ method: "PATCH", path, body });
     const done = `Success! Data written to: ${path}`;
     if (response.json === undefined) return printDone(context, format, done);

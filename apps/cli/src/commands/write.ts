@@ -3,7 +3,7 @@ import { EXIT, LocalError } from "../errors.ts";
 import { apiPath } from "../http/api-path.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { dataArguments } from "../input/data-arguments.ts";
+import { DATA_FLAGS, givenData } from "../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { printDone } from "../output/output.ts";
 import { printSecret } from "../output/secret-output.ts";
@@ -17,22 +17,24 @@ export const write: Command = defineCommand({
 
   strongroom write secret/config max_versions=5
   strongroom write secret/data/app @body.json
+  strongroom write auth/userpass/users/mia -ask=password
   strongroom write -force sys/step-down`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
+    ...DATA_FLAGS,
     force: { kind: "switch", alias: "f", help: "Write without data." },
   },
   positional: { min: 1, max: 1024 },
   async run(context, { flags, positional }) {
     const [typed = "", ...data] = positional;
     const path = apiPath(typed);
-    if (data.length === 0 && !flags.force) {
+    if (data.length + flags.ask.length === 0 && !flags.force) {
       throw new LocalError("No data given. Give key=value, @file or -, or -force to write without data.");
     }
     const format = formatFrom(context, flags.format);
-    const body = data.length === 0 ? "{}" : await dataArguments(context, data);
+    const body = (await givenData(context, data, flags)) ?? "{}";
     const connection = connectionFrom(context, flags);
     // The response of this path is always wrapped; for others that is optional.
     const wrapTtl = path === "sys/wrapping/wrap" && connection.wrapTtl === undefined ? DEFAULT_WRAP_TTL : undefined;

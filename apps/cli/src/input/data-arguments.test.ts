@@ -71,6 +71,23 @@ describe("data arguments", () => {
     }
   });
 
+  it("take a value from a hidden prompt with -ask, and send nothing without a terminal or an answer", async () => {
+    expect((await write(["-ask=pw"], { typed: "piped" })).err).toContain("needs a terminal");
+    expect((await write(["-ask=pw"], { answer: "", typed: "" })).err).toContain("Nothing was entered");
+    expect((await write(["-ask=pw", "pw=1"], { answer: "", typed: "x" })).err).toContain("already has a value");
+    expect((await write(["-ask=pw", "-non-interactive"], { answer: "", typed: "x" })).code).toBe(1);
+    expect(harness.seen).toEqual([]);
+    expect(await sent(["-ask=pw", "a=1"], { answer: "", typed: "@ -" })).toBe('{"a":"1","pw":"@ -"}');
+  });
+
+  it("are JSON where -json says so, with all digits", async () => {
+    expect(await sent(["n=1.10", "-json=n", "-ask=o", "-json=o"], { answer: "", typed: '{"a":[]}' })).toBe(
+      '{"n":1.10,"o":{"a":[]}}',
+    );
+    expect((await write(["n=hunter2", "-json=n"])).err).toBe("The value of n is not valid JSON.\n");
+    expect((await write(["n=1", "-json=m"])).err).toContain("needs exactly one value");
+  });
+
   it("never quote a value in an error", async () => {
     const bad = file("bad.json", '{\n  "user": "app",\n  "password": hunter2\n}');
     const results = [

@@ -56,9 +56,10 @@ export function Value({ name, text, masked = false }: ValueProps): ReactNode {
   );
 }
 
-/** Shows the command that does the same. `words` follow `strongroom`, and must hold no secret. */
+/** Shows the command that does the same. `words` follow `strongroom`, and must hold no secret. Without words, it shows nothing. */
 export function Command({ words }: { readonly words: readonly string[] }): ReactNode {
   const line = commandLine(words, useNamespace());
+  if (words.length === 0) return null;
   return (
     <div className="command">
       <Terminal />

@@ -1,10 +1,11 @@
 /** The inputs of a generated form. */
 import { Plus, X } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { isSensitive } from "../api/command-line.ts";
 import type { JsonObject } from "../api/json.ts";
 import { Button } from "../components/button.tsx";
 import { Field, VERBATIM } from "../components/form.tsx";
-import { type Edits, type Fields, type Input, inputOf, isSensitive, type Schema, storedValue } from "./values.ts";
+import { type Edits, type Fields, type Input, inputOf, type Schema, storedValue } from "./values.ts";
 import "./forms.css";
 
 interface InputsProps {
@@ -15,11 +16,13 @@ interface InputsProps {
   readonly onChange: (edits: Edits) => void;
   /** The fields that come first. The others are folded away. */
   readonly first?: readonly string[] | undefined;
+  /** Shows only these fields, in this order. */
+  readonly only?: readonly string[] | undefined;
 }
 
 const FILTER_FROM = 12;
 
-export function Inputs({ fields, stored, edits, onChange, first }: InputsProps): ReactNode {
+export function Inputs({ fields, stored, edits, onChange, first, only }: InputsProps): ReactNode {
   const [filter, setFilter] = useState("");
   const input = (name: string): ReactNode => {
     const schema = fields[name] ?? {};
@@ -47,6 +50,7 @@ export function Inputs({ fields, stored, edits, onChange, first }: InputsProps):
       </div>
     );
   };
+  if (only) return <div className="inputs">{only.filter((name) => name in fields).map(input)}</div>;
   const rest = Object.keys(fields).filter((name) => !first?.includes(name));
   const others = (
     <div className="stack">

@@ -1,5 +1,6 @@
 /** The form of one object of the API, such as a role or a mount's settings. */
 import { type ReactNode, useState } from "react";
+import { isSensitive } from "../api/command-line.ts";
 import type { Json, JsonObject } from "../api/json.ts";
 import { queries, useAction, useLoad, useMay } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
@@ -12,13 +13,15 @@ import { useDraft } from "../session/drafts.ts";
 import type { Endpoint } from "./description.ts";
 import { Inputs } from "./inputs.tsx";
 import { Result } from "./result.tsx";
-import { argumentsOf, bodyOf, conflictOf, type Edits, isSensitive, resent } from "./values.ts";
+import { argumentsOf, bodyOf, conflictOf, type Edits, resent } from "./values.ts";
 
 interface ObjectFormProps {
   readonly endpoint: Endpoint;
   readonly path: string;
   /** Buttons for an object that exists. */
   readonly actions?: ReactNode;
+  /** Shows only these fields, in this order. */
+  readonly only?: readonly string[];
 }
 
 /** The object, null if it does not exist, or the refusal to read it. */
@@ -44,7 +47,13 @@ function objectIn(stored: Stored): JsonObject | undefined {
   return stored instanceof Error || stored === null ? undefined : stored;
 }
 
-function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & { readonly stored: Stored }): ReactNode {
+function Editor({
+  endpoint,
+  path,
+  actions,
+  only,
+  stored: loaded,
+}: ObjectFormProps & { readonly stored: Stored }): ReactNode {
   const { fields, operations, rewrite } = endpoint;
   const stored = objectIn(loaded);
   const may = useMay([path]);
@@ -84,7 +93,8 @@ function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & {
     setSaved(false);
   };
   const command = (): string[] => {
-    const pairs = argumentsOf(edits);
+    const pairs = argumentsOf(fields, edits);
+    if (pairs === undefined) return [];
     if (pairs.length === 0) return stored ? ["read", path] : ["write", "-force", path];
     // With the edits alone, this write would reset all other fields.
     if (isWhole) return ["write", path, "@all-fields.json"];
@@ -111,7 +121,7 @@ function Editor({ endpoint, path, actions, stored: loaded }: ObjectFormProps & {
       {mayWrite && (
         <Form className="card" onSubmit={save.mutate}>
           <div className="stack padded">
-            <Inputs fields={fields} stored={stored} edits={edits} onChange={change} />
+            <Inputs fields={fields} stored={stored} edits={edits} onChange={change} only={only} />
             <Command words={command()} />
           </div>
           <div className="stack tight form-actions">

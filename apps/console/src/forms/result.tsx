@@ -1,8 +1,8 @@
 import type { ReactNode } from "react";
+import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, textOf } from "../api/json.ts";
 import { Value } from "../components/copy.tsx";
 import { Facts } from "../components/layout.tsx";
-import { isSensitive } from "./values.ts";
 
 /** Shows the members of a response. Those whose names suggest a secret are masked, at any depth. */
 export function Result({ data }: { readonly data: Json }): ReactNode {

@@ -1,5 +1,5 @@
 /** Converts between the values of the API and the inputs of a generated form. */
-import { HIDDEN_VALUE } from "../api/command-line.ts";
+import { fieldWords, isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../api/json.ts";
 
 export interface Schema {
@@ -13,14 +13,6 @@ export type Fields = Readonly<Record<string, Schema>>;
 export type Input = string | boolean | readonly string[];
 /** The inputs that the user has changed. No other field is sent. */
 export type Edits = Readonly<Record<string, Input>>;
-
-const SENSITIVE =
-  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|pem_json|backup|_hash)$|^(?:key|keys|code|otp|credentials|url|connection_ur[il])$/;
-
-/** Tells by its name whether a field may hold a secret. */
-export function isSensitive(name: string): boolean {
-  return SENSITIVE.test(name);
-}
 
 /** Returns a field's stored value. A read may group some fields, as a database's `connection_details`. */
 export function storedValue(stored: JsonObject, name: string): Json | undefined {
@@ -67,14 +59,13 @@ export function conflictOf(
   return `another client changed ${changed.join(" and ")} during your edit. Save again to replace that, or discard your edit to see it`;
 }
 
-/** Returns the edits as the arguments of `strongroom write`, without secrets and long texts. */
-export function argumentsOf(edits: Edits): string[] {
-  return Object.entries(edits).flatMap(([name, input]) => {
-    const texts = typeof input === "object" ? (input.length > 0 ? input : [""]) : [String(input)];
-    const isHidden = (text: string): boolean =>
-      typeof input !== "boolean" && (isSensitive(name) || /\n|^[@{[]|^-$/.test(text));
-    return texts.map((text) => `${name}=${isHidden(text) ? HIDDEN_VALUE : text}`);
-  });
+/** Returns the edits as the arguments of `strongroom write`. Undefined if a value is malformed. */
+export function argumentsOf(fields: Fields, edits: Edits): string[] | undefined {
+  try {
+    return fieldWords(bodyOf(fields, edits), (name) => fields[name]?.type === undefined);
+  } catch {
+    return undefined;
+  }
 }
 
 export function durationText(seconds: number): string {

@@ -4,7 +4,7 @@ import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
-import { dataArguments } from "../../input/data-arguments.ts";
+import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { keyValueTable, print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
@@ -28,6 +28,7 @@ export const kvPatch: Command = defineCommand({
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
+    ...DATA_FLAGS,
     ...MOUNT_FLAG,
     cas: { kind: "integer", help: "Write only if this is the current version (check-and-set)." },
     method: { kind: "string", help: "patch or rw.", default: "patch, then rw if the token may not patch" },
@@ -39,9 +40,9 @@ export const kvPatch: Command = defineCommand({
     const { method, cas, "remove-data": removed } = flags;
     if (method !== undefined && method !== "patch" && method !== "rw")
       throw new LocalError('Invalid -method: use "patch" or "rw".');
-    if (args.length === 0 && removed.length === 0)
+    if (args.length + flags.ask.length === 0 && removed.length === 0)
       throw new LocalError("No data given. Give the keys to change, or -remove-data.");
-    const data = args.length === 0 ? {} : (parseExactly(await dataArguments(context, args)) as Members);
+    const data = parseExactly((await givenData(context, args, flags)) ?? "{}") as Members;
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const target = endpoint(await kvPath(api, path, flags.mount, "versions"), "data");

@@ -3,33 +3,36 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { dataArguments } from "../../input/data-arguments.ts";
+import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { keyValueTable, print, printDone } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
 export const kvPut: Command = defineCommand({
-  usage: "[options] PATH (K=V… | @FILE | -)",
+  usage: "[options] PATH (K=V… | @FILE | - | -ask=KEY…)",
   description: `Writes a new version of a secret. It replaces the previous data completely; \`kv patch\` changes single keys. FILE is a JSON object or a .env file.
 
   strongroom kv put secret/app @app.json
   strongroom kv put secret/app @.env
+  strongroom kv put secret/app -ask=password port=5432 -json=port
   generate-password | strongroom kv put secret/app password=-
   strongroom kv put -cas=0 secret/app key=value      only if the secret is new`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
+    ...DATA_FLAGS,
     ...MOUNT_FLAG,
     cas: {
       kind: "integer",
       help: "Write only if this is the current version (check-and-set). 0: only if the secret is new.",
     },
   },
-  positional: { min: 2, max: 1024 },
+  positional: { min: 1, max: 1024 },
   async run(context, { flags, positional }) {
     const [path = "", ...args] = positional;
-    const data = await dataArguments(context, args);
+    const data = await givenData(context, args, flags);
+    if (data === undefined) throw new LocalError("No data given. Give key=value, -ask=key, @file or -.");
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
     const found = await kvPath(api, path, flags.mount);

@@ -55,7 +55,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
       });
     },
   });
-  const pairs = argumentsOf(edits);
+  const pairs = argumentsOf(fields, edits) ?? ["@fields.json"];
   const force = operation === "update" && pairs.length === 0 ? ["-force"] : [];
   const command =
     operation === "list"

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { HIDDEN_VALUE } from "../../api/command-line.ts";
+import { secretWords } from "../../api/command-line.ts";
 import type { JsonObject } from "../../api/json.ts";
 import { useAction } from "../../api/queries.ts";
 import { Button } from "../../components/button.tsx";
@@ -40,14 +40,7 @@ export function Review({ entry, base, data, onRebase, onSaved, onClose }: Review
       {conflict !== "" && <Notice tone="warn">{conflict}</Notice>}
       {base.state === "unreadable" && <Notice tone="warn">This replaces all keys that the secret has now.</Notice>}
       <Changes changes={changes} />
-      <Command
-        words={[
-          ...commandFor(entry, "put"),
-          ...cas,
-          entry.path,
-          ...Object.keys(data).map((key) => `${key}=${HIDDEN_VALUE}`),
-        ]}
-      />
+      <Command words={[...commandFor(entry, "put"), ...cas, entry.path, ...secretWords(data)]} />
       <Failure error={save.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>

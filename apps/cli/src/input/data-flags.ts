@@ -1,0 +1,57 @@
+/** The flags of the commands that write data: values typed at a prompt, and values that are not text. */
+import { parseExactly } from "@strongroom/runtime";
+import { LocalError } from "../errors.ts";
+import type { Context } from "./context.ts";
+import { dataArguments, dataMembers, jsonOf, warnOfHistory } from "./data-arguments.ts";
+import type { FlagValues } from "./flags.ts";
+
+export const DATA_FLAGS = {
+  ask: {
+    kind: "list",
+    value: "KEY",
+    help: "Ask for the value of KEY on the terminal, without showing it. May be given more than once.",
+  },
+  json: {
+    kind: "list",
+    value: "KEY",
+    help: "The value of KEY is JSON, such as a number, a list or an object. May be given more than once.",
+  },
+} as const;
+
+/** Returns the JSON text of the data, or undefined if the command line gives none. Throws `LocalError`. */
+export async function givenData(
+  context: Context,
+  args: readonly string[],
+  { ask, json }: FlagValues<typeof DATA_FLAGS>,
+): Promise<string | undefined> {
+  if (ask.length === 0 && json.length === 0) return args.length === 0 ? undefined : dataArguments(context, args);
+  const members = new Map(await dataMembers(context, args));
+  warnOfHistory(context, args);
+  for (const key of new Set(ask)) {
+    if (members.has(key)) throw new LocalError(`-ask=${key} names a key that already has a value. Give only one.`);
+    members.set(key, await askedValue(context, key, json.includes(key)));
+  }
+  for (const key of new Set(json)) members.set(key, parsedValue(key, members.get(key)));
+  return jsonOf(members);
+}
+
+async function askedValue({ terminal }: Context, key: string, isJson: boolean): Promise<string> {
+  // In a pasted script, the next command would become the value.
+  if (terminal.ask === undefined) {
+    throw new LocalError(`-ask=${key} needs a terminal. In a script, give ${key}=@FILE or ${key}=-.`);
+  }
+  const value = await terminal.promptHidden(`Value of ${key}${isJson ? " as JSON" : ""} (will be hidden): `);
+  if (value === "")
+    throw new LocalError(`Nothing was entered, so nothing was written. For an empty value, give ${key}=.`);
+  return value;
+}
+
+function parsedValue(key: string, text: unknown): unknown {
+  if (typeof text !== "string") throw new LocalError(`-json=${key} needs exactly one value for this key, as text.`);
+  try {
+    return parseExactly(text);
+  } catch {
+    // The parser's message may quote the value.
+    throw new LocalError(`The value of ${key} is not valid JSON.`);
+  }
+}
