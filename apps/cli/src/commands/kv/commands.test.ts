@@ -178,7 +178,7 @@ describe("kv put", () => {
   });
 
   it.each([
-    [["secret/app"], "Not enough arguments"],
+    [["secret/app"], "No data given"],
     [["secret/app", "novalue"], "key=value"],
     [["secret/app", "=x"], "key=value"],
     [["secret/app", "@/nonexistent.json"], "/nonexistent.json"],
