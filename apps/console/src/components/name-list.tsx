@@ -9,12 +9,14 @@ interface NameListProps {
   readonly names: readonly string[];
   readonly hrefOf: (name: string) => string;
   readonly iconOf: (name: string) => LucideIcon;
+  /** Renders a row whose name is an ID. */
+  readonly contentOf?: (name: string) => ReactNode;
 }
 
 const ROW_PX = 38;
 
 /** A list of links of any length. Only the rows near the visible ones are in the document. */
-export function NameList({ label, names, hrefOf, iconOf }: NameListProps): ReactNode {
+export function NameList({ label, names, hrefOf, iconOf, contentOf }: NameListProps): ReactNode {
   const viewport = useRef<HTMLDivElement>(null);
   const rows = useVirtualizer({
     count: names.length,
@@ -32,7 +34,7 @@ export function NameList({ label, names, hrefOf, iconOf }: NameListProps): React
             <li key={name} style={{ top: start, height: ROW_PX }} aria-posinset={index + 1} aria-setsize={names.length}>
               <Link href={hrefOf(name)}>
                 <Icon />
-                <span className="clipped">{name}</span>
+                {contentOf?.(name) ?? <span className="clipped">{name}</span>}
               </Link>
             </li>
           );
@@ -44,6 +46,11 @@ export function NameList({ label, names, hrefOf, iconOf }: NameListProps): React
 
 /** Returns the names that contain each word of the filter, in any case. */
 export function matching(names: readonly string[], filter: string): readonly string[] {
+  return filter.trim() === "" ? names : names.filter(matcher(filter));
+}
+
+/** Returns a test for texts that contain each word of the filter, in any case. */
+export function matcher(filter: string): (text: string) => boolean {
   const words = filter.toLowerCase().split(" ").filter(Boolean);
-  return words.length === 0 ? names : names.filter((name) => words.every((word) => name.toLowerCase().includes(word)));
+  return (text) => words.every((word) => text.toLowerCase().includes(word));
 }

@@ -20,6 +20,7 @@ type Context = Omit<SystemContext, "transaction">;
 
 const LIMIT_MAX = 10_000;
 const NAMING_MS = 10_000;
+const CUT = { node: "", kind: "cut", message: "the period has more readers than one search can list" };
 const TIME = "a duration before now such as 24h, a date, or a time in RFC 3339";
 
 export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "streams">): SystemPath {
@@ -40,6 +41,13 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
       operations: { type: "comma-string-slice", description: `Some of ${AUDITED_OPERATIONS.join(", ")}.` },
       request_id: { type: "string", description: "The id of a request.", default: "" },
       errors: { type: "bool", description: "List only requests that failed or were denied.", default: false },
+      readers: {
+        type: "bool",
+        description:
+          "List only the last read of each path by each token and address that returned a value. If there are more " +
+          'than "limit", a gap of the kind "cut" says so: divide the period.',
+        default: false,
+      },
       since: { type: "string", description: `The start of the period: ${TIME}.`, default: "" },
       until: { type: "string", description: `The end of the period: ${TIME}.`, default: "" },
       limit: { type: "int", description: `The size of the page, at most ${LIMIT_MAX}.`, default: 1000 },
@@ -52,11 +60,15 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
           const authorize = requireAuditAccess(services, context, fields.schemas);
           const limit = fields.get("limit");
           if (limit < 1 || limit > LIMIT_MAX) throw invalid(`"limit" must be between 1 and ${LIMIT_MAX}`);
+          const isOfReaders = fields.get("readers");
+          if (isOfReaders && (fields.get("after") !== "" || fields.get("errors") || fields.get("operations")?.length))
+            throw invalid('"readers" cannot be combined with "after", "errors" or "operations"');
           const given = {
             path: fields.get("path"),
             client: fields.get("client"),
             addresses: fields.get("address") ?? [],
-            operations: fields.get("operations") ?? [],
+            operations: isOfReaders ? ["read"] : (fields.get("operations") ?? []),
+            ...(isOfReaders && { only: "readers" as const }),
             requestId: fields.get("request_id"),
             errors: fields.get("errors"),
             since: fields.get("since"),
@@ -89,12 +101,14 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
       : await reviewed(services, context, (review) => resolveClient(review, namespace, asked.client));
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
   const { requests, more, ...page } = mergePages(await searchMembers(services, query), query.limit);
-  const gaps = [...page.gaps, ...untraced];
+  // The last reads are known only once the whole period is read, so no later page could continue them.
+  const isCut = more && query.only === "readers";
+  const gaps = [...page.gaps, ...untraced, ...(isCut ? [CUT] : [])];
   const kind =
     client?.kind === "unknown" && (requests.length > 0 || (await isRecorded(services, query)))
       ? "recorded"
       : client?.kind;
-  const last = more ? requests.at(-1) : undefined;
+  const last = more && !isCut ? requests.at(-1) : undefined;
   const named = await reviewed(services, context, (review) => withPeople(review, namespace, requests));
   const data = {
     requests: named.map((found) => ({ ...found })),

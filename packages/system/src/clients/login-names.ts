@@ -9,7 +9,10 @@ const GENERATED_NAME = /^entity_[0-9a-f]{8}$/;
 /** The auth methods of a namespace, by their accessors. */
 export type AuthMounts = ReadonlyMap<string, Mount>;
 
-export function authMountsOf({ services, tx }: Review, home: Namespace): AuthMounts {
+export function authMountsOf(
+  { services, tx }: { readonly services: Pick<Review["services"], "mounts">; readonly tx: Review["tx"] },
+  home: Namespace,
+): AuthMounts {
   const table = services.mounts.all(tx, "read").of(home.id);
   const mounts = [...table.uuids].flatMap((uuid) => table.byUuid.get(uuid) ?? []);
   return new Map(

@@ -4,6 +4,7 @@ import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { briefEntities } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
@@ -19,7 +20,7 @@ const ID = { type: "string", description: "The entity's id." } as const;
 type Settings = Fields<typeof SETTINGS>;
 
 export function entityPaths(
-  services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
+  services: Pick<CoreServices, "budgets" | "dependencies" | "identities" | "mounts">,
 ): readonly SystemPath[] {
   const { identities } = services;
   const { entities } = identities;
@@ -49,13 +50,22 @@ export function entityPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: LIST_FIELDS,
+      fields: {
+        ...LIST_FIELDS,
+        brief: {
+          type: "bool",
+          description: "Describe each entity only by its name, its login names and whether it is disabled.",
+          default: false,
+        },
+      },
       operations: {
         list: {
           summary: "List the ids of all entities.",
-          handler: async ({ transaction }, fields) => {
-            const table = services.mounts.table(transaction, "read");
+          handler: async (context, fields) => {
+            const { transaction } = context;
             const page = { after: fields.get("after"), limit: fields.get("limit") };
+            if (fields.get("brief")) return await briefEntities(services, context, page);
+            const table = services.mounts.table(transaction, "read");
             return listPage(await entities.ids(transaction), page, (id) => {
               const entity = entities.get(transaction, id);
               if (entity === undefined) return undefined;

@@ -21,6 +21,7 @@ const SETTINGS = {
   member_group_ids: { type: "comma-string-slice", description: "The groups that are members." },
   member_entity_ids: { type: "comma-string-slice", description: "The entities that are members of an internal group." },
   ...ACCESS_FIELDS,
+  cas: { type: "int", description: "Write only if the group still has this modify_index; 0 only creates it." },
 } as const satisfies FieldSchemas;
 
 const NAME = { type: "string", meaning: "lower-case", description: "The group's name (default: random)." } as const;
@@ -181,6 +182,16 @@ async function write(
   await requireIdentityVersion(services);
   const { groups } = services.identities;
   const { known, name, settings } = wish;
+  const cas = settings.get("cas");
+  if (cas !== undefined && cas !== (known?.modifyIndex ?? 0)) {
+    throw new LogicalError(
+      "check_and_set_mismatch",
+      "cas did not match the group's modify_index: read the group again",
+      {
+        fromState: true,
+      },
+    );
+  }
   const before = known ?? newGroup(transaction, groups, { name, entropy, nowMs });
   const type = typeOf(settings.get("type"), known);
   const entityIds = settings.get("member_entity_ids");

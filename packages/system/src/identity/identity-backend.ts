@@ -20,7 +20,14 @@ import { tokenSettingsPaths } from "./oidc/token-settings.ts";
 export function identityPaths(
   services: Pick<
     CoreServices,
-    "clusterVersion" | "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces" | "policies"
+    | "budgets"
+    | "clusterVersion"
+    | "dependencies"
+    | "identities"
+    | "mounts"
+    | "namespaceKeys"
+    | "namespaces"
+    | "policies"
   >,
 ): readonly SystemPath[] {
   const makers = [

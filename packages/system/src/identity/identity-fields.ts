@@ -57,14 +57,15 @@ export async function listPage(
   keys: readonly string[],
   { after, limit }: { readonly after: string; readonly limit: number },
   detail?: (key: string) => JsonMembers | undefined | Promise<JsonMembers | undefined>,
+  maxDetailed: number = MAX_DETAILED,
 ): Promise<LogicalResponse> {
   if (limit < 0) throw new LogicalError("invalid_field", "limit cannot be negative");
   const rest = after === "" ? keys : keys.filter((key) => key > after);
   const page = limit === 0 ? rest : rest.slice(0, limit);
   if (page.length === 0) return { kind: "not-found" };
   if (detail === undefined) return { kind: "list", keys: page };
-  if (page.length > MAX_DETAILED) {
-    const warning = `key_info is only returned for up to ${MAX_DETAILED} keys; list them in pages with "limit" and "after"`;
+  if (page.length > maxDetailed) {
+    const warning = `key_info is only returned for up to ${maxDetailed} keys; list them in pages with "limit" and "after"`;
     return { kind: "list", keys: page, warnings: [warning] };
   }
   const info = new Map<string, JsonMembers>();

@@ -5,8 +5,8 @@ import { write } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
+import { PolicyLink } from "../../components/references.tsx";
 import { Empty, type Explanation, Failure, Loading } from "../../components/states.tsx";
-import { PolicyLink } from "./policy-link.tsx";
 import { type Question, QuestionForm } from "./question.tsx";
 
 export function Explain(): ReactNode {
@@ -41,7 +41,7 @@ export function Explain(): ReactNode {
                   data.rules.length > 0 &&
                   data.rules.map(({ policy, line, path }) => (
                     <div key={`${policy} ${line}`}>
-                      <PolicyLink policy={policy} line={line} />: <code>{path}</code>
+                      <PolicyLink name={policy} line={line} />: <code>{path}</code>
                     </div>
                   )),
               }}

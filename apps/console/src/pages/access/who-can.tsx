@@ -5,10 +5,10 @@ import { useLoad } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
+import { PolicyLink } from "../../components/references.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { HolderName, type NamedHolder } from "./holder-name.tsx";
-import { PolicyLink } from "./policy-link.tsx";
 import { type Question, QuestionForm } from "./question.tsx";
 
 interface Holder extends NamedHolder {
@@ -55,7 +55,7 @@ export function Holders({ path, operation }: Question): ReactNode {
     <>
       {rules.map(({ policy, line, path: pattern, from }) => (
         <div key={`${policy} ${line}`}>
-          <PolicyLink policy={policy} line={line} namespace={namespace && `${here}/${namespace}`} />:{" "}
+          <PolicyLink name={policy} line={line} namespace={namespace && `${here}/${namespace}`} />:{" "}
           <code>{pattern}</code>
           {from && <span className="muted"> from {from}</span>}
         </div>

@@ -8,8 +8,9 @@ import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Empty, Failure, Notice } from "../../components/states.tsx";
-import { type AuditedRequest, Requests } from "./requests.tsx";
+import { Requests } from "./requests.tsx";
 import { type Filter, flagsOf } from "./search.tsx";
+import type { AuditedRequest } from "./trail.ts";
 
 interface AuditRecord {
   readonly time: string;

@@ -2,25 +2,7 @@ import type { ReactNode } from "react";
 import { Badge, type Tone } from "../../components/layout.tsx";
 import { Table } from "../../components/table.tsx";
 import { Moment } from "../../components/time.tsx";
-
-/** A request with its result, as `sys/audit-search` returns it. */
-export interface AuditedRequest {
-  readonly time: string;
-  readonly client: string;
-  readonly address: string;
-  readonly operation: string;
-  readonly path: string;
-  readonly result: string;
-  readonly error: string;
-  readonly request_id: string;
-  readonly node: string;
-  readonly token?: string;
-  readonly parent?: string;
-  readonly role?: string;
-  readonly person?: string;
-  readonly via?: string;
-  readonly version?: number;
-}
+import type { AuditedRequest } from "./trail.ts";
 
 const TONES: Readonly<Record<string, Tone>> = { ok: "good", wrapped: "info", denied: "bad", error: "warn" };
 

@@ -7,7 +7,8 @@ import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
-import { type AuditedRequest, Requests } from "./requests.tsx";
+import { Requests } from "./requests.tsx";
+import type { AuditedRequest } from "./trail.ts";
 
 /** Named like the flags of `audit search` and `audit tail`. An empty value selects everything. */
 export type Filter = Partial<

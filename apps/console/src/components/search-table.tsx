@@ -1,0 +1,45 @@
+import { type ComponentProps, type ReactNode, useState } from "react";
+import { VERBATIM } from "./form.tsx";
+import { matcher } from "./name-list.tsx";
+import { Table } from "./table.tsx";
+
+type SearchTableProps<Row> = ComponentProps<typeof Table<Row>> & {
+  /** The text in which a row is found. */
+  readonly textOf: (row: Row) => string;
+  readonly onSearch?: (filter: string) => void;
+};
+
+/** A table this short is read faster than it is searched. */
+const SHORT = 5;
+
+/** A table with a search of its own, since the browser's search misses the rows that are not rendered yet. */
+export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTableProps<Row>): ReactNode {
+  const [filter, setFilter] = useState("");
+  const matches = matcher(filter);
+  const found = filter === "" ? rows : rows.filter((row) => matches(textOf(row)));
+  return (
+    <>
+      {(rows.length > SHORT || filter !== "") && (
+        <div className="row padded">
+          <input
+            {...VERBATIM}
+            type="search"
+            className="grow"
+            aria-label={`Search ${table.label.toLowerCase()}`}
+            placeholder={`Search ${table.label.toLowerCase()}`}
+            value={filter}
+            onChange={({ target }) => {
+              setFilter(target.value);
+              onSearch?.(target.value);
+            }}
+          />
+          <span role="status" className="muted small">
+            {filter !== "" && `${found.length} of `}
+            {rows.length}
+          </span>
+        </div>
+      )}
+      <Table key={filter} rowsAtOnce={50} {...table} rows={found} />
+    </>
+  );
+}

@@ -1,0 +1,40 @@
+/** The period of a search, and the parts of it that the search could not see. */
+import type { ReactNode } from "react";
+import { Notice } from "../../components/states.tsx";
+import type { Gap } from "./trail.ts";
+
+const PERIODS = {
+  "1h": "Last hour",
+  "24h": "Last 24 hours",
+  "168h": "Last 7 days",
+  "720h": "Last 30 days",
+  "": "All records",
+};
+
+/** `since` is a duration before now, or empty for all records. */
+export function PeriodSelect(props: { readonly since: string; readonly onChange: (since: string) => void }): ReactNode {
+  return (
+    <div>
+      <select aria-label="Period" value={props.since} onChange={({ target }) => props.onChange(target.value)}>
+        {Object.entries(PERIODS).map(([since, text]) => (
+          <option key={since} value={since}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+export function Gaps({ gaps }: { readonly gaps: readonly Gap[] }): ReactNode {
+  const texts = new Set(gaps.map(({ node, message }) => (node ? `${node}: ${message}` : message)));
+  if (texts.size === 0) return null;
+  return (
+    <Notice tone="warn">
+      <strong>The result is incomplete.</strong>
+      {[...texts].map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+    </Notice>
+  );
+}

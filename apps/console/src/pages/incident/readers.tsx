@@ -1,0 +1,123 @@
+import { EyeOff, SearchX } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { queryString } from "../../api/paths.ts";
+import { useLoad } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
+import { Command } from "../../components/copy.tsx";
+import { Card } from "../../components/layout.tsx";
+import { PersonLink } from "../../components/references.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import { Ago } from "../../components/time.tsx";
+import { Gaps, PeriodSelect } from "../audit/coverage.tsx";
+import { newestFirst } from "../audit/newest-first.ts";
+import { type Gap, maySearchTrail, searchTrail } from "../audit/trail.ts";
+import { OffboardLink } from "./links.tsx";
+import { type Reader, readersOf } from "./reader-list.ts";
+
+const PAGE_SIZE = 10_000;
+const NAMED = 3;
+
+/** All clients that have read an API path in a period, the newest first. */
+export function Readers({ path }: { readonly path: string }): ReactNode {
+  const rules = useRules();
+  const [since, setSince] = useState("720h");
+  const maySearch = maySearchTrail(rules);
+  const query = useLoad(["readers", path, since], (signal) => load(path, since, signal), { enabled: maySearch });
+  if (rules.isKnown && !maySearch) {
+    return (
+      <Empty icon={EyeOff} title="Your token cannot see the readers">
+        It needs read and sudo on sys/audit-tail.
+      </Empty>
+    );
+  }
+  const gaps = query.data?.gaps ?? [];
+  const columns = {
+    Client: (reader: Reader) => <Client {...reader} />,
+    "Last read": ({ last: { time, version, via }, paths }: Reader) => (
+      <>
+        <Ago time={time} />
+        <div className="muted small">
+          {[version && `version ${version}`, via && `via ${via}`, some([...paths].filter((each) => each !== path))]
+            .filter(Boolean)
+            .join(" · ")}
+        </div>
+      </>
+    ),
+    From: ({ addresses }: Reader) => <span className="muted">{some([...addresses])}</span>,
+    Actions: (reader: Reader) => (
+      <>
+        {reader.client !== "" && (
+          <Link
+            className="button quiet"
+            aria-label={`Requests of ${nameOf(reader)}`}
+            href={`/audit/search${queryString({ client: reader.client, since: since || "1970-01-01" })}`}
+          >
+            Requests
+          </Link>
+        )}
+        <OffboardLink client={reader.client} name={nameOf(reader)} path={path} />
+      </>
+    ),
+  };
+  return (
+    <>
+      <Gaps gaps={gaps} />
+      <Card flush title="Readers" actions={<PeriodSelect since={since} onChange={setSince} />}>
+        <Loaded query={query}>
+          {({ readers }) =>
+            readers.length === 0 ? (
+              <Empty
+                icon={SearchX}
+                title={gaps.length > 0 ? "No reader in the records that were searched" : "No reader in this period"}
+              />
+            ) : (
+              <SearchTable
+                label="Readers"
+                rows={readers}
+                keyOf={({ client, last }) => `${client} ${last.client}`}
+                textOf={({ names, tokens, addresses }) => [...names, ...tokens, ...addresses].join(" ")}
+                columns={columns}
+              />
+            )
+          }
+        </Loaded>
+      </Card>
+      <Command words={["audit", "search", `-path=${path}`, "-operation=read", ...(since ? [`-since=${since}`] : [])]} />
+    </>
+  );
+}
+
+async function load(path: string, since: string, signal: AbortSignal): Promise<{ readers: Reader[]; gaps: Gap[] }> {
+  const search = (period: object) => searchTrail({ path, readers: true, limit: PAGE_SIZE, ...period }, signal);
+  const pages = [];
+  for await (const page of newestFirst(search, { since })) pages.push(page);
+  return {
+    readers: readersOf(pages.flatMap(({ requests }) => requests)),
+    gaps: pages.flatMap(({ gaps }) => gaps),
+  };
+}
+
+function nameOf({ client, last }: Reader): string {
+  return client === last.role ? client : last.person || last.client || "no token";
+}
+
+function Client(reader: Reader): ReactNode {
+  const { last, names, tokens } = reader;
+  const name = nameOf(reader);
+  const details = [
+    some([...names].filter((each) => each !== name)),
+    tokens.size > 1 ? `${tokens.size} tokens` : last.token && `token ${last.token}`,
+  ];
+  return (
+    <>
+      {last.person_id ? <PersonLink id={last.person_id} name={name} /> : name}
+      <div className="muted small">{details.filter(Boolean).join(" · ")}</div>
+    </>
+  );
+}
+
+function some(texts: readonly string[]): string {
+  return texts.slice(0, NAMED).join(", ") + (texts.length > NAMED ? ` and ${texts.length - NAMED} more` : "");
+}
