@@ -56,10 +56,15 @@ export function commandHelp(name: string, command: Command): string {
   ].join("\n");
 }
 
-function flagHelp([flag, declaration]: readonly [string, FlagDeclaration]): string {
-  const { kind, value, alias, help, variable } = declaration;
+/** Returns the spellings of a flag, each with the placeholder of its value: `-namespace=PATH` and `-ns=PATH`. */
+export function flagNames(flag: string, { kind, value, alias }: FlagDeclaration): string[] {
   const given = kind === "switch" ? "" : `=${value ?? (kind === "integer" ? "N" : "VALUE")}`;
-  const shown = [flag, ...(alias === undefined ? [] : [alias])].map((name) => `-${name}${given}`).join(", ");
+  return [flag, ...(alias === undefined ? [] : [alias])].map((name) => `-${name}${given}`);
+}
+
+function flagHelp([flag, declaration]: readonly [string, FlagDeclaration]): string {
+  const { help, variable } = declaration;
+  const shown = flagNames(flag, declaration).join(", ");
   const text = declaration.default === undefined ? help : help.replace(/\.$/, ` (default ${declaration.default}).`);
   return `  ${shown}\n${wrapped(variable === undefined ? text : `${text} Variable: ${variable}.`, "      ")}`;
 }

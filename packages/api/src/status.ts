@@ -153,7 +153,7 @@ export function wireStatus(error: unknown): WireStatus {
   };
 }
 
-/** Returns the gRPC status of a code, for an error inside a successful response. */
-export function grpcStatusOf(code: string): number {
-  return (RULES.get(code) ?? INTERNAL).grpc;
+/** Returns the statuses of a code, as for an error inside a successful response. */
+export function statusOfCode(code: string): Pick<WireStatus, "http" | "grpc"> {
+  return RULES.get(code) ?? INTERNAL;
 }

@@ -1,3 +1,7 @@
 /** The helpers and internals that the tests under `test/` use. */
 
+export { COMMANDS } from "../commands.ts";
+export { flagNames } from "../help.ts";
+export { CONNECTION_FLAGS } from "../http/connection.ts";
+export type { FlagDeclaration } from "../input/flags.ts";
 export { type Result, type RunOptions, run, startHarness } from "./harness.ts";

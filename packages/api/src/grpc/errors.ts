@@ -4,7 +4,7 @@ import { StrongroomError } from "@strongroom/runtime";
 
 export type GrpcRefusalCode = "missing_token" | "bad_metadata" | "not_found" | "closing" | "bad_batch" | "cancelled";
 
-const STATUS: Readonly<Record<GrpcRefusalCode, status>> = {
+export const GRPC_REFUSALS: Readonly<Record<GrpcRefusalCode, status>> = {
   missing_token: status.UNAUTHENTICATED,
   bad_metadata: status.INVALID_ARGUMENT,
   not_found: status.NOT_FOUND,
@@ -22,7 +22,7 @@ export class GrpcRefusal extends StrongroomError {
   }
 
   get grpcStatus(): status {
-    return STATUS[this.code];
+    return GRPC_REFUSALS[this.code];
   }
 }
 

@@ -30,7 +30,7 @@ import {
   VersionSchema,
 } from "@strongroom/proto";
 import { assert, concatBytes, utf8 } from "@strongroom/runtime";
-import { grpcStatusOf } from "../status.ts";
+import { statusOfCode } from "../status.ts";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
 import { GrpcRefusal } from "./errors.ts";
 import {
@@ -187,7 +187,7 @@ function secretOf(answer: Members): GetResponse {
 
 function errorOf(error: Members): GetError {
   const code = textMember(error, "code");
-  return create(GetErrorSchema, { code, message: textMember(error, "message"), status: grpcStatusOf(code) });
+  return create(GetErrorSchema, { code, message: textMember(error, "message"), status: statusOfCode(code).grpc });
 }
 
 function versionOf(metadata: Members): Version {

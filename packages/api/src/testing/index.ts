@@ -1,6 +1,8 @@
 /** The helpers and internals that the tests under `test/` use. */
 
+export { ERROR_MEANINGS, SUBCODE_MEANINGS } from "../error-meanings.ts";
+export { GRPC_REFUSALS } from "../grpc/errors.ts";
 export { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "../http/testing/localhost-certificate.ts";
 export { startTestServer } from "../http/testing/test-server.ts";
-export { ERROR_CODES } from "../status.ts";
+export { ERROR_CODES, statusOfCode } from "../status.ts";
 export { testBodies } from "./test-bodies.ts";
