@@ -1,136 +1,143 @@
 /**
- * Runs the shell sessions of the docs. In a block that begins with ```` ```console dev-server ````, lines that begin
- * with `$ ` are commands, followed by their output, where `…` matches anything within a line and `[exit n]` is an exit
- * code other than 0. They run in order, each page against a development server of its own, and in an empty folder
- * that is also their home. Both `strongroom` and `npx strongroom` run the launcher of this checkout.
- * Blocks of SQL run before, on a PostgreSQL server that the commands find at the documented address.
+ * Runs the shell session of each page against a development server; `docs/shell-session.ts` has the notation. Both
+ * `strongroom` and `npx strongroom` run this checkout. `-t engines/kv.md` runs one page.
+ *
+ * A page whose commands name the documented address of PostgreSQL or OpenLDAP gets that service. The blocks of SQL in the
+ * database guide and in the page itself run first.
  */
 
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
-import { CHILD_ENVIRONMENT, SERVICE_PASSWORD } from "@strongroom/network/testing";
-import { Postgres } from "@strongroom/secrets/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { CHILD_ENVIRONMENT, type RunningService, startService } from "@strongroom/network/testing";
+import { PostgresClient } from "@strongroom/secrets/testing";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { outputPattern, runCommands, stepsOf } from "./docs/shell-session.ts";
 import { DevServer } from "./e2e/dev-process.ts";
+import { slapdService } from "./engines/directory/slapd.ts";
 import { STRONGROOM } from "./guarantees/server-process.ts";
+import { WITHOUT_METADATA_SERVERS } from "./services/metadata-servers.ts";
 
-const root = resolve(fileURLToPath(import.meta.url), "../..");
+const root = resolve(import.meta.dirname, "..");
+const text = (page: string): string => readFileSync(join(root, page), "utf8");
+
 const DOCUMENTED_ADDRESS = "127.0.0.1:8200";
-const DOCUMENTED_DATABASE = "127.0.0.1:5432";
+const SERVICES: Readonly<Record<string, (page: string) => Promise<RunningService>>> = {
+  "127.0.0.1:5432": startPostgres,
+  "127.0.0.1:389": () => startService(...slapdService([])),
+};
 
-interface Step {
-  readonly page: string;
-  readonly command: string;
-  readonly expected: string;
-  readonly exitCode: number;
-}
+/**
+ * Starting a server costs as much as seven commands, so pages share one, which `reset` empties. A page with one of these
+ * words sees or changes more than `reset` undoes, and gets a server of its own.
+ */
+const NEEDS_OWN_SERVER =
+  /\b(?:audit|operator|namespace|offboard|consumers|who-can|policy (?:diff|history)|token revoke|strongroom status|sys\/(?!batch|auth|policies\/explain)|identity\/(?:mfa|oidc)|auth\/token|cubbyhole)/;
 
-interface Session {
-  readonly page: string;
-  readonly server: DevServer;
-  /** The working directory and the home of the page's commands. */
-  readonly scratch: string;
-}
-
-const pages = [
+const sessions = [
   "README.md",
   ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((name) => join("docs", name)),
-].filter((name) => name.endsWith(".md"));
-const steps = pages.flatMap(stepsOf);
+]
+  .filter((page) => page.endsWith(".md"))
+  .map((page) => [page, stepsOf(text(page))] as const)
+  .filter(([, steps]) => steps.length > 0);
 
-function stepsOf(page: string): readonly Step[] {
-  const text = readFileSync(join(root, page), "utf8");
-  return [...text.matchAll(/^```console dev-server\n(.*?)^```$/gms)].flatMap(([, block = ""]) =>
-    block
-      .split(/^\$ /m)
-      .slice(1)
-      .map((part) => {
-        const [command = "", ...lines] = part.trimEnd().split("\n");
-        const exit = /^\[exit (\d+)\]$/.exec(lines.at(-1) ?? "");
-        const expected = (exit === null ? lines : lines.slice(0, -1)).join("\n");
-        return { page, command, expected, exitCode: Number(exit?.[1] ?? 0) };
-      }),
-  );
-}
-
-const postgres = new Postgres();
 /** The folder that has `strongroom` on the path of the commands. It is also the home of the servers. */
 const folder = mkdtempSync(join(tmpdir(), "strongroom-docs-"));
-let running: Session | undefined;
+let shared: DevServer | undefined;
 
-beforeAll(async () => {
-  const launcher = `#!/bin/sh\nexec "${process.execPath}" "${STRONGROOM}" "$@"\n`;
+beforeAll(() => {
+  const launcher = `#!/bin/sh\nexec "${process.execPath}" -- "${STRONGROOM}" "$@"\n`;
   writeFileSync(join(folder, "strongroom"), launcher, { mode: 0o755 });
-  const blocks = pages.flatMap((page) => [
-    ...readFileSync(join(root, page), "utf8").matchAll(/^```sql\n(.*?)^```$/gms),
-  ]);
-  const superuser = await postgres.connect({ user: "postgres", password: SERVICE_PASSWORD });
-  for (const [, sql = ""] of blocks) await superuser.query(sql);
-  await superuser.end();
 });
 
 afterAll(async () => {
-  await running?.server.close();
+  await shared?.close();
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function sessionOf(page: string): Promise<Session> {
-  if (running?.page !== page) {
-    await running?.server.close();
-    running = { page, server: await DevServer.start(folder), scratch: mkdtempSync(join(folder, "page-")) };
-  }
-  return running;
-}
+describe("the shell session", () => {
+  it("is found in the pages", () => {
+    expect(sessions.length).toBeGreaterThan(20);
+  });
 
-function run(
-  command: string,
-  { server: { address }, scratch }: Session,
-): { readonly output: string; readonly exitCode: number | null } {
-  const real = command
-    .replaceAll("npx strongroom", "strongroom")
-    .replaceAll(DOCUMENTED_DATABASE, `127.0.0.1:${postgres.port}`);
-  const path = `${folder}${delimiter}${process.env["PATH"]}`;
-  const { stdout, stderr, status } = spawnSync("sh", ["-c", real], {
-    cwd: scratch,
-    encoding: "utf8",
-    // The ceiling keeps git from finding a repository around the folder, since a page rewrites history.
-    env: {
+  it.each(sessions)("of %s gives the output that it shows", async (page, steps) => {
+    const script = steps.map(({ command }) => command).join("\n");
+    const server = await serverFor(script);
+    const addresses = new Map([[DOCUMENTED_ADDRESS, new URL(server.address).host]]);
+    for (const [address, start] of Object.entries(SERVICES).filter(([each]) => script.includes(each))) {
+      const service = await start(page);
+      onTestFinished(async () => {
+        // Disabling a mount revokes its leases, which needs the service.
+        try {
+          if (server === shared) await reset(server);
+        } finally {
+          await service.stop();
+        }
+      });
+      addresses.set(address, `127.0.0.1:${service.port}`);
+    }
+    const documented = new Map([...addresses].map(([shown, real]) => [real, shown]));
+
+    const commands = steps.map(({ command }) =>
+      withAddresses(command.replaceAll("npx strongroom", "strongroom"), addresses),
+    );
+    const results = await runCommands(commands, folder, {
       ...CHILD_ENVIRONMENT,
-      PATH: path,
-      HOME: scratch,
-      GIT_CEILING_DIRECTORIES: folder,
-      VAULT_ADDR: address,
+      ...WITHOUT_METADATA_SERVERS,
+      PATH: `${folder}${delimiter}${process.env["PATH"]}`,
+      VAULT_ADDR: server.address,
       VAULT_TOKEN: "root",
-    },
-  });
-  return {
-    output: (stdout + stderr).replaceAll(new URL(address).host, DOCUMENTED_ADDRESS).trimEnd(),
-    exitCode: status,
-  };
-}
+    });
 
-/** `…` matches anything within a line. Trailing blanks do not count. */
-function pattern(expected: string): RegExp {
-  const lines = expected.split("\n").map((line) =>
-    line
-      .split("…")
-      .map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`))
-      .join("[^\n]*"),
-  );
-  return new RegExp(`^${lines.join("[ \t]*\n")}[ \t]*$`);
-}
-
-describe("the documents' shell sessions", () => {
-  it("exist", () => {
-    expect(steps.length).toBeGreaterThan(8);
-  });
-
-  it.each(steps)("$page: $command", async ({ page, command, expected, exitCode }) => {
-    const done = run(command, await sessionOf(page));
-    expect(done.output).toMatch(pattern(expected));
-    expect(done.exitCode).toBe(exitCode);
+    const differences = steps.flatMap((shown, i) => {
+      const { output: raw = "", exitCode } = results[i] ?? {};
+      const output = withAddresses(raw, documented);
+      const isSame = outputPattern(shown.output).test(output) && exitCode === shown.exitCode;
+      return isSame ? [] : [`$ ${shown.command}\n${output}\n[exit ${exitCode}]\n`];
+    });
+    if (differences.length > 0) expect.fail(`The page shows other results than these:\n${differences.join("\n")}`);
   });
 });
+
+function withAddresses(line: string, replacements: ReadonlyMap<string, string>): string {
+  return line.replaceAll(/127\.0\.0\.1:\d+/g, (address) => replacements.get(address) ?? address);
+}
+
+async function serverFor(script: string): Promise<DevServer> {
+  if (NEEDS_OWN_SERVER.test(script)) {
+    const own = await DevServer.start(folder);
+    onTestFinished(own.close);
+    return own;
+  }
+  if (shared === undefined) shared = await DevServer.start(folder);
+  else await reset(shared);
+  return shared;
+}
+
+/** Removes all mounts, auth methods, policies, entities and groups, and mounts `secret/` anew. */
+async function reset(server: DevServer): Promise<void> {
+  const builtIn = ["sys/", "identity/", "cubbyhole/", "token/", "default", "root", "response-wrapping"];
+  const remove = async (path: string, names: readonly string[]): Promise<void> => {
+    for (const name of names) if (!builtIn.includes(name)) await server.ask("DELETE", `${path}/${name}`);
+  };
+  for (const path of ["sys/mounts", "sys/auth"]) await remove(path, Object.keys(await server.ask("GET", path)));
+  for (const path of ["sys/policies/acl", "identity/entity/id", "identity/group/id"]) {
+    // An empty list has the status 404.
+    const { keys } = await server.ask<{ keys: string[] }>("LIST", path).catch(() => ({ keys: [] }));
+    await remove(path, keys);
+  }
+  const secret = { type: "kv", options: { version: "2" }, description: "key/value secret storage" };
+  await server.ask("POST", "sys/mounts/secret", secret);
+}
+
+async function startPostgres(page: string): Promise<RunningService> {
+  const query = (port: number, sql: string): Promise<unknown> => new PostgresClient(() => port).query(sql);
+  const service = await startService("postgres", (port) => query(port, "SELECT 1"));
+  for (const each of new Set(["docs/guides/engines/database.md", page])) {
+    for (const [, sql = ""] of text(each).matchAll(/^```sql\n(.*?)^```$/gms)) {
+      await query(service.port, `DO $$ BEGIN ${sql} END $$`);
+    }
+  }
+  return service;
+}
