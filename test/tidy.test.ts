@@ -43,6 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
   console: [],
+  manual: [],
   kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [
     "transfer",
@@ -328,7 +329,10 @@ describe("the layers", () => {
           .slice(0, specifier.startsWith("@") ? 2 : 1)
           .join("/");
         if (name === `@strongroom/${owner}` || builtinModules.includes(name)) return false;
-        return packageJson(`${file.split("/").slice(0, 2).join("/")}/package.json`).dependencies?.[name] === undefined;
+        const { dependencies, devDependencies } = packageJson(`${file.split("/").slice(0, 2).join("/")}/package.json`);
+        // No package contains the manual's generator.
+        const isTool = owner === "manual" && !file.includes("/browser/");
+        return (isTool ? devDependencies : dependencies)?.[name] === undefined;
       });
     expect(broken.map(({ file, specifier }) => `${file} -> ${specifier}`)).toEqual([]);
   });
@@ -406,7 +410,7 @@ describe("the files", () => {
 
   it("names are in kebab case", () => {
     const named = sources.filter(
-      (file) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.test)?\.tsx?$/.test(file.split("/").at(-1) ?? ""),
+      (file) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.test|\.d)?\.tsx?$/.test(file.split("/").at(-1) ?? ""),
     );
     expect(named).toEqual([]);
   });
@@ -428,12 +432,12 @@ describe("the docs", () => {
     expect(dead).toEqual([]);
   });
 
-  it("list each page in the index, or in the one of its folder", () => {
+  it("list each decision, format and page of guarantees in its index", () => {
     const linked = (index: string): readonly string[] =>
       [...text(index).matchAll(/\]\(([^)#\s]+)/g)].map(([, target = ""]) => join(dirname(index), target));
-    const indexes = pages.filter((page) => /^docs\/(.*\/)?README\.md$/.test(page));
-    const listed = new Set(["docs/README.md", ...[...indexes, "docs/guarantees.md"].flatMap(linked)]);
-    expect(pages.filter((page) => page.startsWith("docs/") && !listed.has(page))).toEqual([]);
+    const indexes = ["docs/adr/README.md", "docs/formats/README.md", "docs/guarantees.md"];
+    const listed = new Set([...indexes, ...indexes.flatMap(linked)]);
+    expect(pages.filter((page) => /^docs\/(adr|formats|guarantees)\//.test(page) && !listed.has(page))).toEqual([]);
   });
 
   it("have no dead link to a heading", () => {

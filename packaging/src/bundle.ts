@@ -15,9 +15,9 @@ const BINDINGS = ["linux-x64", "linux-arm64", "darwin-x64+arm64"];
 
 /**
  * Creates `lib` in the project at `root`. It has the folders of the sources, `bin` and `src/threads`, because the code finds
- * its threads, the launcher and the console by relative paths.
+ * its threads, the launcher, the console and the manual by relative paths.
  */
-export async function bundle(root: string): Promise<void> {
+export async function bundle(root: string, { withManual }: { readonly withManual: boolean }): Promise<void> {
   const directory = join(root, "lib");
   const threads = readdirSync(join(root, THREADS)).filter((name) => /(?<!\.test)\.ts$/.test(name));
   const build = await rolldown({
@@ -69,7 +69,9 @@ export async function bundle(root: string): Promise<void> {
   const modules = output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
   const tool = modules.find((id) => TOOLS.test(id));
   if (tool !== undefined) throw new Error(`${tool} belongs to a development tool, which must not be shipped`);
-  const packages = packagesOf([...modules, ...(await buildConsole(root, join(directory, "console")))]);
+  modules.push(...(await buildConsole(root, join(directory, "console"))));
+  if (withManual) modules.push(...(await (await import("./manual.ts")).copyManual(root, join(directory, "manual"))));
+  const packages = packagesOf(modules);
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "THIRD-PARTY-LICENSES.txt"), licenceTexts(packages));
   writeFileSync(join(directory, "strongroom.cdx.json"), softwareBill(packages));

@@ -8,7 +8,8 @@ import { commandPackage } from "./command-package.ts";
 import { debianPackage } from "./debian.ts";
 import { LIBRARIES, libraryPackage } from "./library-package.ts";
 
-const PARTS = ["bundle", "client", "audit", "npm", "x64", "arm64"] as const;
+/** `code` is the bundle without the manual, for tests. Every other part that needs the bundle gets all of it. */
+const PARTS = ["code", "bundle", "client", "audit", "npm", "x64", "arm64"] as const;
 
 const root = resolve(import.meta.dirname, "../..");
 const release = resolve(root, "dist");
@@ -20,7 +21,8 @@ if (unknown === undefined) {
   mkdirSync(release, { recursive: true });
   const libraries = LIBRARIES.filter(({ workspace }) => parts.has(workspace));
   for (const library of libraries) await libraryPackage(root, release, library);
-  if (parts.size > libraries.length) await bundle(root);
+  const withManual = parts.size > libraries.length + Number(parts.has("code"));
+  if (withManual || parts.has("code")) await bundle(root, { withManual });
   if (parts.has("npm") || ARCHITECTURES.some((each) => parts.has(each))) {
     const files = commandPackage(root, release);
     for (const architecture of ARCHITECTURES) {

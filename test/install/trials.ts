@@ -41,7 +41,7 @@ export async function trySecrets(
   assert.deepEqual(await ended, [0, null], "the server stops on SIGTERM");
 }
 
-/** Loads the console's page and the files that it names. */
+/** Loads the console's page and the files that it names, and the manual. */
 async function tryConsole(address: string): Promise<void> {
   let page = "";
   await eventually(async () => {
@@ -53,6 +53,10 @@ async function tryConsole(address: string): Promise<void> {
   assert.notEqual(files.length, 0, "the console's page loads a script");
   for (const path of files)
     assert.equal((await fetch(`http://${address}${path}`, { method: "HEAD" })).status, 200, path);
+  await eventually(async () => {
+    const response = await fetch(`http://${address}/ui/docs/start/install.html`);
+    assert.match(await response.text(), /<h1 id="install">/);
+  });
 }
 
 /**

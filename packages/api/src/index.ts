@@ -3,7 +3,7 @@ export type { BodyMemoryOptions } from "./body-memory.ts";
 export { BodyMemory } from "./body-memory.ts";
 export type { GrpcServer, GrpcServerOptions, GrpcServerParts } from "./grpc/server.ts";
 export { startGrpcServer } from "./grpc/server.ts";
-export type { ConsoleSource, ConsoleState } from "./http/console-pages.ts";
+export type { ConsoleSource, ConsoleState, Site } from "./http/console-pages.ts";
 export type { HttpServer, HttpServerOptions, HttpServerParts } from "./http/server.ts";
 export { startHttpServer } from "./http/server.ts";
 export type { WireStatus } from "./status.ts";

@@ -2,6 +2,7 @@
 import { ChevronRight, type LucideIcon } from "lucide-react";
 import { Fragment, type ReactNode, useEffect } from "react";
 import { Link } from "wouter";
+import { PageGuide } from "./guide-link.tsx";
 
 export type Tone = "good" | "warn" | "bad" | "info" | "neutral";
 
@@ -38,6 +39,7 @@ export function Page({ title, lead, crumbs = [], actions, children }: PageProps)
         )}
         <div className="row">
           <h1 className="grow">{title}</h1>
+          <PageGuide />
           {actions}
         </div>
         {lead && <p className="muted">{lead}</p>}

@@ -3,9 +3,10 @@ import type { UseQueryResult } from "@tanstack/react-query";
 import { CircleAlert, CircleCheck, Inbox, Info, LoaderCircle, type LucideIcon, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { useLoad } from "../api/queries.ts";
-import { type ApiError, hasStatus, write } from "../api/request.ts";
+import { ApiError, hasStatus, write } from "../api/request.ts";
 import { useSession } from "../session/store.ts";
 import { Button } from "./button.tsx";
+import { ErrorGuide } from "./guide-link.tsx";
 import type { Tone } from "./layout.tsx";
 
 export function Loading(): ReactNode {
@@ -58,6 +59,7 @@ export function Failure({ error }: { readonly error: Error | null | undefined })
     <Notice tone="bad">
       <p>{error.message.charAt(0).toUpperCase() + error.message.slice(1)}</p>
       {session !== undefined && hasStatus(error, 403) && <Reason call={error.call} />}
+      {error instanceof ApiError && error.code !== "" && <ErrorGuide code={error.code} />}
     </Notice>
   );
 }

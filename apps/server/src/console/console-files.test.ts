@@ -26,7 +26,7 @@ function open(build: () => Promise<void>): () => Promise<string> {
   let nowMs = 0;
   const clock = Object.assign(Object.create(nodeClock) as typeof nodeClock, { monotonicMs: () => nowMs });
   const files = new ConsoleFiles(
-    { built: join(folder, "build"), sources: { paths: [join(folder, "source.ts")], build } },
+    { site: "console", built: join(folder, "build"), sources: { paths: [join(folder, "source.ts")], build } },
     { clock, timers: nodeTimers, logger: silentLogger },
   );
   return async () => {
@@ -51,7 +51,7 @@ describe("the console of a clone", () => {
 
   it("shows a failed build without repeating it, until the files exist", async () => {
     writeFileSync(join(folder, "fail.mjs"), 'console.error("line 3: no such name"); process.exit(2);');
-    const build = vi.fn(() => runBuild(join(folder, "fail.mjs")));
+    const build = vi.fn(() => runBuild(join(folder, "fail.mjs"), "console"));
     const page = open(build);
     await expect.poll(page).toContain("line 3: no such name");
     expect(await page()).toContain("exit code 2");

@@ -1,14 +1,15 @@
 /**
- * Reads the console's files into memory when a browser first asks for them. A package contains them. A clone builds them
- * then, if they are missing or older than their sources, so a server whose console is never opened does no work for it.
+ * Reads the files of the console or the manual into memory when a browser first asks for them. A package contains them. A
+ * clone builds them then, if they are missing or older than their sources, so a site that is never opened costs no work.
  */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
-import type { ConsoleState } from "@strongroom/api";
+import type { ConsoleSource, ConsoleState, Site } from "@strongroom/api";
 import { asError, type Clock, type Logger, type Timers } from "@strongroom/runtime";
 import { runBuild } from "./run-build.ts";
 
-export interface ConsoleLocation {
+interface ConsoleLocation {
+  readonly site: Site;
   /** The folder with `index.html`. */
   readonly built: string;
   /** Undefined in a package. */
@@ -31,15 +32,30 @@ const CHECK_INTERVAL_MS = 1_000;
 /** A request waits this long for a build, which usually ends sooner. */
 const PATIENCE_MS = 4_000;
 
-/** The location in this installation. The bundle runs from a folder of `lib/src`. */
-export function installedConsole(): ConsoleLocation {
-  if (!import.meta.filename.endsWith(".ts")) return { built: resolve(import.meta.dirname, "../../console") };
+/** The paths in a clone whose change makes a site stale. */
+const SOURCES = {
+  console: ["src", "public", "index.html", "package.json", "vite.config.js"].map((name) => `apps/console/${name}`),
+  manual: ["docs", "CHANGELOG.md", "apps/manual/src", "apps/manual/package.json"],
+};
+
+/** Returns the sites of this installation. Each is read only when it is asked for. */
+export function installedSites(world: World): ConsoleSource {
+  const sites = {
+    console: new ConsoleFiles(locationOf("console"), world),
+    manual: new ConsoleFiles(locationOf("manual"), world),
+  };
+  return (site) => sites[site].state();
+}
+
+/** The bundle runs from a folder of `lib/src`. */
+function locationOf(site: Site): ConsoleLocation {
+  if (!import.meta.filename.endsWith(".ts")) return { site, built: resolve(import.meta.dirname, "../..", site) };
   const root = resolve(import.meta.dirname, "../../../..");
-  const folder = join(root, "apps/console");
-  const paths = ["src", "public", "index.html", "package.json", "vite.config.js"].map((name) => join(folder, name));
+  const paths = SOURCES[site].map((path) => join(root, path));
   return {
-    built: join(folder, "build"),
-    sources: { paths, build: () => runBuild(join(root, "packaging/src/build-console.ts")) },
+    site,
+    built: join(root, "apps", site, "build"),
+    sources: { paths, build: () => runBuild(join(root, "packaging/src/build-site.ts"), site) },
   };
 }
 
@@ -78,7 +94,7 @@ export class ConsoleFiles {
 
   /** A failed build is tried again only after a change, so requests cannot keep a node building. */
   async #check(): Promise<void> {
-    const { built, sources } = this.#location;
+    const { site, built, sources } = this.#location;
     const { logger } = this.#world;
     const page = [join(built, "index.html")];
     const sourcesMs = await lastChangeMs(sources?.paths ?? []);
@@ -87,14 +103,14 @@ export class ConsoleFiles {
     try {
       if (sources !== undefined && pageMs < sourcesMs) {
         this.#state = { kind: "building" };
-        logger.info("building the console");
+        logger.info(`building the ${site}`);
         await sources.build();
         pageMs = await lastChangeMs(page);
       }
       this.#state = { kind: "ready", files: await readFiles(built) };
     } catch (thrown) {
       const error = asError(thrown);
-      logger.error("the console is unavailable", { error });
+      logger.error(`the ${site} is unavailable`, { error });
       this.#state = { kind: "failed", reason: error.message };
     }
     this.#version = `${sourcesMs} ${pageMs}`;

@@ -2,7 +2,7 @@
 import { type ConsoleSource, type HttpTlsOptions, startGrpcServer, startHttpServer, WebSockets } from "@strongroom/api";
 import type { Core } from "@strongroom/core";
 import { asError } from "@strongroom/runtime";
-import { ConsoleFiles, installedConsole } from "../console/console-files.ts";
+import { installedSites } from "../console/console-files.ts";
 import type { TlsSettings } from "../settings/listener-tls.ts";
 import type { ListenerSettings } from "../settings/settings.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
@@ -17,9 +17,9 @@ export interface ListeningServer {
 /** Opens all listeners or none. */
 export async function openServers(parts: WorkerHostParts, core: Core): Promise<readonly ListeningServer[]> {
   const { settings } = parts;
-  const files = settings.ui === true ? new ConsoleFiles(installedConsole(), parts) : undefined;
+  const sites = settings.ui === true ? installedSites(parts) : undefined;
   const opening = await Promise.allSettled([
-    ...settings.listeners.map((listener) => openHttp(parts, core, listener, files && (() => files.state()))),
+    ...settings.listeners.map((listener) => openHttp(parts, core, listener, sites)),
     ...settings.grpcListeners.map((listener) => openGrpc(parts, core, listener)),
   ]);
   const servers = opening.flatMap((server) => (server.status === "fulfilled" ? [server.value] : []));

@@ -72,6 +72,18 @@ describe("consolePage", () => {
     expect(await script("br")).toBe(await script("gzip, br"));
   });
 
+  it("serves the manual from its own files, with an index for each folder", async () => {
+    const names = ["index.html", "guides/index.html", "guides/kv.html"];
+    const manual: ConsoleState = { kind: "ready", files: new Map(names.map((name) => [name, Buffer.from(name)])) };
+    const get = async (path: string) => {
+      const reply = await consolePage(async (site) => (site === "manual" ? manual : READY), `/ui/docs${path}`, "");
+      return reply?.status === 200 ? String(reply.body) : (reply?.headers?.get("Location") ?? reply?.status);
+    };
+    expect(await Promise.all(["/", "/guides/", "/guides/kv.html?a"].map(get))).toEqual(names);
+    expect(await Promise.all(["", "/guides", "x"].map(get))).toEqual(["/ui/docs/", "/ui/docs/guides/", PAGE]);
+    expect(await Promise.all(["/none.html", "//", "/../index.html", "/%"].map(get))).toEqual([404, 404, 404, 404]);
+  });
+
   it("says how to turn the console on", async () => {
     expect(String((await consolePage(undefined, "/ui/", ""))?.body)).toContain("ui = true");
     expect(await consolePage(undefined, "/", "")).toBeUndefined();

@@ -1,24 +1,27 @@
 /**
- * The web console below `/ui/`: one page for every path, and the files that it loads. A path is only ever a key of a map
- * in memory, so no request reaches the file system. Each file is compressed once for each encoding.
+ * The web console below `/ui/`, with one page for every path, and the manual below `/ui/docs/`. A path is only ever a key of
+ * a map in memory, so no request reaches the file system. Each file is compressed once for each encoding.
  */
 import { extname } from "node:path";
 import { promisify } from "node:util";
 import { brotliCompress, constants, gzip } from "node:zlib";
 import type { Reply } from "./response-body.ts";
 
+export type Site = "console" | "manual";
+
 export type ConsoleState =
-  /** The keys of `files` are paths below `/ui/`. One of them is `index.html`. */
+  /** The keys of `files` are paths below the site's prefix. One of them is `index.html`. */
   | { readonly kind: "ready"; readonly files: ReadonlyMap<string, Buffer> }
   | { readonly kind: "building" }
   | { readonly kind: "failed"; readonly reason: string };
 
 /** Never rejects. An unchanged file is the same buffer each time. */
-export type ConsoleSource = () => Promise<ConsoleState>;
+export type ConsoleSource = (site: Site) => Promise<ConsoleState>;
 
 type Encoding = "br" | "gzip";
 
 const PREFIX = "/ui/";
+const MANUAL_PREFIX = "/ui/docs/";
 const INDEX = "index.html";
 /** The names of these files contain a hash of their contents. */
 const HASHED = "assets/";
@@ -55,23 +58,16 @@ const HEADERS = [
   ["X-Content-Type-Options", "nosniff"],
 ] as const;
 
-const REDIRECT: Reply = { status: 307, body: Buffer.alloc(0), headers: new Map([["Location", PREFIX]]) };
-
 const OFF = notice(
   404,
   "The console is off",
   "<p>Add <code>ui = true</code> to the configuration of this node, and restart it.</p>",
 );
 
-const BUILDING = notice(
-  503,
-  "Building the console",
-  "<p>This server runs from its sources, so it builds the console once. This page reloads by itself.</p>",
-  ["Refresh", "1"],
-  ["Retry-After", "1"],
-);
-
-const MISSING = notice(404, "No such file", "<p>The console has changed. Reload its page.</p>");
+const MISSING = {
+  console: notice(404, "No such file", "<p>The console has changed. Reload its page.</p>"),
+  manual: notice(404, "No such page", `<p>Search <a href="${MANUAL_PREFIX}">the manual</a> of this release.</p>`),
+};
 
 /** The replies for each file, with the encoding as the key. */
 const replies = new WeakMap<Buffer, Map<Encoding | undefined, Promise<Reply>>>();
@@ -84,20 +80,38 @@ export async function consolePage(
 ): Promise<Reply | undefined> {
   const [path = ""] = target.split("?", 1);
   if (source === undefined) return `${path}/`.startsWith(PREFIX) ? OFF : undefined;
-  if (path === "/" || path === "/ui") return REDIRECT;
+  if (path === "/" || path === "/ui") return redirect(PREFIX);
   if (!path.startsWith(PREFIX)) return undefined;
-  const state = await source();
-  if (state.kind === "building") return BUILDING;
-  if (state.kind === "failed") return notice(500, "The console is unavailable", `<pre>${escaped(state.reason)}</pre>`);
-  const asked = path.slice(PREFIX.length);
-  const name = state.files.has(asked) || asked.startsWith(HASHED) ? asked : INDEX;
+  const site = `${path}/`.startsWith(MANUAL_PREFIX) ? "manual" : "console";
+  const state = await source(site);
+  if (state.kind === "building") return building(site);
+  if (state.kind === "failed") return notice(500, `The ${site} is unavailable`, `<pre>${escaped(state.reason)}</pre>`);
+  // The manual's links are relative, so the address of a folder must end with a slash.
+  if (site === "manual" && state.files.has(nameOf(site, `${path}/`, state.files))) return redirect(`${path}/`);
+  const name = nameOf(site, path, state.files);
   const file = state.files.get(name);
-  if (file === undefined) return MISSING;
+  if (file === undefined) return MISSING[site];
   const encoding = TEXT_TYPES.has(extname(name)) ? preferredEncoding(acceptEncoding) : undefined;
   const known = replies.get(file) ?? new Map<Encoding | undefined, Promise<Reply>>();
   const reply = known.get(encoding) ?? fileReply(name, file, encoding);
   replies.set(file, known.set(encoding, reply));
   return await reply;
+}
+
+/** Returns the name of the file for a path: a folder of the manual has an index, and the console has one for all its pages. */
+function nameOf(site: Site, path: string, files: ReadonlyMap<string, Buffer>): string {
+  if (site === "manual") return path.slice(MANUAL_PREFIX.length) + (path.endsWith("/") ? INDEX : "");
+  const asked = path.slice(PREFIX.length);
+  return files.has(asked) || asked.startsWith(HASHED) ? asked : INDEX;
+}
+
+function redirect(location: string): Reply {
+  return { status: 307, body: Buffer.alloc(0), headers: new Map([["Location", location]]) };
+}
+
+function building(site: Site): Reply {
+  const text = `<p>This server runs from its sources, so it builds the ${site} once. This page reloads by itself.</p>`;
+  return notice(503, `Building the ${site}`, text, ["Refresh", "1"], ["Retry-After", "1"]);
 }
 
 async function fileReply(name: string, file: Buffer, encoding: Encoding | undefined): Promise<Reply> {
