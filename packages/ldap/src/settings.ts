@@ -5,6 +5,20 @@ import { checkChoice, invalidField, type SettingsOf } from "@strongroom/logical"
 import { type ClientTls, clientIdentity } from "@strongroom/network/tls";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
+export const DEREFERENCING: Readonly<Record<string, "never" | "find" | "search" | "always">> = {
+  never: "never",
+  finding: "find",
+  searching: "search",
+  always: "always",
+};
+
+const TLS_VERSIONS: Readonly<Record<string, SecureVersion>> = {
+  tls10: "TLSv1",
+  tls11: "TLSv1.1",
+  tls12: "TLSv1.2",
+  tls13: "TLSv1.3",
+};
+
 export const CONNECTION_FIELDS = {
   url: {
     type: "string",
@@ -37,11 +51,13 @@ export const CONNECTION_FIELDS = {
   },
   tls_min_version: {
     type: "string",
+    choices: Object.keys(TLS_VERSIONS) as readonly string[],
     default: "tls12",
     description: "The oldest TLS version: tls10, tls11, tls12 or tls13.",
   },
   tls_max_version: {
     type: "string",
+    choices: Object.keys(TLS_VERSIONS) as readonly string[],
     default: "tls13",
     description: "The newest TLS version: tls10, tls11, tls12 or tls13.",
   },
@@ -49,6 +65,7 @@ export const CONNECTION_FIELDS = {
   request_timeout: { type: "duration", default: 90, description: "Timeout for the operations on one connection." },
   dereference_aliases: {
     type: "string",
+    choices: Object.keys(DEREFERENCING) as readonly string[],
     default: "never",
     description: "When a search follows aliases: never, finding, searching or always.",
   },
@@ -66,27 +83,12 @@ export interface Server {
   readonly secure: boolean;
 }
 
-export const DEREFERENCING: Readonly<Record<string, "never" | "find" | "search" | "always">> = {
-  never: "never",
-  finding: "find",
-  searching: "search",
-  always: "always",
-};
-
-const TLS_VERSIONS: Readonly<Record<string, SecureVersion>> = {
-  tls10: "TLSv1",
-  tls11: "TLSv1.1",
-  tls12: "TLSv1.2",
-  tls13: "TLSv1.3",
-};
-
 /** Validates the settings of a connection. Throws `LogicalError` for settings that cannot work. Contacts no server. */
 export function checkConnection(settings: ConnectionSettings): void {
   const { certificate, client_tls_cert: cert, client_tls_key: key } = settings;
   serversOf(settings);
-  checkChoice(settings, "dereference_aliases", Object.keys(DEREFERENCING));
-  checkChoice(settings, "tls_min_version", Object.keys(TLS_VERSIONS));
-  checkChoice(settings, "tls_max_version", Object.keys(TLS_VERSIONS));
+  for (const name of ["dereference_aliases", "tls_min_version", "tls_max_version"] as const)
+    checkChoice(settings, name, CONNECTION_FIELDS[name].choices);
   if (settings.tls_max_version < settings.tls_min_version) {
     throw invalidField("tls_max_version is older than tls_min_version");
   }

@@ -9,6 +9,7 @@ import type { EngineTransactions, RevokeContext } from "./effect.ts";
 import type { AgeSurvey, Authority } from "./expiring.ts";
 import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
+import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
@@ -60,6 +61,7 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly pattern: string;
   /** Captures are fields too, of type `string`. */
   readonly fields: S;
+  readonly form?: FormHints;
   readonly operations: Readonly<Partial<Record<Operation, OperationDefinition<S>>>>;
   readonly synopsis: string;
   readonly description: string;

@@ -50,14 +50,18 @@ export interface FieldSchema {
   readonly description: string;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
+  /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */
+  readonly choices?: readonly (string | number)[];
+  /** The value, or each item, is the ID or the accessor of such an object. Forms offer these by name. */
+  readonly refersTo?: "entity" | "group" | "login-mount";
   /** Other names of the same setting. A policy's rule for one name applies to all. */
   readonly aliases?: readonly string[];
   /** What the handler makes of the text, or of each text in a list. Policies compare the result. */
   readonly meaning?: Meaning;
   /** The `meaning` holds only for some objects or settings, so rules deny by it, but do not allow by it. */
   readonly meaningVaries?: true;
-  /** The list holds names of policies. They are compared in canonical form, and an impossible one causes a warning. */
-  readonly namesPolicies?: true;
+  /** The list holds names of policies, or patterns of them. They are compared in canonical form, and an impossible one causes a warning. */
+  readonly namesPolicies?: true | "patterns";
   /** The handler converts these members of an object. */
   readonly members?: FieldSchemas;
   /** The value is a list of objects, each of which takes the place of the request's other fields. */

@@ -3,6 +3,8 @@
 import type { JsonValue } from "@strongroom/runtime/json";
 import type { Backend, PathDefinition } from "./backend.ts";
 import type { FieldSchema, FieldType } from "./field.ts";
+import { fieldsHelp } from "./field-help.ts";
+import { isMultiline, splitsAtCommas } from "./form.ts";
 import { OPERATIONS, type Operation } from "./operation.ts";
 import type { MountInfo } from "./request.ts";
 import { captureNames } from "./router.ts";
@@ -81,9 +83,6 @@ function mountHelp(backend: Backend): string {
 }
 
 function pathHelp(path: PathDefinition, requested: string, access: PathAccess): string {
-  const fields = Object.entries(path.fields).map(
-    ([name, schema]) => `    ${name} (${schema.type})\n        ${schema.description}\n`,
-  );
   const operations = OPERATIONS.flatMap((operation) => {
     const definition = path.operations[operation];
     return definition === undefined ? [] : [`    ${operation}: ${definition.summary}`];
@@ -95,7 +94,7 @@ function pathHelp(path: PathDefinition, requested: string, access: PathAccess): 
       : "";
   return (
     `Request:        ${requested}\nMatching Route: ${path.pattern}\n\n${path.synopsis}\n\n${who}` +
-    `## OPERATIONS\n\n${operations.join("\n")}\n\n## PARAMETERS\n\n${fields.join("\n")}\n## DESCRIPTION\n\n${path.description}\n`
+    `## OPERATIONS\n\n${operations.join("\n")}\n\n${fieldsHelp(path)}## DESCRIPTION\n\n${path.description}\n`
   );
 }
 
@@ -110,12 +109,16 @@ function openApiItem(path: PathDefinition, access: PathAccess): ReadonlyMap<stri
     in: "path",
     required: true,
     description: path.fields[name]?.description ?? "",
-    schema: { type: "string" },
+    schema: { type: "string", ...hintsOf(path.fields[name]) },
   }));
   const item = new Map<string, JsonValue>([["description", path.synopsis]]);
   if (parameters.length > 0) item.set("parameters", parameters);
   if (path.existence !== undefined) item.set("x-vault-createSupported", true);
   if (path.rewrite !== undefined) item.set("x-strongroom-rewrite", path.rewrite);
+  if (path.form !== undefined) {
+    const { required = [], common = [], conditions = [] } = path.form;
+    item.set("x-strongroom-form", { required, common, conditions: conditions.map((condition) => ({ ...condition })) });
+  }
   if (access.unauthenticated) item.set("x-vault-unauthenticated", true);
   if (access.sudo) item.set("x-vault-sudo", true);
   for (const operation of OPERATIONS) {
@@ -173,6 +176,18 @@ const SCHEMAS: Readonly<Record<FieldType, { readonly [key: string]: JsonValue }>
 };
 
 function openApiSchema(field: FieldSchema): JsonValue {
-  const schema = { ...SCHEMAS[field.type], description: field.description };
+  const schema = { ...SCHEMAS[field.type], description: field.description, ...hintsOf(field) };
   return field.default === undefined ? schema : { ...schema, default: field.default };
+}
+
+/** Choices are no `enum`, with which generated clients would refuse other spellings that a handler accepts. */
+function hintsOf(field: FieldSchema | undefined): { readonly [key: string]: JsonValue } {
+  if (field === undefined) return {};
+  const refersTo = field.namesPolicies === true ? "policy" : field.refersTo;
+  return {
+    ...(field.choices && { "x-strongroom-choices": field.choices }),
+    ...(refersTo && { "x-strongroom-refers-to": refersTo }),
+    ...(splitsAtCommas(field) && { "x-strongroom-commas": true }),
+    ...(isMultiline(field) && { "x-strongroom-multiline": true }),
+  };
 }

@@ -42,6 +42,7 @@ export {
   generateEd25519Key,
   generateRsaKey,
   isPrivateKeyOf,
+  KEY_TYPES,
   type KeyPair,
   type KeySpec,
   type KeyType,

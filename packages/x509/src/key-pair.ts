@@ -19,7 +19,8 @@ import { memberOf } from "./der-values.ts";
 import { invalid } from "./errors.ts";
 import { type PemBlock, toPem } from "./pem.ts";
 
-export type KeyType = "rsa" | "ec" | "ed25519";
+export const KEY_TYPES = ["rsa", "ec", "ed25519"] as const;
+export type KeyType = (typeof KEY_TYPES)[number];
 
 export interface KeySpec {
   readonly type: KeyType;

@@ -25,6 +25,7 @@ import { randomUuid } from "./uuid.ts";
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",
+  form: { common: ["token_policies", "token_ttl", "token_max_ttl", "secret_id_ttl", "secret_id_num_uses"] },
   caseless: true,
   fields: { ...ROLE_FIELDS, imported_from: IMPORTED_FROM },
   operations: {

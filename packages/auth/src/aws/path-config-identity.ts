@@ -18,6 +18,7 @@ export const pathConfigIdentity: PathDefinition = definePath({
   fields: {
     iam_alias: {
       type: "string",
+      choices: IAM_ALIASES,
       description: "The source of the alias's name: role_id (default), unique_id, canonical_arn or full_arn.",
     },
     iam_metadata: { type: "comma-string-slice", description: "The facts about a caller to record, or default." },

@@ -71,6 +71,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role",
+  form: { required: ["bound_iam_principal_arn"], common: ["token_policies", "token_ttl", "token_max_ttl"] },
   caseless: true,
   fields: FIELDS,
   operations: {

@@ -30,6 +30,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  form: { required: ["tenant_id", "resource"], common: ["client_id", "client_secret"] },
   fields: FIELDS,
   operations: {
     create: write,

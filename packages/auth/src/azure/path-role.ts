@@ -37,6 +37,17 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  form: {
+    common: [
+      "bound_service_principal_ids",
+      "bound_group_ids",
+      "bound_subscription_ids",
+      "bound_resource_groups",
+      "token_policies",
+      "token_ttl",
+      "token_max_ttl",
+    ],
+  },
   caseless: true,
   fields: FIELDS,
   operations: {

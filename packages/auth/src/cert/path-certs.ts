@@ -29,6 +29,23 @@ const FIELDS = {
 
 export const pathCerts: PathDefinition = definePath({
   pattern: "certs/:name",
+  form: {
+    required: ["certificate"],
+    common: ["allowed_common_names", "allowed_dns_sans", "token_policies", "token_ttl", "token_max_ttl"],
+    conditions: [
+      {
+        when: "ocsp_enabled",
+        is: [true],
+        fields: [
+          "ocsp_servers_override",
+          "ocsp_ca_certificates",
+          "ocsp_fail_open",
+          "ocsp_query_all_servers",
+          "ocsp_this_update_max_age",
+        ],
+      },
+    ],
+  },
   caseless: true,
   emptyIsAbsent: "duration",
   fields: FIELDS,

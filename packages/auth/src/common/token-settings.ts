@@ -8,6 +8,7 @@ import {
   type Fields,
   type FieldType,
   type Internal,
+  isChoice,
   type JsonValue,
   LogicalError,
   type RowFormat,
@@ -67,7 +68,7 @@ export type TokenFieldSchemas = {
   readonly token_period: FieldOf<"duration">;
   readonly token_num_uses: FieldOf<"int">;
   readonly token_bound_cidrs: FieldOf<"comma-string-slice">;
-  readonly token_type: FieldOf<"string">;
+  readonly token_type: FieldOf<"string"> & { readonly choices: readonly string[] };
   readonly token_no_default_policy: FieldOf<"bool">;
   readonly token_strictly_bind_ip: FieldOf<"bool">;
   readonly policies: FieldOf<"comma-string-slice">;
@@ -109,6 +110,7 @@ export const TOKEN_FIELDS: TokenFieldSchemas = {
   },
   token_type: {
     type: "string",
+    choices: ["default", "service", "batch", "default-service", "default-batch"],
     description: "The type of the tokens: service, batch, default, default-service or default-batch.",
   },
   token_no_default_policy: { type: "bool", description: 'Omit the policy "default".' },
@@ -125,8 +127,6 @@ export const TOKEN_FIELDS: TokenFieldSchemas = {
 };
 
 type TokenFields = Fields<TokenFieldSchemas>;
-
-const TYPES: readonly string[] = ["default", "service", "batch", "default-service", "default-batch"];
 
 /**
  * The format of a row whose settings may have `strictlyBindIp`. Only such a row gets version 2, which a node of an earlier
@@ -275,7 +275,7 @@ export function loginSettings(
 function tokenType(given: string | undefined): TokenType | undefined {
   if (given === undefined) return undefined;
   if (given === "") return "default";
-  if (!TYPES.includes(given)) {
+  if (!isChoice(TOKEN_FIELDS.token_type, given)) {
     throw new LogicalError("invalid_field", `invalid 'token_type' value ${JSON.stringify(given)}`);
   }
   return given as TokenType;

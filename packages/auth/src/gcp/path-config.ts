@@ -19,8 +19,8 @@ export const pathConfig: PathDefinition = definePath({
       handler: ({ storage }, _request, fields) => {
         const before = configOf(storage);
         const identity = updatedSettings(IDENTITY_FIELDS, before, fields);
-        checkChoice(identity, "iam_alias", ["role_id", "unique_id"]);
-        checkChoice(identity, "gce_alias", ["role_id", "instance_id"]);
+        checkChoice(identity, "iam_alias", IDENTITY_FIELDS.iam_alias.choices);
+        checkChoice(identity, "gce_alias", IDENTITY_FIELDS.gce_alias.choices);
         CONFIG.write(storage, {
           ...changedGoogleAccess(before, fields),
           ...identity,

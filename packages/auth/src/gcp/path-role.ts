@@ -3,6 +3,7 @@ import {
   definePath,
   type Fields,
   invalidField,
+  isChoice,
   type LogicalResponse,
   type LogicalStorage,
   type OperationDefinition,
@@ -27,7 +28,11 @@ const NAME_FIELD = { name: { type: "string", description: "The role's name; case
 const SETTINGS = { ...BOUND_FIELDS, ...IAM_FIELDS, ...GCE_FIELDS };
 const FIELDS = {
   ...NAME_FIELD,
-  type: { type: "string", description: "iam for service accounts, or gce for instances. It cannot be changed." },
+  type: {
+    type: "string",
+    choices: ["iam", "gce"],
+    description: "iam for service accounts, or gce for instances. It cannot be changed.",
+  },
   ...SETTINGS,
   project_id: { type: "comma-string-slice", description: "Older name of bound_projects." },
   ...TOKEN_FIELDS,
@@ -38,7 +43,7 @@ const write: OperationDefinition<typeof FIELDS> = {
   handler: ({ storage, entropy }, _request, fields) => {
     const before = ROLES.read(storage, roleName(fields));
     const type = fields.get("type") || before?.type;
-    if (type !== "iam" && type !== "gce") throw refusedField("type must be iam or gce");
+    if (!isChoice(FIELDS.type, type)) throw refusedField("type must be iam or gce");
     if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
     const settings = updatedSettings(SETTINGS, before, fields);
     return store(storage, roleName(fields), {
@@ -56,6 +61,26 @@ export const rolePaths: readonly PathDefinition[] = [
   ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true })),
   definePath({
     pattern: "role/:name",
+    form: {
+      required: ["type"],
+      common: [
+        "bound_service_accounts",
+        "bound_projects",
+        "bound_zones",
+        "bound_labels",
+        "token_policies",
+        "token_ttl",
+        "token_max_ttl",
+      ],
+      conditions: [
+        { when: "type", is: ["iam"], fields: ["max_jwt_exp", "allow_gce_inference"] },
+        {
+          when: "type",
+          is: ["gce"],
+          fields: ["bound_zones", "bound_regions", "bound_instance_groups", "bound_labels"],
+        },
+      ],
+    },
     caseless: true,
     emptyIsAbsent: "duration",
     fields: FIELDS,

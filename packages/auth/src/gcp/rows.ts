@@ -14,9 +14,17 @@ export const GCE_FACTS: readonly string[] = [
 ];
 
 export const IDENTITY_FIELDS = {
-  iam_alias: { type: "string", description: "The alias of a login with an iam role: role_id (default) or unique_id." },
+  iam_alias: {
+    type: "string",
+    choices: ["role_id", "unique_id"],
+    description: "The alias of a login with an iam role: role_id (default) or unique_id.",
+  },
   iam_metadata: { type: "comma-string-slice", description: "The facts to record for an iam role, or default." },
-  gce_alias: { type: "string", description: "The alias of a login with a gce role: role_id (default) or instance_id." },
+  gce_alias: {
+    type: "string",
+    choices: ["role_id", "instance_id"],
+    description: "The alias of a login with a gce role: role_id (default) or instance_id.",
+  },
   gce_metadata: { type: "comma-string-slice", description: "The facts to record for a gce role, or default." },
 } as const;
 

@@ -18,6 +18,7 @@ type Change = { readonly before: GithubConfig | undefined; readonly after: Githu
 export function pathConfig(github: Github): PathDefinition {
   return definePath({
     pattern: CONFIG.path,
+    form: { required: ["organization"], common: ["base_url", "token_policies", "token_ttl", "token_max_ttl"] },
     emptyIsAbsent: "duration",
     fields: {
       organization: { type: "string", description: "The name of the organization." },

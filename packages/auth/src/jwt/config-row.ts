@@ -11,7 +11,11 @@ export const CONFIG_FIELDS = {
   },
   oidc_client_id: { type: "string", description: "Client ID at the provider, for logins in a browser." },
   oidc_client_secret: { type: "string", description: "Client secret at the provider; never shown." },
-  oidc_response_mode: { type: "string", description: "How the provider returns its response: query or form_post." },
+  oidc_response_mode: {
+    type: "string",
+    choices: ["query", "form_post"],
+    description: "How the provider returns its response: query or form_post.",
+  },
   oidc_response_types: { type: "comma-string-slice", description: "Only code is supported." },
   jwks_url: { type: "string", description: "URL of a JSON Web Key Set." },
   jwks_ca_pem: {

@@ -4,6 +4,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  isChoice,
   LogicalError,
   type OperationDefinition,
   type PathDefinition,
@@ -34,6 +35,17 @@ const FIELDS = {
 export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "config",
+    form: {
+      common: [
+        "oidc_discovery_url",
+        "oidc_client_id",
+        "oidc_client_secret",
+        "default_role",
+        "jwks_url",
+        "jwt_validation_pubkeys",
+        "bound_issuer",
+      ],
+    },
     fields: FIELDS,
     operations: {
       read: {
@@ -152,7 +164,7 @@ function checkClient(config: JwtConfig): void {
   }
   if (config.oidc_client_id !== "" && config.oidc_discovery_url === "")
     throw refused("'oidc_discovery_url' must be set for OIDC");
-  if (!["", "query", "form_post"].includes(config.oidc_response_mode))
+  if (config.oidc_response_mode !== "" && !isChoice(FIELDS.oidc_response_mode, config.oidc_response_mode))
     throw refused("invalid oidc_response_mode: use query or form_post");
   if (config.oidc_response_types.some((type) => type !== "code")) {
     throw refused("invalid oidc_response_types: use code, the implicit flow is not supported");

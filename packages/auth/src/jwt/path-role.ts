@@ -29,14 +29,28 @@ const FIELDS = {
   ...SETTINGS,
   ...TOKEN_FIELDS,
 } as const;
-const CHOICES = [
-  ["role_type", ["oidc", "jwt"]],
-  ["bound_claims_type", ["string", "glob"]],
-  ["callback_mode", ["client", "direct", "device"]],
-] as const;
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  form: {
+    required: ["user_claim"],
+    common: [
+      "role_type",
+      "allowed_redirect_uris",
+      "oidc_scopes",
+      "bound_audiences",
+      "bound_subject",
+      "bound_claims",
+      "groups_claim",
+      "token_policies",
+      "token_ttl",
+    ],
+    conditions: [
+      { when: "role_type", is: ["oidc"], fields: ["allowed_redirect_uris", "oidc_scopes", "max_age", "callback_mode"] },
+      { when: "callback_mode", is: ["direct", "device"], fields: ["poll_interval"] },
+      { when: "callback_mode", is: ["direct"], fields: ["oidc_disable_confirmation"] },
+    ],
+  },
   caseless: true,
   fields: FIELDS,
   operations: {
@@ -64,9 +78,9 @@ function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fi
     ...updatedSettings(SETTINGS, before, fields),
     token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
   };
-  for (const [field, choices] of CHOICES) {
+  for (const field of ["role_type", "bound_claims_type", "callback_mode"] as const) {
     role[field] ||= ROLE_FIELDS[field].default;
-    checkChoice(role, field, choices);
+    checkChoice(role, field, ROLE_FIELDS[field].choices);
   }
   checkClaims(role);
   if (role.role_type === "jwt") checkBound(role);

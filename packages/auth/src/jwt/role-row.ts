@@ -8,6 +8,7 @@ import type { Validity } from "./registered-claims.ts";
 export const ROLE_FIELDS = {
   role_type: {
     type: "string",
+    choices: ["oidc", "jwt"],
     description: "The type of the role: oidc for logins in a browser, or jwt.",
     default: "oidc",
   },
@@ -18,6 +19,7 @@ export const ROLE_FIELDS = {
   bound_claims: { type: "object", description: "Required claims, each with a value or a list of allowed values." },
   bound_claims_type: {
     type: "string",
+    choices: ["string", "glob"],
     description: "How bound claims are matched: string, or glob for values with *.",
     default: "string",
   },
@@ -26,7 +28,12 @@ export const ROLE_FIELDS = {
   allowed_redirect_uris: { type: "comma-string-slice", description: "Where the provider may send the browser." },
   oidc_scopes: { type: "comma-string-slice", description: "Scopes to request besides openid." },
   max_age: { type: "duration", description: "Longest time since the user logged in at the provider." },
-  callback_mode: { type: "string", description: "The flow of the login: client, direct or device.", default: "client" },
+  callback_mode: {
+    type: "string",
+    choices: ["client", "direct", "device"],
+    description: "The flow of the login: client, direct or device.",
+    default: "client",
+  },
   poll_interval: { type: "int", description: "Seconds between polls in the modes direct and device (0: 5)." },
   oidc_disable_confirmation: { type: "bool", description: "Skip the confirmation page of the mode direct." },
   oauth2_metadata: { type: "comma-string-slice", description: "Must be empty: metadata is audited in clear text." },

@@ -46,6 +46,7 @@ const FIELDS = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  form: { required: ["kubernetes_host"], common: ["kubernetes_ca_cert", "token_reviewer_jwt"] },
   fields: FIELDS,
   operations: {
     update: {

@@ -4,6 +4,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  isChoice,
   type OperationDefinition,
   type PathDefinition,
   refusedField,
@@ -33,6 +34,7 @@ const FIELDS = {
   audience: { type: "string", description: "An audience that the token must have." },
   alias_name_source: {
     type: "string",
+    choices: ["serviceaccount_uid", "serviceaccount_name"],
     description: "The source of the alias's name: serviceaccount_uid (default) or serviceaccount_name.",
   },
   ...TOKEN_FIELDS,
@@ -56,6 +58,10 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  form: {
+    required: ["bound_service_account_names"],
+    common: ["bound_service_account_namespaces", "audience", "token_policies", "token_ttl", "token_max_ttl"],
+  },
   caseless: true,
   fields: FIELDS,
   operations: {
@@ -84,7 +90,7 @@ function roleName(fields: RoleFields): string {
 
 function changedRole(before: RoleRow | undefined, fields: RoleFields, selector: LabelSelector | undefined): RoleRow {
   const aliasSource = fields.get("alias_name_source") || before?.aliasSource || "serviceaccount_uid";
-  if (aliasSource !== "serviceaccount_uid" && aliasSource !== "serviceaccount_name") {
+  if (!isChoice(FIELDS.alias_name_source, aliasSource)) {
     throw refusedField("alias_name_source must be serviceaccount_uid or serviceaccount_name");
   }
   const role: RoleRow = {

@@ -8,6 +8,20 @@ const DEFAULTS: LdapConfig = { settings: defaultSettings(LDAP_FIELDS), token: DE
 export function pathLdapConfig(row: SingleRow<LdapConfig>): PathDefinition {
   return definePath({
     pattern: row.path,
+    form: {
+      common: [
+        "url",
+        "binddn",
+        "bindpass",
+        "userdn",
+        "userattr",
+        "groupdn",
+        "starttls",
+        "certificate",
+        "token_policies",
+        "token_ttl",
+      ],
+    },
     fields: { ...LDAP_FIELDS, ...TOKEN_FIELDS },
     operations: {
       read: {

@@ -25,6 +25,7 @@ const PASSWORD_FIELDS = {
 
 export const pathUserPassword: PathDefinition = definePath({
   pattern: "users/:username/password",
+  form: { common: ["password"] },
   caseless: true,
   fields: PASSWORD_FIELDS,
   operations: {
@@ -61,6 +62,7 @@ const POLICY_FIELDS = {
 
 export const pathUserPolicies: PathDefinition = definePath({
   pattern: "users/:username/policies",
+  form: { common: ["token_policies"] },
   caseless: true,
   fields: POLICY_FIELDS,
   operations: {

@@ -98,7 +98,7 @@ type Run = SystemAccess["run"];
 export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   extends SystemAccess,
     Pick<PathDefinition<S>, "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput">,
-    Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent"> {
+    Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form"> {
   readonly run: R;
   readonly operations: Readonly<
     Partial<Record<Operation, SystemOperation<S, R extends "effect" ? EffectContext : SystemContext>>>
@@ -112,13 +112,14 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
   const { pattern, fields, synopsis, description, takesArbitraryInput } = definition;
-  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent } = definition;
+  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     pattern,
     fields,
     synopsis,
     description,
+    ...(form && { form }),
     ...(names && { names }),
     ...(caseless && { caseless }),
     ...(keepsSpelling && { keepsSpelling }),

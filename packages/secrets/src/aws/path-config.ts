@@ -6,6 +6,7 @@ import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
   pattern: "config/root",
+  form: { common: ["access_key", "secret_key", "region"] },
   fields: {
     ...CONNECTION_FIELDS,
     username_template: { type: "string", description: "The template for the names of users and sessions." },

@@ -15,6 +15,7 @@ const FIELDS = {
   name: { type: "string", description: "The name of the role." },
   credential_type: {
     type: "string",
+    choices: CREDENTIAL_TYPES,
     description: "The type of the credentials: iam_user, assumed_role, federation_token or session_token.",
   },
   role_arns: { type: "comma-string-slice", description: "The IAM roles that clients may assume." },
@@ -57,6 +58,11 @@ const TYPES_OF_SETTINGS: readonly (readonly [keyof RoleRow, readonly CredentialT
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  form: {
+    required: ["credential_type"],
+    common: ["role_arns", "policy_arns", "policy_document", "default_sts_ttl"],
+    conditions: TYPES_OF_SETTINGS.map(([field, is]) => ({ when: "credential_type", is, fields: [field] })),
+  },
   fields: FIELDS,
   operations: {
     update: {

@@ -31,12 +31,6 @@ const FIELDS = {
   azure_groups: { ...LIST, description: "A JSON list of the groups to join, each with an object_id or group_name." },
 } as const;
 
-const AUDIENCES = [
-  "AzureADMyOrg",
-  "AzureADMultipleOrgs",
-  "AzureADandPersonalMicrosoftAccount",
-  "PersonalMicrosoftAccount",
-];
 const MAX_ENTRIES = 100;
 const UNUSED = "azure_roles and azure_groups have no effect: the application of application_object_id keeps its own";
 
@@ -69,6 +63,7 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
   };
   return definePath({
     pattern: "roles/:name",
+    form: { common: ["azure_roles", "application_object_id", "ttl", "max_ttl"] },
     caseless: true,
     fields: FIELDS,
     emptyIsAbsent: "duration",
@@ -138,7 +133,7 @@ function checked(role: RoleSettings): RoleSettings {
     throw refusedField("a role needs application_object_id, azure_roles or azure_groups");
   if (objectId !== "" && (role.persist_app || role.permanently_delete))
     throw refusedField("persist_app and permanently_delete are not valid with application_object_id");
-  if (role.sign_in_audience !== "") checkChoice(role, "sign_in_audience", AUDIENCES);
+  if (role.sign_in_audience !== "") checkChoice(role, "sign_in_audience", ROLE_SETTINGS.sign_in_audience.choices);
   if (![objectId, ...role.azure_groups.map((group) => group.object_id)].every((id) => /^[\da-f-]*$/i.test(id)))
     throw refusedField("an object ID must be a UUID");
   for (const { role_id, role_name, scope } of role.azure_roles) {

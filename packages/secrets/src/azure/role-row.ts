@@ -12,7 +12,11 @@ export const ROLE_SETTINGS = {
     description: "Whether all leases share one application, which lives as long as the role.",
   },
   permanently_delete: { type: "bool", description: "Whether a deleted application also leaves the deleted items." },
-  sign_in_audience: { type: "string", description: "The accounts that new applications accept, such as AzureADMyOrg." },
+  sign_in_audience: {
+    type: "string",
+    choices: ["AzureADMyOrg", "AzureADMultipleOrgs", "AzureADandPersonalMicrosoftAccount", "PersonalMicrosoftAccount"],
+    description: "The accounts that new applications accept, such as AzureADMyOrg.",
+  },
   tags: { type: "comma-string-slice", description: "The tags of new applications." },
   ttl: { type: "duration", description: "The lifetime of a lease; 0 for the mount's." },
   max_ttl: { type: "duration", description: "The lifetime of a lease with all renewals; 0 for the mount's." },

@@ -55,6 +55,8 @@ const KINDS: Readonly<Record<CredentialType, (given: Settings) => Settings>> = {
   },
 };
 
+export const CREDENTIAL_TYPES: readonly string[] = Object.keys(KINDS);
+
 /**
  * Parses a role's type of credential and its settings. Throws `LogicalError` for an unknown type or for settings that
  * it does not have.

@@ -1,12 +1,13 @@
 /** `credential_type` and `credential_config`, which dynamic and static roles have in common. */
 import { type FieldSchemas, type Fields, type JsonValue, refused } from "@strongroom/logical";
 import type { ConnectionRow } from "./connection-row.ts";
-import { credentialConfig, shownSettings } from "./credential-config.ts";
+import { CREDENTIAL_TYPES, credentialConfig, shownSettings } from "./credential-config.ts";
 import { driverOf } from "./drivers/index.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
 export const CREDENTIAL_TYPE = {
   type: "string",
+  choices: [...CREDENTIAL_TYPES] as readonly string[],
   description: "The kind of credential: password (default), rsa_private_key or client_certificate.",
 } as const;
 

@@ -1,4 +1,5 @@
 /** `config` and `config/:name`: the connections to databases. */
+
 import { isDeepStrictEqual } from "node:util";
 import {
   boundedWait,
@@ -18,16 +19,21 @@ import {
 import { makeUsername } from "../common/username-template.ts";
 import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
 import { DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
+import { CONNECTION_FORM } from "./connection-form.ts";
 import { CONNECTIONS, type ConnectionRow, settingsOf, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
-import { driverOf } from "./drivers/index.ts";
+import { driverOf, PLUGINS } from "./drivers/index.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 
 const FIELDS = {
   ...DETAIL_FIELDS,
   name: CONNECTION_NAME,
-  plugin_name: { type: "string", description: "The kind of database, such as postgresql-database-plugin." },
+  plugin_name: {
+    type: "string",
+    choices: PLUGINS,
+    description: "The kind of database, such as postgresql-database-plugin.",
+  },
   plugin_version: {
     type: "string",
     description: "This setting is stored for clients that read it back. Drivers are part of the server.",
@@ -85,6 +91,7 @@ export function pathConfig(connections: Connections): PathDefinition {
   };
   return definePath({
     pattern: "config/:name",
+    form: CONNECTION_FORM,
     fields: FIELDS,
     existence: CONNECTIONS.existence(nameOf),
     operations: {

@@ -69,6 +69,7 @@ const write = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  form: { required: ["db_name"], common: ["creation_statements", "default_ttl", "max_ttl"] },
   fields: FIELDS,
   existence: ROLES.existence(nameOf),
   operations: {

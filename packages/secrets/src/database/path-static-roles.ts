@@ -127,6 +127,7 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
   } as const;
   return definePath({
     pattern: "static-roles/:name",
+    form: { required: ["db_name", "username"], common: ["rotation_period", "rotation_schedule", "alternate_username"] },
     fields: FIELDS,
     existence: STATIC_ROLES.existence(nameOf),
     operations: {

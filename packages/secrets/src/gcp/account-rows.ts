@@ -48,7 +48,11 @@ export const EMAIL_FIELD = {
 } as const;
 
 export const ACCOUNT_FIELDS = {
-  secret_type: { type: "string", description: "What clients get: access_token (default) or service_account_key." },
+  secret_type: {
+    type: "string",
+    choices: SECRET_TYPES as readonly string[],
+    description: "What clients get: access_token (default) or service_account_key.",
+  },
   token_scopes: { type: "comma-string-slice", description: "The OAuth scopes of access tokens." },
   bindings: {
     type: "string",

@@ -60,6 +60,7 @@ interface TokenOrder {
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  form: { common: ["kubernetes_namespace", "ttl"] },
   caseless: true,
   emptyIsAbsent: true,
   fields: FIELDS,

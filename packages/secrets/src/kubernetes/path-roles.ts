@@ -34,7 +34,12 @@ const FIELDS = {
     size: "large",
     description: "The rules of a new role for a new account, in YAML or JSON.",
   },
-  kubernetes_role_type: { type: "string", meaning: "lower-case", description: "Role (default) or ClusterRole." },
+  kubernetes_role_type: {
+    type: "string",
+    choices: ["Role", "ClusterRole"],
+    meaning: "lower-case",
+    description: "Role (default) or ClusterRole.",
+  },
   name_template: { type: "string", description: "The template for the names of new objects." },
   extra_labels: { type: "kv-pairs", description: "The labels of new objects." },
   extra_annotations: { type: "kv-pairs", size: "large", description: "The annotations of new objects." },
@@ -64,6 +69,15 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  form: {
+    common: [
+      "allowed_kubernetes_namespaces",
+      "service_account_name",
+      "kubernetes_role_name",
+      "generated_role_rules",
+      "token_default_ttl",
+    ],
+  },
   caseless: true,
   fields: FIELDS,
   operations: {

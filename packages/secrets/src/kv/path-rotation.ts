@@ -65,6 +65,7 @@ const UNENCRYPTED = "The webhook does not use https, so new values cross the net
 
 export const pathRotation: PathDefinition = definePath({
   pattern: "rotation/*path",
+  form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,
   operations: {
     read: { summary: "Show a secret's rotation and when it is due.", handler: (c, _r, f) => read(c, f) },

@@ -11,7 +11,12 @@ const ENGINE_FIELDS = {
     default: "",
     description: "The attribute with an account's name; by default the schema's.",
   },
-  schema: { type: "string", default: "openldap", description: "How passwords are set: openldap or ad." },
+  schema: {
+    type: "string",
+    choices: ["openldap", "ad"],
+    default: "openldap",
+    description: "How passwords are set: openldap or ad.",
+  },
   password_policy: {
     type: "string",
     meaning: "trimmed-lower-case",

@@ -25,6 +25,7 @@ const LENGTH = { min: 8, max: 256 } as const;
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  form: { required: ["binddn", "bindpass"], common: ["url", "userdn", "schema", "starttls", "certificate"] },
   fields: FIELDS,
   operations: {
     read: { summary: "Show the settings, without bindpass and client_tls_key.", handler: read },
@@ -112,7 +113,7 @@ function check(config: ConfigRow): void {
   const { binddn, userattr, length, password_policy: policy } = config;
   if (binddn === "") throw refused("binddn is required");
   checkConnection(config);
-  checkChoice(config, "schema", ["openldap", "ad"]);
+  checkChoice(config, "schema", FIELDS.schema.choices);
   if (userattr !== "") checkAttributeName(config, "userattr");
   if (length === 0) return;
   if (policy !== "") throw refused("cannot set both 'password_policy' and 'length'");

@@ -45,6 +45,7 @@ const FIELDS = {
 
 export const pathConnection: PathDefinition = definePath({
   pattern: "config/connection",
+  form: { required: ["connection_uri", "username", "password"] },
   fields: FIELDS,
   operations: {
     update: {

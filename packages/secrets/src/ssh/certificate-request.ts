@@ -19,6 +19,7 @@ import type { CaRole } from "./role-row.ts";
 interface FieldOf<Type> {
   readonly type: Type;
   readonly size?: "medium";
+  readonly choices?: readonly string[];
   readonly meaning?: "comma-separated";
   readonly description: string;
 }
@@ -42,7 +43,7 @@ export const REQUEST_FIELDS: {
     size: "medium",
     description: "The users or hosts that the certificate is for, separated by commas (default: the role's user).",
   },
-  cert_type: { type: "string", description: '"user" or "host".', default: "user" },
+  cert_type: { type: "string", choices: ["user", "host"], description: '"user" or "host".', default: "user" },
   key_id: { type: "string", description: "The name in the logs of sshd, if the role allows to choose it." },
   critical_options: { type: "object", size: "medium", description: "Critical options, in place of the role's." },
   extensions: { type: "object", size: "medium", description: "Extensions, in place of the role's." },

@@ -16,6 +16,7 @@ export const KEY_FIELDS = {
   },
   key_type: {
     type: "string",
+    choices: ["ssh-rsa", "ec", "ed25519"],
     description: "The type of a new key: rsa, ec or ed25519, or OpenSSH's name.",
     default: "ssh-rsa",
   },

@@ -10,10 +10,16 @@ import { requireRole } from "./role-row.ts";
 
 export const pathIssue: PathDefinition = definePath({
   pattern: "issue/:role",
+  form: { common: ["key_type", "valid_principals", "ttl"] },
   emptyIsAbsent: true,
   fields: {
     ...REQUEST_FIELDS,
-    key_type: { type: "string", description: "The type of the key: rsa, ec or ed25519.", default: "rsa" },
+    key_type: {
+      type: "string",
+      choices: ["rsa", "ec", "ed25519"],
+      description: "The type of the key: rsa, ec or ed25519.",
+      default: "rsa",
+    },
     key_bits: { type: "int", description: "The bits of an rsa or ec key; 0 for the default.", default: 0 },
   },
   operations: {

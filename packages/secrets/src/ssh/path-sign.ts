@@ -6,6 +6,7 @@ import { requireRole } from "./role-row.ts";
 
 export const pathSign: PathDefinition = definePath({
   pattern: "sign/:role",
+  form: { required: ["public_key"], common: ["valid_principals", "ttl"] },
   emptyIsAbsent: true,
   fields: {
     ...REQUEST_FIELDS,

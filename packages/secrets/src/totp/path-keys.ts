@@ -34,10 +34,16 @@ const FIELDS = {
   issuer: { type: "string", description: "The name of the service." },
   account_name: { type: "string", description: "The name of the user at the service." },
   period: { type: "duration", description: "How long a code is valid (default 30s)." },
-  algorithm: { type: "string", meaning: "upper-case", description: "SHA1 (default), SHA256 or SHA512." },
-  digits: { type: "int", description: "The length of a code: 6 (default) or 8." },
+  algorithm: {
+    type: "string",
+    choices: ONE_TIME_CODE_ALGORITHMS,
+    meaning: "upper-case",
+    description: "SHA1 (default), SHA256 or SHA512.",
+  },
+  digits: { type: "int", choices: [6, 8], description: "The length of a code: 6 (default) or 8." },
   skew: {
     type: "int",
+    choices: [0, 1],
     description: "How many periods before and after the current one are accepted: 0 or 1.",
     default: 1,
   },
@@ -52,6 +58,13 @@ const MAX_TEXT = 1024;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  form: {
+    common: ["generate", "url", "key", "issuer", "account_name"],
+    conditions: [
+      { when: "generate", is: [false], fields: ["url", "key"] },
+      { when: "generate", is: [true], fields: ["exported", "key_size", "qr_size"] },
+    ],
+  },
   rewrite: "never",
   fields: FIELDS,
   operations: {

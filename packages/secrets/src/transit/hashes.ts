@@ -38,6 +38,8 @@ const HASHES: ReadonlyMap<string, HashFunction> = new Map([
   ["sha3-512", nist("sha3-512", 64, 10)],
 ]);
 
+export const HASH_NAMES: readonly string[] = [...HASHES.keys()];
+
 export function hashFunction(name: string): HashFunction | undefined {
   return HASHES.get(name);
 }

@@ -9,17 +9,23 @@ import {
 } from "@strongroom/logical";
 import { fromBase64 } from "./base64.ts";
 import { HASH_IN_PATH } from "./fields.ts";
-import { digestOf, requireHash } from "./hashes.ts";
+import { digestOf, HASH_NAMES, requireHash } from "./hashes.ts";
 import { encodingOf } from "./path-random.ts";
 
 const FIELDS = {
   input: { type: "string", size: "body", description: "The data in base64." },
   algorithm: {
     type: "string",
+    choices: HASH_NAMES,
     description: "The hash function: sha2-224, sha2-256, sha2-384, sha2-512 or the same of sha3.",
     default: "sha2-256",
   },
-  format: { type: "string", description: "The encoding of the result: hex or base64.", default: "hex" },
+  format: {
+    type: "string",
+    choices: ["hex", "base64"],
+    description: "The encoding of the result: hex or base64.",
+    default: "hex",
+  },
 } as const satisfies FieldSchemas;
 
 const DESCRIPTION = { synopsis: "Hashes data.", description: "No key is involved, and nothing is stored." } as const;

@@ -12,7 +12,12 @@ import {
 
 const FIELDS = {
   bytes: { type: "int", description: "The number of bytes (default 32).", default: 32 },
-  format: { type: "string", description: "The encoding of the result: base64 or hex.", default: "base64" },
+  format: {
+    type: "string",
+    choices: ["base64", "hex"],
+    description: "The encoding of the result: base64 or hex.",
+    default: "base64",
+  },
 } as const satisfies FieldSchemas;
 
 const URL_BYTES = { type: "string", description: "The number of bytes, in the path." } as const;

@@ -39,13 +39,19 @@ export function auditDevicePath({
 }: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit/*path",
+    form: { required: ["type"], common: ["options", "description"] },
     names: { path: withoutTrailingSlash },
     access: "sudo",
     run: "transaction",
     reply: "envelope",
     fields: {
       path: { type: "string", description: "The device's name, such as file." },
-      type: { type: "string", description: '"file", "socket", "syslog" or "http".', default: "" },
+      type: {
+        type: "string",
+        choices: ["file", "socket", "syslog", "http"],
+        description: '"file", "socket", "syslog" or "http".',
+        default: "",
+      },
       description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
       options: {
         type: "json",

@@ -2,13 +2,13 @@
 import { isAbsolute } from "node:path";
 import type { Destination, ScheduleSettings } from "@strongroom/core/backup";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type Fields, invalid } from "@strongroom/logical";
+import { type Fields, type FormHints, invalid, isChoice } from "@strongroom/logical";
 
 export const SCHEDULE_FIELDS = {
   name: { type: "string", description: "The schedule's name.", default: "" },
   interval: { type: "duration", description: "The time between two backups, at least one second." },
   retain: { type: "int", description: "The number of backups to keep (default 1)." },
-  storage_type: { type: "string", description: "local or aws-s3." },
+  storage_type: { type: "string", choices: ["local", "aws-s3"], description: "local or aws-s3." },
   path_prefix: { type: "string", description: "The folder of the backups: an absolute path, or one in the bucket." },
   file_prefix: { type: "string", description: "The start of each file's name (default vault-snapshot)." },
   autoload_enabled: { type: "bool", description: "Must be false: a backup is loaded only on request." },
@@ -47,6 +47,19 @@ export const SCHEDULE_FIELDS = {
   aws_s3_enable_kms: { type: "bool", description: "Ask the store to encrypt each file with KMS." },
   aws_s3_kms_key: { type: "string", description: "The KMS key, if it is not the bucket's default." },
 } as const;
+
+export const SCHEDULE_FORM: FormHints = {
+  required: ["storage_type", "interval", "path_prefix", "aws_s3_bucket"],
+  common: ["retain", "aws_s3_region", "aws_s3_endpoint", "aws_access_key_id", "aws_secret_access_key"],
+  conditions: [
+    { when: "storage_type", is: ["local"], fields: ["local_max_space"] },
+    {
+      when: "storage_type",
+      is: ["aws-s3"],
+      fields: Object.keys(SCHEDULE_FIELDS).filter((name) => name.startsWith("aws_")),
+    },
+  ],
+};
 
 type ScheduleFields = Fields<typeof SCHEDULE_FIELDS>;
 type Bucket = Extract<Destination, { readonly type: "aws-s3" }>;
@@ -99,7 +112,7 @@ export function settingsBody({ intervalSeconds, retain, filePrefix, destination 
 
 function changedDestination(before: Destination | undefined, fields: ScheduleFields): Destination {
   const type = fields.get("storage_type") ?? before?.type;
-  if (type !== "local" && type !== "aws-s3") throw invalid("storage_type must be local or aws-s3");
+  if (!isChoice(SCHEDULE_FIELDS.storage_type, type)) throw invalid("storage_type must be local or aws-s3");
   const kept = before?.type === type ? before : undefined;
   const pathPrefix = fields.get("path_prefix") ?? kept?.pathPrefix;
   if (pathPrefix === undefined) throw invalid("path_prefix is required");

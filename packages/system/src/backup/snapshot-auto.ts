@@ -7,7 +7,7 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, listResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
-import { changedSettings, SCHEDULE_FIELDS, settingsBody } from "./schedule-fields.ts";
+import { changedSettings, SCHEDULE_FIELDS, SCHEDULE_FORM, settingsBody } from "./schedule-fields.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
@@ -39,6 +39,7 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config/:name",
+    form: SCHEDULE_FORM,
     fields: SCHEDULE_FIELDS,
     operations: {
       read: {

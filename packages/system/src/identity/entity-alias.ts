@@ -19,8 +19,13 @@ const SETTINGS = {
     description: "The user's name in the auth method.",
     default: "",
   },
-  mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
-  canonical_id: { type: "string", description: "The entity (default: a new one).", default: "" },
+  mount_accessor: {
+    type: "string",
+    refersTo: "login-mount",
+    description: "The accessor of the auth method.",
+    default: "",
+  },
+  canonical_id: { type: "string", refersTo: "entity", description: "The entity (default: a new one).", default: "" },
   entity_id: { type: "string", aliases: ["canonical_id"], description: "Older name of canonical_id.", default: "" },
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
 } as const satisfies FieldSchemas;

@@ -16,8 +16,8 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
     run: "transaction",
     reply: "envelope",
     fields: {
-      from_entity_ids: { type: "comma-string-slice", description: "The entities that end." },
-      to_entity_id: { type: "string", description: "The entity that stays.", default: "" },
+      from_entity_ids: { type: "comma-string-slice", refersTo: "entity", description: "The entities that end." },
+      to_entity_id: { type: "string", refersTo: "entity", description: "The entity that stays.", default: "" },
       conflicting_alias_ids_to_keep: {
         type: "comma-string-slice",
         description: "The aliases that stay where two entities have one on the same mount.",

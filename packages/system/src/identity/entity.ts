@@ -159,7 +159,13 @@ export function entityPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { entity_ids: { type: "comma-string-slice", description: "The ids of the entities to delete." } },
+      fields: {
+        entity_ids: {
+          type: "comma-string-slice",
+          refersTo: "entity",
+          description: "The ids of the entities to delete.",
+        },
+      },
       operations: {
         update: {
           summary: "Delete several entities.",

@@ -13,12 +13,13 @@ export const MAX_MEMBERSHIP_SECONDS: number = 366 * 86_400;
 type Described<Type> = { readonly type: Type; readonly description: string };
 
 export const ACCESS_FIELDS: {
-  readonly approver_group_ids: Described<"comma-string-slice">;
+  readonly approver_group_ids: Described<"comma-string-slice"> & { readonly refersTo: "group" };
   readonly required_approvals: Described<"int">;
   readonly max_access_ttl: Described<"duration">;
 } = {
   approver_group_ids: {
     type: "comma-string-slice",
+    refersTo: "group",
     description: "The groups whose members approve requests to join. Without any, the group takes no requests.",
   },
   required_approvals: {

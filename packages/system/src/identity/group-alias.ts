@@ -20,8 +20,18 @@ const SETTINGS = {
     description: "The group's name in the auth method.",
     default: "",
   },
-  mount_accessor: { type: "string", description: "The accessor of the auth method.", default: "" },
-  canonical_id: { type: "string", description: "The external group (default: a new one).", default: "" },
+  mount_accessor: {
+    type: "string",
+    refersTo: "login-mount",
+    description: "The accessor of the auth method.",
+    default: "",
+  },
+  canonical_id: {
+    type: "string",
+    refersTo: "group",
+    description: "The external group (default: a new one).",
+    default: "",
+  },
 } as const satisfies FieldSchemas;
 
 export function groupAliasPaths(services: Services): readonly SystemPath[] {

@@ -13,13 +13,18 @@ import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion }
 const SETTINGS = {
   type: {
     type: "string",
+    choices: ["internal", "external"],
     description: "The type of the group: internal (default) or external. It cannot be changed.",
     default: "",
   },
   metadata: { type: "kv-pairs", description: "Facts about the group, which templates in policies can use." },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all members." },
-  member_group_ids: { type: "comma-string-slice", description: "The groups that are members." },
-  member_entity_ids: { type: "comma-string-slice", description: "The entities that are members of an internal group." },
+  member_group_ids: { type: "comma-string-slice", refersTo: "group", description: "The groups that are members." },
+  member_entity_ids: {
+    type: "comma-string-slice",
+    refersTo: "entity",
+    description: "The entities that are members of an internal group.",
+  },
   ...ACCESS_FIELDS,
   cas: { type: "int", description: "Write only if the group still has this modify_index; 0 only creates it." },
 } as const satisfies FieldSchemas;
@@ -127,6 +132,16 @@ export function groupPaths(
     }),
     defineSystemPath({
       pattern: "group/name/*name",
+      form: {
+        common: ["type", "policies", "member_entity_ids", "member_group_ids", "metadata"],
+        conditions: [
+          {
+            when: "type",
+            is: ["", "internal"],
+            fields: ["member_entity_ids", "approver_group_ids", "required_approvals", "max_access_ttl"],
+          },
+        ],
+      },
       caseless: true,
       keepsSpelling: true,
       access: "policy",

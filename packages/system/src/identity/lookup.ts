@@ -16,7 +16,12 @@ const FIELDS = {
     description: "The name of an alias. Requires alias_mount_accessor.",
     default: "",
   },
-  alias_mount_accessor: { type: "string", description: "The alias's auth method. Requires alias_name.", default: "" },
+  alias_mount_accessor: {
+    type: "string",
+    refersTo: "login-mount",
+    description: "The alias's auth method. Requires alias_name.",
+    default: "",
+  },
 } as const satisfies FieldSchemas;
 
 interface Query {

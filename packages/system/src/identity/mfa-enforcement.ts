@@ -41,6 +41,10 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/login-enforcement/:name",
+      form: {
+        required: ["mfa_method_ids"],
+        common: ["auth_method_accessors", "identity_group_ids", "identity_entity_ids"],
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -49,6 +53,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         mfa_method_ids: { type: "comma-string-slice", description: "Methods, one of which a login needs." },
         auth_method_accessors: {
           type: "comma-string-slice",
+          refersTo: "login-mount",
           description: "Enforce MFA for logins at these auth methods.",
         },
         auth_method_types: {
@@ -57,9 +62,14 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         },
         identity_group_ids: {
           type: "comma-string-slice",
+          refersTo: "group",
           description: "Enforce MFA for logins of members of these groups.",
         },
-        identity_entity_ids: { type: "comma-string-slice", description: "Enforce MFA for logins of these entities." },
+        identity_entity_ids: {
+          type: "comma-string-slice",
+          refersTo: "entity",
+          description: "Enforce MFA for logins of these entities.",
+        },
         inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: false)." },
       },
       operations: {

@@ -12,6 +12,8 @@ interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
   readonly type: M["type"];
   readonly title: string;
   readonly fields: S;
+  /** The fields that a new method needs. */
+  readonly required: readonly string[];
   /** `before` with the request's settings. Throws `LogicalError`. */
   changed(names: Pick<MfaMethod, "id" | "name">, before: M | undefined, fields: Fields<S>): M;
 }
@@ -57,6 +59,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
 ): readonly SystemPath[] {
   const { type, title } = kind;
   const settings = { ...(kind.fields as FieldSchemas), method_name: METHOD_NAME };
+  const form = { required: kind.required, common: ["method_name"] };
   const write = async (context: SystemContext, fields: Fields<typeof settings>, before?: M): Promise<string> => {
     await requireIdentityVersion(services);
     const names = {
@@ -71,6 +74,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       ...ACCESS,
       pattern: `mfa/method/${type}`,
       fields: settings,
+      form,
       operations: {
         list: {
           summary: `List all ${title} methods.`,
@@ -88,6 +92,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       ...ACCESS,
       pattern: `mfa/method/${type}/:method_id`,
       fields: { ...settings, method_id: METHOD_ID },
+      form,
       operations: {
         read: {
           summary: "Show the method.",

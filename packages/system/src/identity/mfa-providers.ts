@@ -12,12 +12,19 @@ const FIELDS = {
   },
 } as const;
 
+const REQUIRED: Readonly<Record<ProviderType, readonly string[]>> = {
+  duo: ["api_hostname", "integration_key", "secret_key"],
+  okta: ["org_name", "api_token"],
+  pingid: ["settings_file_base64"],
+};
+
 export function mfaProviderPaths(services: Pick<CoreServices, "dependencies" | "identities">): readonly SystemPath[] {
   return (Object.keys(MFA_PROVIDERS) as ProviderType[]).flatMap((type) => {
     const provider = MFA_PROVIDERS[type];
     return methodTypePaths<typeof FIELDS, ProviderMethod>(services, {
       type,
       title: provider.title,
+      required: REQUIRED[type],
       fields: { ...provider.fields, ...FIELDS },
       changed(names, before, fields) {
         const usernameFormat = fields.get("username_format") ?? before?.usernameFormat ?? "";

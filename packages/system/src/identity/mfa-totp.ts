@@ -23,11 +23,16 @@ const SETTINGS = {
   qr_size: { type: "int", description: "Width of QR codes in pixels; 0 for none (default: 200)." },
   algorithm: {
     type: "string",
+    choices: ONE_TIME_CODE_ALGORITHMS,
     meaning: "upper-case",
     description: `${ONE_TIME_CODE_ALGORITHMS.join(", ")} (default: SHA1).`,
   },
-  digits: { type: "int", description: "6 (default) or 8." },
-  skew: { type: "int", description: "0 or 1 (default): accept the codes before and after the current one." },
+  digits: { type: "int", choices: [6, 8], description: "6 (default) or 8." },
+  skew: {
+    type: "int",
+    choices: [0, 1],
+    description: "0 or 1 (default): accept the codes before and after the current one.",
+  },
   max_validation_attempts: { type: "int", description: "Wrong codes in a row before a pause (default: 5)." },
 } as const satisfies FieldSchemas;
 
@@ -51,6 +56,7 @@ export function mfaTotpPaths(services: Services): readonly SystemPath[] {
       type: "totp",
       title: "TOTP",
       fields: SETTINGS,
+      required: ["issuer"],
       changed,
     }),
     ...secretPaths(services),
@@ -63,7 +69,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
     if (entities.get(transaction, id) === undefined) throw refused("invalid entity ID");
     return id;
   };
-  const entity = { type: "string", description: "The ID of the entity.", default: "" } as const;
+  const entity = { type: "string", refersTo: "entity", description: "The ID of the entity.", default: "" } as const;
   return [
     defineSystemPath({
       pattern: "mfa/method/totp/generate",

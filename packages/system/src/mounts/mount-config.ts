@@ -49,6 +49,7 @@ export const CONFIG_FIELDS = {
   },
   listing_visibility: {
     type: "string",
+    choices: ["hidden", "unauth"],
     description: '"unauth" lists the mount for clients without a token; otherwise "hidden" or "".',
   },
   passthrough_request_headers: {
@@ -71,6 +72,7 @@ export const CONFIG_FIELDS = {
   },
   token_type: {
     type: "string",
+    choices: ["default-service", "default-batch", "service", "batch"],
     description: "The token type of an auth method: service, batch, default-service, default-batch.",
   },
   user_lockout_config: {
@@ -82,7 +84,6 @@ export const CONFIG_FIELDS = {
 } as const;
 
 const VISIBILITIES: readonly MountEntry["listingVisibility"][] = ["", "hidden", "unauth"];
-const TOKEN_TYPES: readonly MountEntry["tokenType"][] = ["default-service", "default-batch", "service", "batch"];
 const MAX_LIST = 100;
 /** RFC 9110 §5.6.2. */
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
@@ -136,7 +137,8 @@ function authConfig(entry: MountEntry, config: ConfigFields): Pick<MountEntry, "
     );
   }
   return {
-    tokenType: type === "" ? tokenType : oneOf(TOKEN_TYPES, type, `invalid value for "token_type"`),
+    tokenType:
+      type === "" ? tokenType : oneOf(CONFIG_FIELDS.token_type.choices, type, `invalid value for "token_type"`),
     userLockout: lockout === undefined ? userLockout : { ...userLockout, ...readLockout(lockout) },
   };
 }

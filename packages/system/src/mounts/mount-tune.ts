@@ -27,6 +27,7 @@ export function authMountTunePath(services: Pick<CoreServices, "mounts">): Syste
 function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   return defineSystemPath({
     pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
+    form: { common: ["description", "default_lease_ttl", "max_lease_ttl"] },
     access: category === "auth" ? "sudo" : "policy",
     run: "transaction",
     reply: "top-level",

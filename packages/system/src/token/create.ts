@@ -31,7 +31,12 @@ const FIELDS = {
   renewable: { type: "bool", description: "Allow renewals.", default: true },
   ttl: { type: "json", meaning: "seconds", aliases: ["lease"], description: "TTL, such as 90 or 1h." },
   lease: { type: "json", meaning: "seconds", description: "Older name of ttl." },
-  type: { type: "string", description: "The type of the token: service or batch.", default: "" },
+  type: {
+    type: "string",
+    choices: ["service", "batch"],
+    description: "The type of the token: service or batch.",
+    default: "",
+  },
   explicit_max_ttl: { type: "json", meaning: "seconds", description: "Maximum lifetime, including renewals." },
   display_name: { type: "string", description: "A name that is shown in logs and to operators.", default: "" },
   num_uses: {
@@ -64,6 +69,7 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
   const { role_name: _ignored, ...fields } = FIELDS;
   return defineSystemPath({
     pattern: "create/:role_name",
+    form: { common: ["policies", "ttl", "display_name"] },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -89,6 +95,7 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
 function pathOf(services: Services, pattern: string, orphan: boolean): SystemPath {
   return defineSystemPath({
     pattern,
+    form: { common: ["policies", "ttl", "display_name"] },
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -10,7 +10,9 @@ export function tokenRevokeBatchPath({ identities, tokens }: Pick<CoreServices, 
     run: "transaction",
     reply: "envelope",
     idempotent: true,
-    fields: { entity_id: { type: "string", description: "The ID of the entity whose batch tokens end." } },
+    fields: {
+      entity_id: { type: "string", refersTo: "entity", description: "The ID of the entity whose batch tokens end." },
+    },
     operations: {
       update: {
         summary: "Revoke the batch tokens of an entity.",

@@ -20,12 +20,12 @@ const FIELDS = {
   },
   allowed_policies_glob: {
     type: "comma-string-slice",
-    namesPolicies: true,
+    namesPolicies: "patterns",
     description: "Patterns of the policies that tokens may have, with * as a wildcard.",
   },
   disallowed_policies_glob: {
     type: "comma-string-slice",
-    namesPolicies: true,
+    namesPolicies: "patterns",
     description: "Patterns of the policies that tokens must not have, with * as a wildcard.",
   },
   orphan: { type: "bool", description: "Create tokens without a parent." },
@@ -61,6 +61,7 @@ const FIELDS = {
   },
   token_type: {
     type: "string",
+    choices: ["service", "batch", "default-service", "default-batch"],
     description: "The type of the tokens: service, batch, default-service or default-batch.",
   },
   period: { type: "json", meaning: "seconds", description: "Older name of token_period." },
@@ -71,6 +72,16 @@ const FIELDS = {
 export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPath {
   return defineSystemPath({
     pattern: "roles/:role_name",
+    form: {
+      common: [
+        "allowed_policies",
+        "disallowed_policies",
+        "allowed_policies_glob",
+        "token_period",
+        "orphan",
+        "renewable",
+      ],
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -135,7 +146,6 @@ export function tokenRolesPath({ roles }: Pick<CoreServices, "roles">): SystemPa
 
 const NAME = /^\w(?:[\w.-]{0,254}\w)?$/;
 const SUFFIX = /^[\w.-]*$/;
-const TYPES = ["service", "batch", "default-service", "default-batch"] as const;
 
 function nameOf(fields: Fields<typeof FIELDS>): string {
   const name = fields.get("role_name") ?? "";
@@ -204,7 +214,7 @@ function duration(
 
 function typeOf(asked: string | undefined): TokenRole["tokenType"] | undefined {
   if (asked === undefined || asked === "" || asked === "default") return undefined;
-  const type = TYPES.find((known) => known === asked);
+  const type = FIELDS.token_type.choices.find((known) => known === asked);
   if (type === undefined)
     throw new LogicalError("invalid_request", `invalid 'token_type' value ${JSON.stringify(asked)}`);
   return type;

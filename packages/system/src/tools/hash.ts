@@ -18,10 +18,16 @@ const BODY = {
   input: { type: "string", size: "body", description: "The input in base64." },
   algorithm: {
     type: "string",
+    choices: [...ALGORITHMS.keys()],
     description: "The hash function: sha2-224, -256, -384 or -512, or sha3-224, -256, -384 or -512.",
     default: "sha2-256",
   },
-  format: { type: "string", description: "The encoding of the result: hex or base64.", default: "hex" },
+  format: {
+    type: "string",
+    choices: ["hex", "base64"],
+    description: "The encoding of the result: hex or base64.",
+    default: "hex",
+  },
 } as const satisfies FieldSchemas;
 
 export function hashPath(): SystemPath {

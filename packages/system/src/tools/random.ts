@@ -10,7 +10,12 @@ const SOURCES = ["platform", "seal", "all"];
 
 const BODY = {
   bytes: { type: "int", description: "Number of bytes.", default: DEFAULT_BYTES },
-  format: { type: "string", description: "The encoding of the result: base64 or hex.", default: "base64" },
+  format: {
+    type: "string",
+    choices: ["base64", "hex"],
+    description: "The encoding of the result: base64 or hex.",
+    default: "base64",
+  },
 } as const satisfies FieldSchemas;
 
 const URL_BYTES = { type: "string", description: "Number of bytes, or the source." } as const;

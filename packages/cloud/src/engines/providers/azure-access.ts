@@ -18,6 +18,7 @@ export const AZURE_FIELDS = {
   },
   environment: {
     type: "string",
+    choices: ["AzurePublicCloud", "AzureUSGovernmentCloud", "AzureChinaCloud"],
     meaning: "upper-case",
     description: "AzurePublicCloud (default), AzureUSGovernmentCloud or AzureChinaCloud.",
   },

@@ -20,12 +20,14 @@ const BY_PLUGIN: ReadonlyMap<string, DatabaseDriver> = new Map(
   DRIVERS.flatMap((driver) => driver.plugins.map((plugin) => [plugin, driver] as const)),
 );
 
+export const PLUGINS: readonly string[] = [...BY_PLUGIN.keys()];
+
 /** The driver for a `plugin_name`. Throws `LogicalError`. */
 export function driverOf(plugin: string): DatabaseDriver {
   const driver = BY_PLUGIN.get(plugin);
   if (driver !== undefined) return driver;
   if (plugin === "") throw new LogicalError("invalid_field", "empty plugin name");
-  const names = [...BY_PLUGIN.keys()].join(", ");
+  const names = PLUGINS.join(", ");
   throw new LogicalError(
     "invalid_field",
     `plugin not found in the catalog: ${plugin.slice(0, 128)}; there are ${names}`,

@@ -3,6 +3,7 @@
 import {
   checkPath,
   type Fields,
+  type FormHints,
   formatDuration,
   invalidField,
   type JsonValue,
@@ -18,9 +19,10 @@ export const LINK_FIELDS = {
   name: { type: "string", description: "The name of the link." },
   direction: {
     type: "string",
+    choices: ["mirror", "push"],
     description: "mirror copies the vault into the folder; push copies the folder to the vault.",
   },
-  service: { type: "string", description: "aws, gcp or azure." },
+  service: { type: "string", choices: VAULT_SERVICES as readonly string[], description: "aws, gcp or azure." },
   folder: { type: "string", meaning: "folder", description: "The folder of this mount; / for all of it." },
   prefix: { type: "string", description: "The start of the secrets' names in the vault (default: none)." },
   policies: {
@@ -34,6 +36,7 @@ export const LINK_FIELDS = {
   },
   values: {
     type: "string",
+    choices: ["auto", "text", "json"],
     description: "auto (default); text for a mirror that parses no JSON; json for a push that always sends JSON.",
   },
   overwrite: { type: "bool", description: "Replaces the values of secrets that exist at the target already." },
@@ -99,6 +102,28 @@ const SERVICE_FIELDS = {
   ],
 } as const;
 
+export const LINK_FORM: FormHints = {
+  required: ["direction", "service", "folder", "policies"],
+  common: [
+    "prefix",
+    "endpoint",
+    "region",
+    "access_key",
+    "secret_key",
+    "project",
+    "credentials",
+    "tenant_id",
+    "client_id",
+    "client_secret",
+    "use_node_credentials",
+  ],
+  conditions: VAULT_SERVICES.map((service) => ({
+    when: "service",
+    is: [service],
+    fields: SERVICE_FIELDS[service].map(([field]) => field),
+  })),
+};
+
 const NO_ACCESS = {
   endpoint: "",
   region: "",
@@ -124,7 +149,7 @@ export async function changedLink(context: RequestContext, before: Link | undefi
     if (result === undefined) throw invalidField(`${field} is required`);
     return result;
   };
-  const direction = fixed("direction", choice(given, "direction", ["mirror", "push"]), before?.direction);
+  const direction = fixed("direction", choice(given, "direction", LINK_FIELDS.direction.choices), before?.direction);
   const service = fixed("service", choice(given, "service", VAULT_SERVICES), before?.access.service);
   const folder = fixed("folder", folderOf(given.get("folder")), before?.folder);
   const prefix = fixed("prefix", given.get("prefix") ?? before?.prefix ?? "", before?.prefix);

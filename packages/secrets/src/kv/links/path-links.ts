@@ -16,7 +16,7 @@ import { requireCapability } from "../capabilities.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { destinationOf } from "./link-access.ts";
 import { FOLDERS, failureOf, LEFTOVERS, LINKS, type Link, type LinkState, STATES } from "./link-rows.ts";
-import { changedLink, type Given, LINK_FIELDS, shownSettings } from "./link-settings.ts";
+import { changedLink, type Given, LINK_FIELDS, LINK_FORM, shownSettings } from "./link-settings.ts";
 
 const MAX_LINKS = 100;
 const UNENCRYPTED = "The endpoint does not use https, so secrets cross the network unencrypted.";
@@ -24,6 +24,7 @@ const NEW_STATE: LinkState = { dueMs: 0, isWoken: false, nextFullMs: 0, requeste
 
 const pathLink: PathDefinition = definePath({
   pattern: "links/:name",
+  form: LINK_FORM,
   fields: LINK_FIELDS,
   operations: {
     read: { summary: "Show a link's settings and status.", handler: (c, _r, f) => read(c, nameOf(f)) },

@@ -3,7 +3,7 @@ import { JsonRow, type RequestContext, type RowReader, type SettingsOf } from "@
 import { SettingsRow } from "../settings.ts";
 import { randomText } from "./ids.ts";
 
-const FIELDS = {
+export const FIELDS = {
   enabled: { type: "bool", description: "Serve ACME. Requires path in config/cluster." },
   allowed_issuers: { type: "comma-string-slice", description: "The issuers that may sign; * for all (default)." },
   allowed_roles: { type: "comma-string-slice", description: "The roles that have a directory; * for all (default)." },
@@ -16,6 +16,7 @@ const FIELDS = {
   dns_resolver: { type: "string", description: "The DNS server for challenges as ADDRESS:PORT (default: the node's)." },
   eab_policy: {
     type: "string",
+    choices: ["not-required", "new-account-required", "always-required"],
     description: "When an external account binding is needed: not-required, new-account-required or always-required.",
     default: "not-required",
   },

@@ -5,10 +5,10 @@ import { Networks } from "@strongroom/runtime";
 import { CLUSTER } from "../config/cluster.ts";
 import { findIssuer } from "../issuers/issuer-row.ts";
 import { ROLES } from "../roles/role-row.ts";
-import { ACME_SETTINGS, type AcmeSettings, ensureNonceKey } from "./config-row.ts";
+import { ACME_SETTINGS, type AcmeSettings, ensureNonceKey, FIELDS } from "./config-row.ts";
 import { allowsRole, defaultRoleName } from "./directory.ts";
 
-const EAB_POLICIES = ["not-required", "new-account-required", "always-required"];
+const EAB_POLICIES: readonly string[] = FIELDS.eab_policy.choices;
 
 export const pathConfig: PathDefinition = ACME_SETTINGS.definePath({
   noun: "the settings of ACME",

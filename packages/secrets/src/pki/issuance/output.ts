@@ -1,5 +1,12 @@
 /** Certificates, CSRs and private keys in the format that a client chose. */
-import { type DataResponse, type Fields, invalid, type JsonValue, type RequestContext } from "@strongroom/logical";
+import {
+  type DataResponse,
+  type Fields,
+  invalid,
+  isChoice,
+  type JsonValue,
+  type RequestContext,
+} from "@strongroom/logical";
 import { type KeyPair, pkcs8Of, privateKeyOf, withColons } from "@strongroom/x509";
 import { type PemBlock, toPem } from "@strongroom/x509/pem";
 import { type Issuer, isRoot } from "../issuers/issuer-row.ts";
@@ -9,11 +16,13 @@ import type { Issued } from "./certify.ts";
 export const FORMAT_FIELDS = {
   format: {
     type: "string",
+    choices: ["pem", "der", "pem_bundle"],
     description: "The encoding of the result: pem, der (in base64), or pem_bundle with key and chain.",
     default: "pem",
   },
   private_key_format: {
     type: "string",
+    choices: ["der", "pem", "pkcs8"],
     description: "The format of the private key: pkcs8, or der for the key type's own format.",
     default: "der",
   },
@@ -36,9 +45,10 @@ export interface ReplyOptions {
 /** Returns the requested formats. Throws `LogicalError` for an unknown one. */
 export function outputOf(fields: Fields<typeof FORMAT_FIELDS>): Output {
   const [format, keyFormat] = [fields.get("format"), fields.get("private_key_format")];
-  if (format !== "pem" && format !== "der" && format !== "pem_bundle")
+  if (!isChoice(FORMAT_FIELDS.format, format))
     throw invalid('the "format" parameter must be "pem", "der", or "pem_bundle"');
-  if (!["der", "pem", "pkcs8"].includes(keyFormat)) throw invalid('private_key_format must be "der", "pem" or "pkcs8"');
+  if (!isChoice(FORMAT_FIELDS.private_key_format, keyFormat))
+    throw invalid('private_key_format must be "der", "pem" or "pkcs8"');
   return { format, pkcs8: keyFormat === "pkcs8" };
 }
 

@@ -1,7 +1,7 @@
 /** `issue/:role`: a new key with its certificate. */
 import { definePath, type Fields, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
 import { NEXT_STAGE } from "@strongroom/runtime";
-import { type KeySpec, keySpecOf } from "@strongroom/x509";
+import { KEY_TYPES, type KeySpec, keySpecOf } from "@strongroom/x509";
 import { storeCertificate } from "../certificates/certificate-row.ts";
 import { ROLES, type Role } from "../roles/role-row.ts";
 import { signTemplate } from "./certify.ts";
@@ -12,13 +12,18 @@ import { issuedReply } from "./output.ts";
 
 const FIELDS = {
   ...LEAF_FIELDS,
-  key_type: { type: "string", description: "The type of the key: rsa, ec or ed25519, if the role's key_type is any." },
+  key_type: {
+    type: "string",
+    choices: KEY_TYPES,
+    description: "The type of the key: rsa, ec or ed25519, if the role's key_type is any.",
+  },
   key_bits: { type: "int", description: "The size of the key, if the role's key_type is any.", default: 0 },
 } as const;
 
 export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:role").map((pattern) =>
   definePath({
     pattern,
+    form: { common: ["common_name", "alt_names", "ttl"] },
     emptyIsAbsent: true,
     fields: FIELDS,
     operations: {

@@ -26,6 +26,7 @@ export const signVerbatimPaths: readonly PathDefinition[] = ["sign-verbatim", "s
   .map((pattern) =>
     definePath({
       pattern,
+      form: { required: ["csr"], common: ["ttl"] },
       emptyIsAbsent: true,
       fields: { ...LEAF_FIELDS, ...CHOICES, csr: CSR_FIELD },
       operations: {

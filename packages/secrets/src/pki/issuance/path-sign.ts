@@ -11,6 +11,7 @@ import { CSR_FIELD } from "./request.ts";
 export const signPaths: readonly PathDefinition[] = withIssuerPattern("sign/:role").map((pattern) =>
   definePath({
     pattern,
+    form: { required: ["csr"], common: ["common_name", "ttl"] },
     emptyIsAbsent: true,
     fields: { ...LEAF_FIELDS, csr: CSR_FIELD },
     operations: {

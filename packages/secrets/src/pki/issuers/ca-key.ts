@@ -1,13 +1,18 @@
 /** The key of a new CA: generated and stored, or one that the mount has. */
 import { type Fields, invalid, type RequestContext } from "@strongroom/logical";
-import { type KeyPair, keySpecOf, privateKeyOf } from "@strongroom/x509";
+import { KEY_TYPES, type KeyPair, keySpecOf, privateKeyOf } from "@strongroom/x509";
 import { newKey, prepareKey } from "../issuance/new-key.ts";
 import { KEYS } from "./directory.ts";
 import { importKey } from "./import.ts";
 import { readKey, type StoredKey } from "./key-row.ts";
 
 export const CA_KEY_FIELDS = {
-  key_type: { type: "string", description: "The type of the key: rsa, ec or ed25519.", default: "rsa" },
+  key_type: {
+    type: "string",
+    choices: KEY_TYPES as readonly string[],
+    description: "The type of the key: rsa, ec or ed25519.",
+    default: "rsa",
+  },
   key_bits: { type: "int", description: "The size of the key; 0 for 2048 (rsa) or 256 (ec).", default: 0 },
   key_name: { type: "string", description: "A name that can be used in place of the key's id.", default: "" },
   key_ref: { type: "string", description: "The id or name of an existing key.", default: "default" },
@@ -15,6 +20,7 @@ export const CA_KEY_FIELDS = {
 
 export const KEY_SOURCE_FIELD = {
   type: "string",
+  choices: ["internal", "exported", "existing"],
   description: "internal: a new key. exported: a new key, which is also returned. existing: the key of key_ref.",
   default: "existing",
 } as const;

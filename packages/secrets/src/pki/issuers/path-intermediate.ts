@@ -14,6 +14,14 @@ export const intermediatePaths: readonly PathDefinition[] = [
 ].map((pattern) =>
   definePath({
     pattern,
+    form: {
+      common: ["common_name", "key_type", "key_ref"],
+      conditions: [
+        { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
+        { when: "exported", is: ["existing"], fields: ["key_ref"] },
+        { when: "key_type", is: ["rsa", "ec"], fields: ["key_bits"] },
+      ],
+    },
     emptyIsAbsent: true,
     fields: {
       ...CA_FIELDS,

@@ -35,6 +35,7 @@ const FIELDS = {
   issuer_name: { type: "string", description: "A name that can be used in place of the id." },
   leaf_not_after_behavior: {
     type: "string",
+    choices: BEHAVIORS,
     description: `What happens to a certificate that would outlive the issuer: ${BEHAVIORS.join(", ")}.`,
     default: "err",
   },
@@ -54,6 +55,7 @@ const FIELDS = {
 
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
+  form: { common: ["issuer_name", "leaf_not_after_behavior", "usage"] },
   fields: FIELDS,
   operations: {
     read: {

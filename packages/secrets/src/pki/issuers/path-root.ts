@@ -36,6 +36,15 @@ export const rootPaths: readonly PathDefinition[] = [
   ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
     definePath({
       pattern: `${prefix}/:exported`,
+      form: {
+        required: ["common_name"],
+        common: ["ttl", "issuer_name", "key_type", "key_ref"],
+        conditions: [
+          { when: "exported", is: ["internal", "exported"], fields: ["key_type", "key_bits", "key_name"] },
+          { when: "exported", is: ["existing"], fields: ["key_ref"] },
+          { when: "key_type", is: ["rsa", "ec"], fields: ["key_bits"] },
+        ],
+      },
       emptyIsAbsent: true,
       fields: FIELDS,
       operations: {

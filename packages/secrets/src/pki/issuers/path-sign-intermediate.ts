@@ -36,6 +36,7 @@ const FIELDS = {
 export const signIntermediatePaths: readonly PathDefinition[] = ["root", "issuer/:issuer_ref"].map((prefix) =>
   definePath({
     pattern: `${prefix}/sign-intermediate`,
+    form: { required: ["csr"], common: ["common_name", "ttl", "format"] },
     emptyIsAbsent: true,
     fields: FIELDS,
     operations: { update: { summary: "Sign the CSR of an intermediate CA.", handler: signIntermediate } },

@@ -37,6 +37,7 @@ const FIELDS = {
   next_update: { type: "duration", description: "The lifetime of the new CRL.", default: 259_200 },
   format: {
     type: "string",
+    choices: ["pem", "der"],
     meaning: "lower-case",
     description: "The encoding of the result: pem, or der in base64.",
     default: "pem",

@@ -3,6 +3,7 @@ import {
   definePath,
   type Fields,
   invalid,
+  isChoice,
   type LogicalRequest,
   type LogicalResponse,
   type PathDefinition,
@@ -34,6 +35,9 @@ export const rolePaths: readonly PathDefinition[] = [
   ROLES.listPath("roles", { paged: true }),
   definePath({
     pattern: "roles/:name",
+    form: {
+      common: ["allowed_domains", "allow_subdomains", "allow_bare_domains", "ttl", "max_ttl", "key_type", "issuer_ref"],
+    },
     emptyIsAbsent: "duration",
     fields: FIELDS,
     operations: {
@@ -86,7 +90,7 @@ function normalized(role: Role): Role {
 function checkValidity(role: Role): void {
   if (role.max_ttl > 0 && role.ttl > role.max_ttl) throw invalid('"ttl" value must be less than "max_ttl" value');
   for (const name of ["not_before", "not_after"] as const) if (role[name] !== "") timestampMs(name, role[name]);
-  if (!["permit", "duration", "forbid"].includes(role.not_before_bound))
+  if (!isChoice(FIELDS.not_before_bound, role.not_before_bound))
     throw invalid("not_before_bound must be permit, duration or forbid");
   if (!["permit", "ttl-limited", "forbid"].includes(role.not_after_bound)) {
     timestampMs("not_after_bound, unless it is permit, ttl-limited or forbid,", role.not_after_bound);

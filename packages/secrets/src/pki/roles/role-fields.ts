@@ -1,4 +1,5 @@
 /** The fields of a role. */
+import { KEY_TYPES } from "@strongroom/x509";
 import { SIGNATURE_FIELDS, SUBJECT_FIELDS, USAGE_FIELDS } from "../x509/fields.ts";
 
 const OWN_FIELDS = {
@@ -10,6 +11,7 @@ const OWN_FIELDS = {
   not_after: { type: "string", meaning: "time", description: "A fixed end of validity (RFC 3339)." },
   not_before_bound: {
     type: "string",
+    choices: ["permit", "duration", "forbid"],
     description: "The rule for a request's not_before: permit, duration or forbid.",
     default: "permit",
   },
@@ -48,7 +50,12 @@ const OWN_FIELDS = {
   use_csr_common_name: { type: "bool", description: "Take the common name from the CSR.", default: true },
   use_csr_sans: { type: "bool", description: "Take the alternative names from the CSR.", default: true },
 
-  key_type: { type: "string", description: "The type of the key: rsa, ec, ed25519 or any.", default: "rsa" },
+  key_type: {
+    type: "string",
+    choices: [...KEY_TYPES, "any"] as readonly string[],
+    description: "The type of the key: rsa, ec, ed25519 or any.",
+    default: "rsa",
+  },
   key_bits: { type: "int", description: "The size of new keys, and the minimum for CSRs; 0 for the default." },
   server_flag: { type: "bool", description: "Certificates are for TLS servers.", default: true },
   client_flag: { type: "bool", description: "Certificates are for TLS clients.", default: true },

@@ -20,6 +20,7 @@ const NO_TARGETS = "No targets to tidy; set tidy_cert_store, tidy_revoked_certs 
 export const tidyPaths: readonly PathDefinition[] = [
   definePath({
     pattern: "tidy",
+    form: { common: ["tidy_cert_store", "tidy_revoked_certs", "safety_buffer"] },
     emptyIsAbsent: true,
     fields: TIDY_FIELDS,
     operations: {

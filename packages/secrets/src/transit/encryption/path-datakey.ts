@@ -1,20 +1,27 @@
 /** `datakey/:plaintext/:name`: a new random key, encrypted with the named one. */
-import { definePath, type FieldSchemas, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { definePath, type FieldSchemas, isChoice, LogicalError, type PathDefinition } from "@strongroom/logical";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
 
 const FIELDS = {
   name: NAME,
-  plaintext: { type: "string", description: "`plaintext` to return the new key in clear too, or `wrapped`." },
-  bits: { type: "int", description: "The length of the new key: 128, 256 or 512.", default: 256 },
+  plaintext: {
+    type: "string",
+    choices: ["plaintext", "wrapped"],
+    description: "`plaintext` to return the new key in clear too, or `wrapped`.",
+  },
+  bits: {
+    type: "int",
+    choices: [128, 256, 512],
+    description: "The length of the new key: 128, 256 or 512.",
+    default: 256,
+  },
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Refused: nonces are made here." },
   key_version: KEY_VERSION,
 } as const satisfies FieldSchemas;
-
-const SIZES: ReadonlySet<number> = new Set([128, 256, 512]);
 
 export const pathDatakey: PathDefinition = definePath({
   pattern: "datakey/:plaintext/:name",
@@ -32,7 +39,7 @@ export const pathDatakey: PathDefinition = definePath({
           throw new LogicalError("invalid_request", "Invalid path, must be 'plaintext' or 'wrapped'");
         }
         const bits = fields.get("bits");
-        if (!SIZES.has(bits)) throw new LogicalError("invalid_request", "invalid bit length");
+        if (!isChoice(FIELDS.bits, bits)) throw new LogicalError("invalid_request", "invalid bit length");
         const settings = settingsForUse(context, name, "encryption key not found");
         const key = entropy.bytes(bits / 8);
         const circumstances = {

@@ -19,6 +19,7 @@ const FIELDS = {
 
 export const pathDecrypt: PathDefinition = definePath({
   pattern: "decrypt/:name",
+  form: { common: ["ciphertext"] },
   fields: FIELDS,
   operations: {
     update: {

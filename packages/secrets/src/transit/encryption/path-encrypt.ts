@@ -14,7 +14,7 @@ import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { createKey, deleteKey, readSettings } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
-import { keyTypeOf } from "../keys/key-types.ts";
+import { AEAD_TYPE_NAMES, keyTypeOf } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { newMaterial } from "../keys/new-material.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
@@ -32,6 +32,7 @@ const FIELDS = {
   key_version: KEY_VERSION,
   type: {
     type: "string",
+    choices: AEAD_TYPE_NAMES,
     description:
       "The type of a key that is created: aes256-gcm96, aes128-gcm96, chacha20-poly1305 or xchacha20-poly1305.",
     default: "aes256-gcm96",
@@ -47,6 +48,7 @@ const FIELDS = {
 
 export const pathEncrypt: PathDefinition = definePath({
   pattern: "encrypt/:name",
+  form: { common: ["plaintext"] },
   fields: FIELDS,
   operations: {
     create: {

@@ -87,6 +87,11 @@ function mldsa(size: number, last: string, publicBytes: number): Omit<SeededKeyT
   return { family: "mldsa", kind: `ml-dsa-${size}`, identifier: `6086480165030403${last}`, publicBytes };
 }
 
+export const KEY_TYPE_NAMES: readonly string[] = KEY_TYPES.map(({ name }) => name);
+export const AEAD_TYPE_NAMES: readonly string[] = KEY_TYPES.flatMap(({ name, family }) =>
+  family === "aead" ? name : [],
+);
+
 const BY_NAME: ReadonlyMap<string, KeyType> = new Map(KEY_TYPES.map((type) => [type.name, type]));
 const BY_CODE: ReadonlyMap<number, KeyType> = new Map(KEY_TYPES.map((type) => [type.code, type]));
 

@@ -7,7 +7,7 @@ import { versionToUse } from "../encryption/encryption.ts";
 import { checkName, NAME, nameOf } from "../fields.ts";
 import { importedSecret } from "../transfer/imported-material.ts";
 import { addVersion, createKey, readSettings, readVersion, requireSettings } from "./key-rows.ts";
-import { keyTypeOf } from "./key-types.ts";
+import { AEAD_TYPE_NAMES, keyTypeOf } from "./key-types.ts";
 import { NEW_KEY } from "./new-key.ts";
 import { refuseSoftDeleted } from "./rotation.ts";
 import { hkdf } from "./version-key.ts";
@@ -24,6 +24,7 @@ const FIELDS = {
   },
   derived_key_type: {
     type: "string",
+    choices: AEAD_TYPE_NAMES,
     description: "The type of the key: aes128-gcm96, aes256-gcm96, chacha20-poly1305 or xchacha20-poly1305.",
     default: "aes256-gcm96",
   },

@@ -14,7 +14,7 @@ import { fromBase64 } from "../base64.ts";
 import { CONTEXT, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { createKey, deleteKey, readSettings } from "./key-rows.ts";
-import { type KeyType, keyTypeOf, supportsDerivation } from "./key-types.ts";
+import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "./key-types.ts";
 import { NEW_KEY } from "./new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "./new-material.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "./path-key-config.ts";
@@ -23,6 +23,7 @@ const FIELDS = {
   name: NAME,
   type: {
     type: "string",
+    choices: KEY_TYPE_NAMES,
     description:
       "The type of the key: aes128-gcm96, aes256-gcm96, chacha20-poly1305, xchacha20-poly1305, ed25519, mldsa-44, mldsa-65, mldsa-87, ecdsa-p256, ecdsa-p384, ecdsa-p521, rsa-2048, rsa-3072, rsa-4096 or hmac.",
     default: "aes256-gcm96",
@@ -49,6 +50,13 @@ const MAX_HMAC_BYTES = 512;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  form: {
+    common: ["type", "key_size", "auto_rotate_period", "exportable"],
+    conditions: [
+      { when: "type", is: ["hmac"], fields: ["key_size"] },
+      { when: "derived", is: [true], fields: ["convergent_encryption"] },
+    ],
+  },
   rewrite: "never",
   fields: FIELDS,
   operations: {

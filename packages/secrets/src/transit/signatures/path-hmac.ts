@@ -1,4 +1,5 @@
 /** `hmac/:name`, with the hash function in the path too. */
+
 import {
   definePath,
   type FieldSchemas,
@@ -12,6 +13,7 @@ import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { versionToUse } from "../encryption/encryption.ts";
 import { HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { HASH_NAMES } from "../hashes.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { hmacHash, hmacText } from "./hmac.ts";
 
@@ -20,6 +22,7 @@ const FIELDS = {
   input: { type: "string", size: "body", description: "The data in base64." },
   algorithm: {
     type: "string",
+    choices: HASH_NAMES,
     description: "The hash function: sha2-256, another of the sha2 and sha3 family, or sha1.",
     default: "sha2-256",
   },
@@ -34,6 +37,7 @@ const DESCRIPTION = {
 
 export const pathHmac: PathDefinition = definePath({
   pattern: "hmac/:name",
+  form: { common: ["input", "algorithm"] },
   fields: FIELDS,
   operations: {
     update: {

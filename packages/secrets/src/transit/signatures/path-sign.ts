@@ -30,6 +30,7 @@ const DESCRIPTION = {
 
 export const pathSign: PathDefinition = definePath({
   pattern: "sign/:name",
+  form: { common: ["input", "hash_algorithm"] },
   fields: FIELDS,
   operations: {
     update: {

@@ -34,6 +34,7 @@ const DESCRIPTION = {
 
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify/:name",
+  form: { common: ["input", "signature", "hmac", "hash_algorithm"] },
   fields: FIELDS,
   operations: {
     update: {

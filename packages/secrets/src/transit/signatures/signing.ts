@@ -4,7 +4,7 @@ import { type Fields, LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import { MISSING_CONTEXT, type NamedKey, versionToUse } from "../encryption/encryption.ts";
-import { type HashFunction, hashFunction } from "../hashes.ts";
+import { HASH_NAMES, type HashFunction, hashFunction } from "../hashes.ts";
 import { readVersion } from "../keys/key-rows.ts";
 import { isSeeded, supportsSigning } from "../keys/key-types.ts";
 import { SEED_BYTES, seededMaterial } from "../keys/seeded-key.ts";
@@ -16,6 +16,7 @@ import { maxSaltBytes, signDigestPss, signDigestV15, verifyDigestPss, verifyDige
 export const SIGNATURE_FIELDS = {
   hash_algorithm: {
     type: "string",
+    choices: [...HASH_NAMES, "none"] as readonly string[],
     description:
       "The hash function: sha2-256 (default), another of the sha2 and sha3 family, sha1 or none. Ed25519 and ML-DSA ignore it.",
   },
@@ -27,11 +28,13 @@ export const SIGNATURE_FIELDS = {
   },
   signature_algorithm: {
     type: "string",
+    choices: ["pss", "pkcs1v15"],
     description: "The padding of RSA signatures: pss or pkcs1v15.",
     default: "pss",
   },
   marshaling_algorithm: {
     type: "string",
+    choices: ["asn1", "jws"],
     description: "The encoding of signatures: asn1, or jws for signatures as in JSON Web Tokens.",
     default: "asn1",
   },

@@ -18,6 +18,7 @@ import { exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
 const FIELDS = {
   type: {
     type: "string",
+    choices: ["encryption-key", "signing-key", "hmac-key", "public-key", "certificate-chain"],
     description: "The part to export: encryption-key, signing-key, hmac-key, public-key or certificate-chain.",
   },
   name: NAME,

@@ -14,7 +14,7 @@ import { fromBase64 } from "../base64.ts";
 import { CONTEXT, NAME, nameOf } from "../fields.ts";
 import { addVersion, createKey, readSettings, readVersion, requireSettings, writeVersion } from "../keys/key-rows.ts";
 import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
-import { type KeyType, keyTypeOf, supportsDerivation } from "../keys/key-types.ts";
+import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { AUTO_ROTATE_PERIOD, checkAutoRotate } from "../keys/path-key-config.ts";
 import { type KeyMaterial, VersionKey } from "../keys/version-key.ts";
@@ -42,7 +42,7 @@ const KEY_FIELDS = {
 
 const IMPORT_FIELDS = {
   ...KEY_FIELDS,
-  type: { type: "string", description: "The type of the key.", default: "aes256-gcm96" },
+  type: { type: "string", choices: KEY_TYPE_NAMES, description: "The type of the key.", default: "aes256-gcm96" },
   derived: { type: "bool", description: "Whether each context has a key of its own.", default: false },
   exportable: { type: "bool", description: "Whether the key may be exported. Cannot be revoked.", default: false },
   allow_plaintext_backup: {
@@ -66,6 +66,7 @@ const VERSION_FIELDS = {
 
 export const pathImport: PathDefinition = definePath({
   pattern: "keys/:name/import",
+  form: { common: ["type", "ciphertext", "public_key"] },
   fields: IMPORT_FIELDS,
   operations: {
     update: { summary: "Import a key.", handler: (context, _request, fields) => importKey(context, fields) },

@@ -68,8 +68,8 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
       reply: "envelope",
       fields: {
         name: { type: "string", description: "The assignment's name." },
-        entity_ids: { type: "comma-string-slice", description: "Entities that may log in." },
-        group_ids: { type: "comma-string-slice", description: "Groups whose members may log in." },
+        entity_ids: { type: "comma-string-slice", refersTo: "entity", description: "Entities that may log in." },
+        group_ids: { type: "comma-string-slice", refersTo: "group", description: "Groups whose members may log in." },
       },
       operations: {
         read: {
@@ -226,6 +226,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
         assignments: { type: "comma-string-slice", description: "Assignments of entities that may log in." },
         client_type: {
           type: "string",
+          choices: ["confidential", "public"],
           description: "The type of the application: confidential (default) or public. It cannot be changed.",
         },
         id_token_ttl: { type: "duration", description: "TTL of ID tokens (default: 24h)." },

@@ -100,6 +100,7 @@ function keyPaths(services: Services): readonly SystemPath[] {
         verification_ttl: { type: "duration", description: "Time that a replaced key is published (default: 24h)." },
         algorithm: {
           type: "string",
+          choices: ALGORITHMS,
           description: `The signature algorithm: one of ${ALGORITHMS.join(", ")} (default: RS256).`,
         },
         allowed_client_ids: { type: "comma-string-slice", description: "Clients that may use the key; * for all." },

@@ -6,7 +6,7 @@ import { readConnectionUrl, redactConnectionUrl } from "./connection-url.ts";
 import { MAX_NAME_BYTES, PostgresqlDatabase } from "./database.ts";
 import { PostgresqlSessions } from "./sessions.ts";
 
-const AUTHENTICATION: ReadonlySet<string> = new Set(["", "password", "scram-sha-256"]);
+const AUTHENTICATION = ["password", "scram-sha-256"];
 
 export const postgresqlDriver: DatabaseDriver = {
   plugins: ["postgresql-database-plugin"],
@@ -16,12 +16,13 @@ export const postgresqlDriver: DatabaseDriver = {
   fields: {
     password_authentication: {
       type: "string",
+      choices: AUTHENTICATION,
       description: "scram-sha-256: PostgreSQL gets only a hash of new passwords.",
     },
   },
   check(settings): void {
     readConnectionUrl(settings);
-    if (!AUTHENTICATION.has(settings.extra.get("password_authentication") ?? "")) {
+    if (!["", ...AUTHENTICATION].includes(settings.extra.get("password_authentication") ?? "")) {
       throw new LogicalError("invalid_field", "password_authentication must be password or scram-sha-256");
     }
   },
