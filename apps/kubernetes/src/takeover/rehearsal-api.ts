@@ -71,9 +71,11 @@ export class RehearsalApi extends KubeApi {
     return stored as Item;
   }
 
-  /** Patches change a status or restart a workload, and no data. */
+  /** Patches change a status or restart a workload, and no data. Like the API server, this refuses a missing object. */
   override async patch<Item = KubeObject>({ kind }: Resource, target: Target): Promise<Item> {
-    return this.current(kind, target) as Item;
+    const found = this.current<Item>(kind, target);
+    if (found === undefined) throw new KubernetesError(404, "the object does not exist");
+    return found;
   }
 
   override async delete({ kind }: Resource, target: Target): Promise<void> {

@@ -103,6 +103,16 @@ describe("kubernetes check", () => {
     });
   });
 
+  it("serves an ExternalSecret whether or not the workloads that it restarts exist", async () => {
+    const annotations = { "strongroom.io/restart": "Deployment/absent, Deployment/web" };
+    const restarting = (name: string) => ({ ...externalSecret(name), metadata: { name, annotations }, status: {} });
+    const items = [store(), restarting("new"), restarting("old"), secret("old", { password: "old" })];
+    expect((await check([...items, deployment("web", {})])).lines).toMatchObject({
+      new: "served: not compared: it is not among the manifests",
+      old: "served: changed: another value for password",
+    });
+  });
+
   it("refuses what the controller would, and says what to do", async () => {
     const { code, report, lines } = await check([
       store(),
