@@ -2,9 +2,9 @@
 import { parseDuration, parseJson } from "@strongroom/logical";
 import { parsePolicy } from "@strongroom/policy";
 import { element, elementsOf, Networks, utf8 } from "@strongroom/runtime";
+import { parseEnvFile } from "@strongroom/runtime/env-file";
 import { loadLibrary, PeerCertificate } from "@strongroom/x509";
 import { readPem } from "@strongroom/x509/pem";
-import { parseEnvFile } from "../../apps/cli/src/input/env-file.ts";
 import { parseProxyHeader } from "../../packages/api/src/proxy-protocol.ts";
 import { parseCrl } from "../../packages/auth/src/cert/crl-text.ts";
 import { serviceKeys } from "../../packages/auth/src/kerberos/keytab.ts";

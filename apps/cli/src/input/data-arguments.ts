@@ -6,9 +6,9 @@
 
 import { readFileSync } from "node:fs";
 import { asError, parseExactly, utf8 } from "@strongroom/runtime";
+import { looksLikeEnvFile, parseEnvFile } from "@strongroom/runtime/env-file";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
-import { looksLikeEnvFile, parseEnvFile } from "./env-file.ts";
 import { readInputText, readText, textOf } from "./text-input.ts";
 
 export type Members = ReadonlyMap<string, unknown>;

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { parseEnv } from "node:util";
+import { parseEnvFile } from "@strongroom/runtime/env-file";
 import { describe, expect, it } from "vitest";
-import { parseEnvFile } from "../input/env-file.ts";
 import { envLines, shellLines } from "./env-lines.ts";
 
 const PLAIN_VALUES = ["simple", "", "a b", "a#b", "a #b", " a ", "~/x", "a=b", "!x", "tab\tx", "line 1\nline 2", "é"];

@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { parseEnv } from "node:util";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { looksLikeEnvFile, parseEnvFile } from "./env-file.ts";
+import { EnvFileError, looksLikeEnvFile, parseEnvFile } from "./env-file.ts";
+import { parseTextMutations } from "./testing/index.ts";
 
 const parse = (text: string) => Object.fromEntries(parseEnvFile(text, "app.env").members);
 
@@ -36,6 +37,15 @@ describe("parseEnvFile", () => {
   ])("refuses %j by line, without the value", (text, message) => {
     expect(() => parse(text)).toThrow(message);
     expect(() => parse(text)).not.toThrow("secret");
+  });
+
+  it("accepts or refuses a damaged file, and causes no other error", () => {
+    const outcome = parseTextMutations({
+      samples: [`# c\nexport A=b # d\nB="x\\n\ny"\nC='z'\n`],
+      parse,
+      refusal: EnvFileError,
+    });
+    expect(outcome.refused).toBeGreaterThan(0);
   });
 
   it("warns of a repeated name", () => {

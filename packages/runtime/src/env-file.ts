@@ -1,9 +1,14 @@
 /**
  * Parses the lines `NAME=value` of a `.env` file. Shells and the programs that read such files differ in details. This
  * parser accepts what they agree on, and warns of the rest or refuses it by line: a secret that is stored wrongly is noticed
- * too late.
+ * too late. The console uses it too, so it needs no module of Node.
  */
-import { LocalError } from "../errors.ts";
+import { StrongroomError } from "./errors.ts";
+
+/** A line cannot be read. The message names the line and never quotes a value. */
+export class EnvFileError extends StrongroomError {
+  readonly code = "env_file";
+}
 
 export interface EnvFile {
   readonly members: ReadonlyMap<string, string>;
@@ -48,7 +53,7 @@ export function looksLikeEnvFile(text: string): boolean {
 
 /**
  * `source` names the file in errors, which never contain values. A value that matches `ours` is meant for no other reader,
- * so its spelling causes no warning. Throws `LocalError`.
+ * so its spelling causes no warning. Throws `EnvFileError`.
  */
 export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvFile {
   const text = given.replace(/\r\n?/g, "\n");
@@ -69,7 +74,7 @@ export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvF
     const place = `${source}, line ${line}`;
     const name = take(ASSIGNMENT)?.[1];
     if (name === undefined) {
-      throw new LocalError(
+      throw new EnvFileError(
         `${place}: expected NAME=value or a comment. A name in a .env file begins with a letter or _, and has letters, digits, _, . and -. For other names, use a JSON object.`,
       );
     }
@@ -77,7 +82,7 @@ export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvF
     const space = take(SPACE)?.[0] ?? "";
     const first = text[at] ?? "";
     const found = QUOTES.has(first) ? quotedValue(take, first as Quote) : plainValue(space + (take(PLAIN)?.[0] ?? ""));
-    if ("problem" in found) throw new LocalError(`${place}: the value of ${name} ${found.problem}.`);
+    if ("problem" in found) throw new EnvFileError(`${place}: the value of ${name} ${found.problem}.`);
     if (members.has(name)) warnings.push(`${place}: ${name} was given before; this line applies.`);
     if (found.doubt !== undefined && ours?.test(found.value) !== true) {
       warnings.push(`${place}: the value of ${name} ${found.doubt}. Text in single quotes is taken as it is.`);
