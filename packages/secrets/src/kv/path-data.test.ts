@@ -69,6 +69,18 @@ describe("writing data", () => {
   });
 });
 
+describe("deleting data", () => {
+  it("with a version deletes only if that is the current one", async () => {
+    const mount = await mountWith([...PUT_ONE], [...PUT_TWO]);
+    for (const version of ["1", "3"]) {
+      expect(await mount.ask("DELETE data/foo", undefined, { version })).toMatchObject({ status: 400 });
+    }
+    expect(await mount.data("GET data/foo")).toMatchObject({ data: { a: 2 } });
+    await mount.ask("DELETE data/foo", undefined, { version: "2" });
+    expect(await mount.ask("GET data/foo")).toMatchObject({ status: 404 });
+  });
+});
+
 describe("reading data", () => {
   it("returns data and metadata", async () => {
     const mount = await mountWith([...PUT_ONE], [...PUT_TWO]);

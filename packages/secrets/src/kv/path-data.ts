@@ -25,7 +25,10 @@ import { checkAndSet, writeVersion } from "./write-version.ts";
 
 const fields = {
   path: PATH_FIELD,
-  version: VERSION_FIELD,
+  version: {
+    type: "int",
+    description: `${VERSION_FIELD.description} A delete with a version is refused unless that is the current one.`,
+  },
   options: {
     type: "object",
     members: { cas: { type: "int", description: "The version that the write replaces." } },
@@ -127,6 +130,12 @@ function softDelete(context: RequestContext, given: DataFields): LogicalResponse
   const key = secretKey(given);
   const rows = KvRows.of(context);
   const metadata = rows.metadata(key);
+  const wanted = wantedVersion(given.get("version"));
+  if (wanted !== 0 && wanted !== metadata?.currentVersion) {
+    throw new LogicalError("check_and_set_mismatch", `version ${wanted} is not the current one: nothing was deleted`, {
+      fromState: true,
+    });
+  }
   const current = metadata?.versions.get(metadata.currentVersion);
   if (metadata === undefined || current === undefined) return { kind: "empty" };
   if (current.destroyed || isDeleted(current, context.nowMs)) return { kind: "empty" };
