@@ -42,7 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
-  console: [],
+  console: ["runtime"],
   manual: [],
   kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [

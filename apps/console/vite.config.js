@@ -1,7 +1,8 @@
-import { defineConfig } from "vite";
+import { defaultClientConditions, defineConfig } from "vite";
 
 export default defineConfig({
   base: "/ui/",
+  resolve: { conditions: ["source", ...defaultClientConditions] },
   build: {
     outDir: "build",
     // The content security policy allows no inlined font.

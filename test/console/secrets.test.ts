@@ -1,8 +1,6 @@
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { Agent, request } from "node:https";
+import { run } from "@strongroom/cli/testing";
 import type { Page } from "playwright-core";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
@@ -28,6 +26,18 @@ async function open(path: string, token = nodes.cluster.rootToken): Promise<Page
 async function save(page: Page): Promise<void> {
   await button(page, "Review changes").click();
   await confirm(page, "Save");
+}
+
+/** Runs the command of the open dialog. With `typed` it has a terminal, where each prompt gets that answer. */
+async function runShown(page: Page, typed?: string): Promise<number> {
+  const { nodes: members, caCertificateFile, rootToken } = nodes.cluster;
+  const environment = {
+    VAULT_ADDR: members[2]?.apiAddress ?? "",
+    VAULT_CACERT: caCertificateFile,
+    VAULT_TOKEN: rootToken,
+  };
+  const words = (await page.getByRole("dialog").locator(".command code").innerText()).split(" ").slice(1);
+  return (await run(words, { environment, ...(typed !== undefined && { answer: "", typed }) })).code;
 }
 
 describe("an administrator", () => {
@@ -127,6 +137,74 @@ describe("an administrator", () => {
     await sees(page, `strongroom kv get ${mount}/fresh/one`);
   });
 
+  it.each(["secret", "old"])("is shown a command for %s/ that stores the same, or fails", async (mount) => {
+    const data = { password: "first", gone: "1" };
+    await (mount === "old" ? api("POST", "old/asked", data) : put("asked", data));
+    const read = async () => (mount === "old" ? (await api("GET", "old/asked")).data : stored("asked"));
+    const page = await open(`${mount}/asked`);
+    await button(page, "Change password").click();
+    await page.keyboard.insertText("second\u200b");
+    await page.keyboard.press("Shift+Enter");
+    await button(page, "Remove gone").click();
+    await button(page, "Review changes").click();
+    await sees(page, "The new value has a zero-width space at the end and a line break at the end.");
+    expect(await page.getByRole("dialog").innerText()).not.toMatch("second");
+    await button(page, "Back").click();
+    await value(page, "password").fill("second");
+    await page.keyboard.press("Enter");
+    expect([await runShown(page), await read()]).toEqual([1, data]);
+    expect([await runShown(page, "second"), await read()]).toEqual([0, { password: "second" }]);
+  });
+
+  it("edits the settings, and is told which version a save erases and when the new one ends", async () => {
+    await api("POST", "sys/mounts/brief", { type: "kv", options: { version: "2" } });
+    await api("POST", "brief/config", { max_versions: 5, delete_version_after: "720h" });
+    for (const password of ["a", "b"]) await api("POST", "brief/data/key", { data: { password } });
+    const page = await open("brief/key");
+    await sees(page, "This version is deleted automatically on");
+    await link(page, "Versions").click();
+    await button(page, "Edit metadata").click();
+    await page.getByLabel("Versions kept").fill("2");
+    await sees(page, "The next write erases version 1 for good.");
+    await button(page, "Add a custom key").click();
+    await page.getByLabel("Custom key 1").fill("owner");
+    await page.getByLabel("Custom value 1").fill("payments");
+    await api("POST", "brief/metadata/key", { custom_metadata: { theirs: "kept" } });
+    await inspect(page, "metadata");
+    await confirm(page, "Save");
+    await sees(page, "erased by the next write");
+    expect(await page.getByRole("table", { name: "Settings" }).innerText()).toMatch(
+      /kept\s+2\s+2\s+5\s.*after\s+30 days/s,
+    );
+    await inspect(page, "settings");
+
+    await link(page, "Values").click();
+    await button(page, "Change password").click();
+    await page.keyboard.type("c\n");
+    await sees(page, "This erases version 1 for good, because the secret keeps only 2 versions.");
+    await sees(page, "The new version is deleted automatically after 30 days.");
+    await inspect(page, "erasing-review");
+    await confirm(page, "Save");
+    const metadata = JSON.parse((await api("GET", "brief/metadata/key")).text).data;
+    expect(Object.keys(metadata.versions)).toEqual(["2", "3"]);
+    expect(metadata.custom_metadata).toEqual({ theirs: "kept", owner: "payments" });
+  });
+
+  it("deletes no other version than the dialog names, also if one arrives just before the request", async () => {
+    await put("raced", { n: "1" });
+    const page = await open("secret/raced");
+    await button(page, "Delete").click();
+    await page.route(/\/v1\/secret\/data\/raced\?version=1$/, async (route) => {
+      await put("raced", { n: "2" });
+      await route.continue();
+    });
+    await button(page.getByRole("dialog"), "Delete").click();
+    await sees(page, "Nothing was deleted");
+    await sees(page, /^Version 2$/);
+    await sees(page, "Delete version 1 of secret/raced?");
+    expect(await stored("raced")).toEqual({ n: "2" });
+  });
+
   it("deletes, undeletes, restores and rotates", async () => {
     for (const password of ["first", "second"]) await put("history", { password });
     const page = await open("secret/history");
@@ -165,16 +243,14 @@ describe("an administrator", () => {
   });
 
   it("scrolls and filters a folder of 10,000 secrets, of which few are in the document", async () => {
-    const { nodes: members, caCertificateFile, rootToken } = nodes.cluster;
-    const agent = new Agent({ keepAlive: true, maxSockets: 100, ca: readFileSync(caCertificateFile) });
-    onTestFinished(() => agent.destroy());
-    const options = { agent, method: "POST", headers: { "x-vault-token": rootToken } };
-    const write = async (_item: unknown, index: number) => {
-      const address = `${members[0]?.apiAddress}/v1/old/many/s${String(index).padStart(5, "0")}`;
-      (await once(request(address, options).end('{"a":"1"}'), "response"))[0].resume();
-    };
-    await Promise.all(Array.from({ length: 10_000 }, write));
-    const page = await open("old/many/");
+    for (let start = 0; start < 10_000; start += 500) {
+      const paths = Array.from(
+        { length: 500 },
+        (_item, index) => `old/many/s${String(start + index).padStart(5, "0")}`,
+      );
+      await api("POST", "sys/batch-write", { writes: Object.fromEntries(paths.map((path) => [path, { a: "1" }])) });
+    }
+    const page = await open("old/many");
     await sees(page, "10,000 entries");
     const list = page.getByRole("list", { name: "Secrets" });
     await link(list, "s00003").hover();
@@ -191,11 +267,11 @@ describe("a narrow policy", () => {
   it("that covers only data/ opens and edits a path, and is told why it cannot list", async () => {
     const token = await tokenWith("data", 'path "secret/data/app/*" { capabilities = ["read", "update"] }');
     const page = await open("secret/", token);
-    await sees(page, /Permission denied/);
-    await sees(page, /secret\/metadata\//);
-    await inspect(page, "refused");
+    await link(page, "app/").click();
+    await sees(page, "That needs list on secret/metadata/app/");
+    await inspect(page, "unlisted");
     expect(await page.getByRole("navigation", { name: "Sections" }).innerText()).not.toMatch(/Cluster|Audit|Engines/);
-    await page.getByLabel("Open a path below secret/").fill("app/database");
+    await page.getByLabel("Open a path below secret/app/").fill("database");
     await page.keyboard.press("Enter");
     await button(page, "Edit").click();
     expect(await page.getByRole("navigation", { name: "Views" }).innerText()).toBe("Values");
@@ -214,5 +290,38 @@ describe("a narrow policy", () => {
     await value(page, "token").fill("new");
     await save(page);
     expect(await stored("infra/dns")).toEqual({ token: "new" });
+  });
+
+  it("that only patches changes and removes single keys, also where check-and-set is required", async () => {
+    await put("patched", { user: "shop", password: "old", gone: "1" });
+    await api("POST", "secret/metadata/patched", { cas_required: true });
+    const page = await open(
+      "secret/",
+      await tokenWith("patch", 'path "secret/data/patched" { capabilities = ["patch"] }'),
+    );
+    await link(page, "patched").click();
+    await inspect(page, "unreadable");
+    await button(page, "Change keys").click();
+    await page.getByLabel("Key 1", { exact: true }).fill("password");
+    await value(page, "password").fill("new");
+    await button(page, "Add a key").click();
+    await page.keyboard.type("gone");
+    await page.getByLabel("Type of gone").selectOption("Remove");
+    await button(page, "Review changes").click();
+    await button(page, "Save").click();
+    await page.getByLabel("Current version").fill("1");
+    await sees(page, "strongroom kv patch -cas=1 -remove-data=gone secret/patched -ask=password");
+    await confirm(page, "Save");
+    expect(await stored("patched")).toEqual({ user: "shop", password: "new" });
+  });
+
+  it("that reads and patches edits as usual, also inside of an object", async () => {
+    await put("nested", { options: { a: 1, b: 2 }, kept: null });
+    const token = await tokenWith("edit", 'path "secret/data/nested" { capabilities = ["read", "patch"] }');
+    const page = await open("secret/nested", token);
+    await button(page, "Change options").click();
+    await page.keyboard.insertText('{"a":3}');
+    await save(page);
+    expect(await stored("nested")).toEqual({ options: { a: 3 }, kept: null });
   });
 });

@@ -41,7 +41,6 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
     const lost = (isFinal: boolean): void => {
       if (signal.aborted) return;
       setState(isFinal ? "closed" : "connecting");
-      // The console imports no package of the server, so it has its own jitter.
       if (!isFinal) timer = window.setTimeout(connect, (pauseMs * (1 + Math.random())) / 2);
       pauseMs = Math.min(2 * pauseMs, LAST_RETRY_MS);
     };

@@ -1,28 +1,43 @@
 import { type ReactNode, useState } from "react";
-import { type Json, textOf } from "../../api/json.ts";
+import { invisibleIn } from "../../api/invisible.ts";
+import { isObject, type Json, textOf } from "../../api/json.ts";
 import { Checkbox } from "../../components/form.tsx";
+import { InvisibleNote, Visible } from "../../components/invisible.tsx";
 import { Badge } from "../../components/layout.tsx";
 import type { Change } from "./fields.ts";
 
+interface ChangesProps {
+  readonly changes: readonly Change[];
+  /** The earlier values are unknown, so a key may be new or changed. */
+  readonly isBlind?: boolean;
+}
+
 /** Shows the keys that differ, and their values on request. */
-export function Changes({ changes }: { readonly changes: readonly Change[] }): ReactNode {
+export function Changes({ changes, isBlind = false }: ChangesProps): ReactNode {
   const [isRevealed, setRevealed] = useState(false);
   if (changes.length === 0) return <p className="muted">No key differs.</p>;
   const line = (sign: "−" | "+", value: Json | undefined): ReactNode =>
     value !== undefined && (
-      <div className={sign === "+" ? "change good" : "change bad"}>
-        <code>{sign}</code>
-        <code className="grow">{isRevealed ? textOf(value) : "••••••••••••"}</code>
-        {typeof value !== "string" && <span className="small">JSON</span>}
-      </div>
+      <>
+        <div className={sign === "+" ? "change good" : "change bad"}>
+          <code>{sign}</code>
+          <code className="grow">{isRevealed ? <Visible text={textOf(value)} /> : "••••••••••••"}</code>
+          {typeof value !== "string" && <span className="small">JSON</span>}
+          {value === "" && <span className="small">empty</span>}
+        </div>
+        <ValueNote label={sign === "+" ? "The new value" : "The old value"} value={value} />
+      </>
     );
+  const added = isBlind ? "set" : "added";
   return (
     <div className="stack">
       {changes.map(({ key, before, after }) => (
         <div key={key} className="stack tight">
           <div className="row">
-            <code>{key}</code>
-            <Badge>{before === undefined ? "added" : after === undefined ? "removed" : "changed"}</Badge>
+            <code>
+              <Visible text={key} />
+            </code>
+            <Badge>{after === undefined ? "removed" : before === undefined ? added : "changed"}</Badge>
           </div>
           {line("−", before)}
           {line("+", after)}
@@ -31,4 +46,17 @@ export function Changes({ changes }: { readonly changes: readonly Change[] }): R
       <Checkbox label="Show values" checked={isRevealed} onChange={setRevealed} />
     </div>
   );
+}
+
+/** Points out the invisible characters of a value. For JSON it names those of the first text inside that has any. */
+export function ValueNote({ label, value }: { readonly label: string; readonly value: Json }): ReactNode {
+  if (typeof value === "string") return <InvisibleNote label={label} text={value} />;
+  const text = textsIn(value).find((each) => invisibleIn(each) !== "");
+  return text !== undefined && <InvisibleNote label={`A text in ${label.toLowerCase()}`} text={text} />;
+}
+
+function textsIn(value: Json): string[] {
+  if (typeof value === "string") return [value];
+  if (Array.isArray(value)) return value.flatMap(textsIn);
+  return isObject(value) ? Object.entries(value).flatMap(textsIn) : [];
 }

@@ -1,11 +1,11 @@
 /** Edits a secret as fields or as JSON. */
-import { Eye, EyeOff, Plus, X } from "lucide-react";
 import { lazy, type ReactNode, Suspense, useState } from "react";
 import { type JsonObject, textOf } from "../../api/json.ts";
 import { Button } from "../../components/button.tsx";
-import { Form, Segments, VERBATIM } from "../../components/form.tsx";
+import { Form, Segments } from "../../components/form.tsx";
 import { Failure, Loading, Notice } from "../../components/states.tsx";
-import { dataOf, dataOfJson, fieldsOf, type SecretField, withBreaksOf } from "./fields.ts";
+import { FieldRows, withBlank } from "./field-rows.tsx";
+import { dataOf, dataOfJson, fieldsOf, type SecretField } from "./fields.ts";
 import { Review } from "./review.tsx";
 import type { Entry, Snapshot } from "./store.ts";
 
@@ -16,6 +16,10 @@ export interface Draft {
   readonly base: Snapshot;
   /** The fields, or the JSON text. */
   readonly content: readonly SecretField[] | string;
+  /** True if the content is a patch, which holds only the keys to change. */
+  readonly isPatch?: boolean;
+  /** The key whose value gets the focus. */
+  readonly focus?: string;
 }
 
 export function draftOf(base: Snapshot): Draft {
@@ -31,10 +35,10 @@ interface EditorProps {
 }
 
 export function Editor({ entry, draft, onChange, children }: EditorProps): ReactNode {
-  const { base, content } = draft;
+  const { base, content, isPatch = false, focus } = draft;
   const [error, setError] = useState<Error>();
   const [reviewed, setReviewed] = useState<JsonObject>();
-  const setContent = (next: Draft["content"]): void => onChange({ base, content: next });
+  const setContent = (next: Draft["content"]): void => onChange({ base, isPatch, content: next });
   const withData = (use: (data: JsonObject) => void): void => {
     try {
       use(typeof content === "string" ? dataOfJson(content) : dataOf(content));
@@ -46,7 +50,8 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
   return (
     <Form className="card stack padded" onSubmit={() => withData(setReviewed)}>
       {children}
-      {base.state === "unreadable" && (
+      {isPatch && <Notice>Only these keys change. The other keys of the secret stay as they are.</Notice>}
+      {base.state === "unreadable" && base.version !== 0 && !isPatch && (
         <Notice tone="warn">Your token cannot read this secret. Saving replaces all of its keys with these.</Notice>
       )}
       <div>
@@ -62,7 +67,13 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
           <CodeEditor label="The secret as JSON" value={content} onChange={setContent} />
         </Suspense>
       ) : (
-        <Fields fields={content} onChange={setContent} />
+        <FieldRows
+          fields={content}
+          focus={focus}
+          isPatch={isPatch}
+          knownKeys={base.state === "unreadable" ? base.keys : undefined}
+          onChange={setContent}
+        />
       )}
       <Failure error={error} />
       <div className="row end">
@@ -76,8 +87,9 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
           entry={entry}
           base={base}
           data={reviewed}
+          isPatch={isPatch}
           onRebase={(newer, merged) => {
-            onChange({ base: newer, content: fieldsOf(merged) });
+            onChange({ base: newer, isPatch, content: fieldsOf(merged) });
             setReviewed(merged);
           }}
           onSaved={() => onChange(undefined, true)}
@@ -86,85 +98,4 @@ export function Editor({ entry, draft, onChange, children }: EditorProps): React
       )}
     </Form>
   );
-}
-
-interface FieldsProps {
-  readonly fields: readonly SecretField[];
-  readonly onChange: (fields: readonly SecretField[]) => void;
-}
-
-function Fields({ fields, onChange }: FieldsProps): ReactNode {
-  return (
-    <div className="stack tight">
-      <div className="secret-field muted small" aria-hidden="true">
-        <span>Key</span>
-        <span>Value</span>
-      </div>
-      {fields.map((field, index) => (
-        <FieldRow
-          key={field.id}
-          field={field}
-          number={index + 1}
-          onChange={(next) => onChange(next ? fields.with(index, next) : fields.toSpliced(index, 1))}
-        />
-      ))}
-      <div>
-        <Button look="quiet" icon={Plus} onClick={() => onChange(withBlank(fields))}>
-          Add a key
-        </Button>
-      </div>
-    </div>
-  );
-}
-
-interface FieldRowProps {
-  readonly field: SecretField;
-  readonly number: number;
-  /** Gets no field when it is removed. */
-  readonly onChange: (field?: SecretField) => void;
-}
-
-function FieldRow({ field, number, onChange }: FieldRowProps): ReactNode {
-  const [isRevealed, setRevealed] = useState(false);
-  const name = field.key || `key ${number}`;
-  return (
-    <div className="secret-field">
-      <input
-        {...VERBATIM}
-        aria-label={`Key ${number}`}
-        value={field.key}
-        onChange={({ target }) => onChange({ ...field, key: target.value })}
-      />
-      <textarea
-        {...VERBATIM}
-        aria-label={`Value of ${name}`}
-        className={isRevealed ? undefined : "masked"}
-        rows={1}
-        value={field.text.replaceAll("\r\n", "\n")}
-        onChange={({ target }) => onChange({ ...field, text: withBreaksOf(field.text, target.value) })}
-      />
-      <select
-        aria-label={`Type of ${name}`}
-        value={field.isJson ? "JSON" : "Text"}
-        onChange={({ target }) => onChange({ ...field, isJson: target.value === "JSON" })}
-      >
-        <option>Text</option>
-        <option>JSON</option>
-      </select>
-      <div className="nowrap">
-        <Button
-          look="quiet"
-          icon={isRevealed ? EyeOff : Eye}
-          label={`${isRevealed ? "Hide" : "Show"} ${name}`}
-          onClick={() => setRevealed(!isRevealed)}
-        />
-        <Button look="quiet" icon={X} label={`Remove ${name}`} onClick={() => onChange()} />
-      </div>
-    </div>
-  );
-}
-
-function withBlank(fields: readonly SecretField[]): SecretField[] {
-  const id = Math.min(0, ...fields.map((field) => field.id)) - 1;
-  return [...fields, { id, key: "", text: "", isJson: false }];
 }

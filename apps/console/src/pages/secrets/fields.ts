@@ -65,6 +65,28 @@ export function withChanges(data: JsonObject, changes: readonly Change[]): JsonO
   return Object.fromEntries(merged);
 }
 
+/** Returns the merge patch that leads from one state to another (RFC 7396). Throws an `Error` for the user. */
+export function patchOf(before: JsonObject, after: JsonObject): JsonObject {
+  const members = changesOf(before, after).map((change): [string, Json] => {
+    if (change.after === null) throw new Error(`A patch cannot store null in "${change.key}". That needs update.`);
+    if (!isObject(change.after)) return [change.key, change.after ?? null];
+    return [change.key, patchOf(isObject(change.before) ? change.before : {}, change.after)];
+  });
+  return Object.fromEntries(members);
+}
+
+/** Returns the changes that a patch makes to a secret whose values are unknown. */
+export function changesOfPatch(patch: JsonObject): Change[] {
+  return Object.entries(patch).map(([key, value]) => ({ key, before: undefined, after: value ?? undefined }));
+}
+
+/** Returns a text that is equal for equal values, whatever the order of their members. */
+export function canonicalOf(value: Json): string {
+  return JSON.stringify(value, (_key, each: Json) =>
+    isObject(each) ? Object.fromEntries(Object.entries(each).sort(([a], [b]) => (a < b ? -1 : 1))) : each,
+  );
+}
+
 /** The browser's own message quotes the text, which may be masked, so only its position is passed on. */
 function parsed(text: string, subject: string): Json {
   try {

@@ -1,28 +1,50 @@
-import { FileKey, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
+import { Columns3, FileKey, FileUp, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
 import { Link } from "wouter";
-import { useList, useMay } from "../../api/queries.ts";
-import { hasStatus } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { Checkbox, VERBATIM } from "../../components/form.tsx";
+import { Visible } from "../../components/invisible.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { matching, NameList } from "../../components/name-list.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { headingOf } from "./crumbs.ts";
+import { useNames } from "./names.ts";
 import { OpenPath } from "./open-path.tsx";
-import { apiPath, commandFor, type Entry, hrefOf } from "./store.ts";
+import { Report } from "./report.tsx";
+import { apiPath, commandFor, type Entry, hrefOf, isCubbyhole, useMayOn } from "./store.ts";
+import { TransferButton } from "./transfer-dialog.tsx";
 import { Tree } from "./tree.tsx";
 
 export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
-  const may = useMay([`${apiPath(entry, "data")}new`]);
-  const create = may(`${apiPath(entry, "data")}new`, "create") && (
-    <Link className="button primary" href={`${hrefOf(entry.path)}?view=new`}>
-      <Plus />
-      Create secret
-    </Link>
+  const { mayBelow, pathsBelow } = useRules();
+  const data = apiPath(entry, "data");
+  const actions = (
+    <div className="row">
+      {!isCubbyhole(entry.mount) && mayBelow(data, "read") && (
+        <Link className="button" href={`${hrefOf(entry.path)}?view=compare`}>
+          <Columns3 />
+          Compare
+        </Link>
+      )}
+      <TransferButton source={entry} />
+      {pathsBelow(data, "create").includes("") && (
+        <>
+          <Link className="button" href={`${hrefOf(entry.path)}?view=import`}>
+            <FileUp />
+            Import .env
+          </Link>
+          <Link className="button primary" href={`${hrefOf(entry.path)}?view=new`}>
+            <Plus />
+            Create secret
+          </Link>
+        </>
+      )}
+    </div>
   );
   return (
-    <Page {...headingOf(entry)} actions={create}>
+    <Page {...headingOf(entry)} actions={actions}>
+      <Report entry={entry} />
       <div className="browser">
         <Tree key={entry.mount.path} current={entry} />
         <Contents key={entry.path} entry={entry} />
@@ -35,21 +57,18 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
   const [filter, setFilter] = useState("");
   const [isDeep, setDeep] = useState(false);
   const words = useDeferredValue(filter);
-  const listed = apiPath(entry, "metadata");
-  const may = useMay([listed]);
-  const listing = useList(listed, { operation: isDeep ? "scan" : "list" });
-  const names = matching(listing.data?.keys ?? [], words);
-  const isRefused = hasStatus(listing.error, 403);
+  const may = useMayOn(entry);
+  const { pathsBelow } = useRules();
+  const query = useNames(entry, { isDeep });
+  const shown = matching(query.data?.names ?? [], words);
+  const isListed = query.data?.isListed ?? true;
+  const hasWildcard = pathsBelow(apiPath(entry, "data")).includes("");
+  const list = [...commandFor(entry, "list"), entry.path];
+  const scan = may("metadata", "scan") ? ["scan", apiPath(entry, "metadata")] : [];
   return (
     <div className="stack">
-      {isRefused && (
-        <Card>
-          <p>Your token may not list this folder. It may still open a secret whose name you know.</p>
-          <OpenPath below={entry.path} />
-        </Card>
-      )}
       <Card flush>
-        <search className="row padded" hidden={isRefused && !isDeep}>
+        <search className="row padded">
           <input
             {...VERBATIM}
             className="grow"
@@ -59,24 +78,52 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
             value={filter}
             onChange={({ target }) => setFilter(target.value)}
           />
-          {may(listed, "scan") && <Checkbox label="Search subfolders" checked={isDeep} onChange={setDeep} />}
+          <Checkbox label="Search subfolders" checked={isDeep} onChange={setDeep} />
           <span className="badge neutral" role="status">
-            {names.length.toLocaleString("en")} {names.length === 1 ? "entry" : "entries"}
+            {query.data && `${shown.length.toLocaleString("en")} ${shown.length === 1 ? "entry" : "entries"}`}
           </span>
         </search>
-        <Loaded query={listing}>
-          {({ keys }) => {
-            if (keys.length === 0)
+        <Loaded query={query}>
+          {({ names }) => {
+            if (names.length === 0 && !isListed) return <Empty title="Your policies name no secret here" />;
+            if (names.length === 0)
               return <Empty title="This folder is empty">A folder exists while it holds a secret.</Empty>;
-            if (names.length === 0) return <Empty icon={SearchX} title="No name matches the filter" />;
+            if (shown.length === 0) return <Empty icon={SearchX} title="No name matches the filter" />;
             const iconOf = (name: string) => (name.endsWith("/") ? FolderIcon : FileKey);
             return (
-              <NameList label="Secrets" names={names} hrefOf={(name) => hrefOf(entry.path + name)} iconOf={iconOf} />
+              <NameList
+                label="Secrets"
+                names={shown}
+                hrefOf={(name) => hrefOf(entry.path + name)}
+                iconOf={iconOf}
+                contentOf={(name) => (
+                  <span className="clipped">
+                    <Visible text={name} />
+                  </span>
+                )}
+              />
             );
           }}
         </Loaded>
       </Card>
-      <Command words={isDeep ? ["scan", listed] : [...commandFor(entry, "list"), entry.path]} />
+      {isListed ? (
+        <Command words={isDeep ? scan : list} />
+      ) : (
+        <p className="muted small">
+          Your token may not list {isDeep ? "all subfolders" : "this folder"}, so the page shows the names in your
+          policies. That needs <code>list</code> on{" "}
+          <code>
+            {apiPath(entry, "metadata")}
+            {isDeep && "*"}
+          </code>
+          .
+        </p>
+      )}
+      {!isListed && hasWildcard && (
+        <Card>
+          <OpenPath below={entry.path} />
+        </Card>
+      )}
     </div>
   );
 }

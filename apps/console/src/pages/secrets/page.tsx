@@ -4,11 +4,14 @@ import type { ReactNode } from "react";
 import { useParameter } from "../../api/location.ts";
 import { type Mount, mountOf, useMounts } from "../../api/node.ts";
 import { queries } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
 import { useStream } from "../../api/stream.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Loaded, Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
+import { Compare } from "./compare.tsx";
 import { Folder } from "./folder.tsx";
+import { Import } from "./import.tsx";
 import { NewSecret } from "./new-secret.tsx";
 import { OpenPath } from "./open-path.tsx";
 import { Secret } from "./secret.tsx";
@@ -16,8 +19,10 @@ import { type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import "./secrets.css";
 
 export default function SecretsPage({ path }: SectionProps): ReactNode {
+  const mounts = useMounts();
+  if (!useRules().isKnown) return <Loading />;
   return (
-    <Loaded query={useMounts()}>
+    <Loaded query={mounts}>
       {({ stores }) => {
         const mount = mountOf(stores, path);
         if (mount === undefined) return <Stores stores={stores} missing={path} />;
@@ -34,7 +39,9 @@ function EntryPage({ entry }: { readonly entry: Entry }): ReactNode {
     path: isCubbyhole(entry.mount) ? undefined : `sys/watch/${entry.path}`,
     onMessage: ({ type }) => type !== "bookmark" && refreshSoon(),
   });
+  if (view === "import") return <Import key={entry.path} entry={entry} />;
   if (!isFolder) return <Secret key={entry.path} entry={entry} />;
+  if (view === "compare") return <Compare key={entry.path} folder={entry} />;
   return view === "new" ? <NewSecret key={entry.path} folder={entry} /> : <Folder entry={entry} />;
 }
 

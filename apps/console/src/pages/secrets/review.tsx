@@ -1,46 +1,85 @@
 import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
-import type { JsonObject } from "../../api/json.ts";
-import { useAction } from "../../api/queries.ts";
+import { isObject, type JsonObject } from "../../api/json.ts";
+import { useAction, useLoad } from "../../api/queries.ts";
+import { hasCode } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { Failure, Notice } from "../../components/states.tsx";
+import { TextField } from "../../components/form.tsx";
+import { InvisibleNote } from "../../components/invisible.tsx";
+import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Changes } from "./changes.tsx";
-import { changesOf, withChanges } from "./fields.ts";
-import { commandFor, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
+import { type Change, changesOf, changesOfPatch, patchOf, withChanges } from "./fields.ts";
+import { report } from "./report.tsx";
+import { apiPath, commandFor, dataIn, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
+import { Effects, readStored } from "./write-effects.tsx";
 
 interface ReviewProps {
   readonly entry: Entry;
   readonly base: Snapshot;
   readonly data: JsonObject;
+  /** True if `data` is a patch for a secret that the token may not read. */
+  readonly isPatch: boolean;
   /** The secret has changed since `base`. `merged` is the edit applied to its newer state. */
   readonly onRebase: (newer: Snapshot, merged: JsonObject) => void;
   readonly onSaved: () => void;
   readonly onClose: () => void;
 }
 
-const dataIn = (snapshot: Snapshot): JsonObject => (snapshot.state === "present" ? snapshot.data : {});
-
 /** Shows an edit and saves it. If another client wrote first, nothing is saved and the merged edit is shown instead. */
-export function Review({ entry, base, data, onRebase, onSaved, onClose }: ReviewProps): ReactNode {
+export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, onClose }: ReviewProps): ReactNode {
   const [conflict, setConflict] = useState("");
-  const changes = changesOf(dataIn(base), data);
+  const [typedVersion, setTypedVersion] = useState<string>();
+  const rules = useRules();
+  const stored = useLoad(["secret", "review", entry.path, known.version], () => readStored(entry, rules));
+  const base = typedVersion ? { ...known, version: Number(typedVersion) } : known;
+  const changes = isPatch ? changesOfPatch(data) : changesOf(dataIn(base), data);
+  const path = apiPath(entry, "data");
+  const patches = isPatch || (base.state === "present" && !rules.may(path, "update") && rules.may(path, "patch"));
   const save = useAction(
-    () => writeIfUnchanged(entry, base, data),
-    (newer) => {
-      if (newer === undefined) return onSaved();
-      setConflict(conflictOf(base, newer));
-      onRebase(newer, newer.state === "present" ? withChanges(newer.data, changes) : data);
+    async () => {
+      const sent = patches && !isPatch ? patchOf(dataIn(base), data) : data;
+      try {
+        return await writeIfUnchanged(entry, rules, { base, data: sent, operation: patches ? "patch" : "update" });
+      } catch (error) {
+        if (hasCode(error, ["check_and_set_required"], /parameter required/)) setTypedVersion("");
+        throw error;
+      }
+    },
+    ({ newer, warnings }) => {
+      if (newer === undefined) {
+        report(entry, "Saved.", warnings);
+        return onSaved();
+      }
+      setConflict(
+        typedVersion ? `Nothing was saved: ${typedVersion} is not the current version.` : conflictOf(base, newer),
+      );
+      onRebase(newer, newer.state === "present" && !isPatch ? withChanges(newer.data, changes) : data);
     },
   );
-  const cas = base.version === undefined ? [] : [`-cas=${base.version}`];
+  const isNew = base.state === "missing" || base.version === 0;
   return (
     <Dialog title={`Save ${entry.path}?`} onClose={onClose}>
+      <InvisibleNote label="The name" text={entry.name} />
       {conflict !== "" && <Notice tone="warn">{conflict}</Notice>}
-      {base.state === "unreadable" && <Notice tone="warn">This replaces all keys that the secret has now.</Notice>}
-      <Changes changes={changes} />
-      <Command words={[...commandFor(entry, "put"), ...cas, entry.path, ...secretWords(data)]} />
+      {base.state === "unreadable" && !isPatch && !isNew && (
+        <Notice tone="warn">This replaces all keys that the secret has now.</Notice>
+      )}
+      <Changes changes={changes} isBlind={base.state === "unreadable"} />
+      <Loaded query={stored}>{(found) => <Effects entry={entry} stored={found} isNew={isNew} />}</Loaded>
+      {typedVersion !== undefined && (
+        <TextField
+          label="Current version"
+          hint="Each write of this secret must name the version that it replaces. Your token may not read that number."
+          type="number"
+          min={0}
+          value={typedVersion}
+          onChange={setTypedVersion}
+        />
+      )}
+      <Command words={commandOf(entry, base, { data, changes, patches, isPatch })} />
       <Failure error={save.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>
@@ -48,7 +87,7 @@ export function Review({ entry, base, data, onRebase, onSaved, onClose }: Review
         <Button
           key={conflict}
           look={conflict ? "danger" : "primary"}
-          busy={save.isPending}
+          busy={save.isPending || stored.isPending}
           onClick={(event) => event.detail < 2 && save.mutate()}
         >
           {conflict ? "Save anyway" : "Save"}
@@ -56,6 +95,26 @@ export function Review({ entry, base, data, onRebase, onSaved, onClose }: Review
       </div>
     </Dialog>
   );
+}
+
+/** Where the engine can keep the other keys, the command asks only for the changed ones. */
+function commandOf(
+  entry: Entry,
+  { state, version }: Snapshot,
+  edit: { data: JsonObject; changes: readonly Change[]; patches: boolean; isPatch: boolean },
+): string[] {
+  const { data, changes, patches, isPatch } = edit;
+  const cas = version === undefined ? [] : [`-cas=${version}`];
+  if (!isPatch && (state !== "present" || !entry.hasVersions || changes.length === 0)) {
+    return [...commandFor(entry, "put"), ...cas, entry.path, ...secretWords(data)];
+  }
+  const set = withChanges({}, changes);
+  const removed = changes.filter(({ after }) => after === undefined).map(({ key }) => `-remove-data=${key}`);
+  // The node merges an object with the stored one, and takes null for a removal. `rw` replaces each value whole.
+  const replaces = !isPatch && Object.values(set).some((value) => value === null || isObject(value));
+  const method = patches && !replaces ? [] : ["-method=rw"];
+  const values = Object.keys(set).length === 0 ? [] : secretWords(set);
+  return ["kv", "patch", ...method, ...cas, ...removed, entry.path, ...values];
 }
 
 function conflictOf(base: Snapshot, newer: Snapshot): string {

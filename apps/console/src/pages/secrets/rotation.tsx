@@ -1,13 +1,15 @@
 import { CalendarClock, RefreshCw } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { useLoad, useMay } from "../../api/queries.ts";
+import { useLoad } from "../../api/queries.ts";
 import { orMissing, read, remove, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { ActionButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { apiPath, type Entry } from "./store.ts";
+import { WriteEffects } from "./write-effects.tsx";
 
 interface Schedule {
   readonly state: string;
@@ -23,11 +25,13 @@ interface Schedule {
 
 export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
   const [settings, rotate] = [apiPath(entry, "rotation"), apiPath(entry, "rotate")];
-  const may = useMay([settings, rotate]);
+  const { may } = useRules();
+  // The node lets only a token that may write the secret change its rotation.
+  const mayWrite = may(apiPath(entry, "data"), "update", "patch");
   const query = useLoad(["secret", settings], () => orMissing(read<Schedule>(settings)));
   const actionsFor = (schedule: Schedule | null): ReactNode => (
     <>
-      {schedule && may(settings, "delete") && (
+      {schedule && mayWrite && may(settings, "delete") && (
         <ActionButton
           dangerous
           verb="Stop"
@@ -38,8 +42,10 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
           <p>The secret keeps its values. It no longer rotates or becomes due.</p>
         </ActionButton>
       )}
-      {may(settings, "update") && <ScheduleButton key={schedule?.period} entry={entry} schedule={schedule} />}
-      {schedule?.key && may(rotate, "update") && (
+      {mayWrite && may(settings, "update") && (
+        <ScheduleButton key={schedule?.period} entry={entry} schedule={schedule} />
+      )}
+      {schedule?.key && mayWrite && may(rotate, "update") && (
         <ActionButton
           look="primary"
           icon={RefreshCw}
@@ -52,6 +58,7 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
           <p>
             A new version gets a random <code>{schedule.key}</code>, and applications read it from then on.
           </p>
+          <WriteEffects entry={entry} />
         </ActionButton>
       )}
     </>

@@ -2,7 +2,8 @@
 import { isObject, type JsonObject } from "../../api/json.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { hasCode, hasStatus, orMissing, read, write } from "../../api/request.ts";
+import { type Call, type Envelope, hasCode, hasStatus, orMissing, read, request } from "../../api/request.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
 
 /** A secret or a folder. */
 export interface Entry {
@@ -21,7 +22,16 @@ export interface Version {
   readonly created_by?: { readonly actor: string; readonly operation: string };
 }
 
-export interface Metadata {
+/** The settings that an engine and each of its secrets have. 0 and `0s` mean that a setting is not made. */
+export interface Settings {
+  readonly max_versions: number;
+  readonly delete_version_after: string;
+  readonly cas_required: boolean;
+}
+
+export interface Metadata extends Settings {
+  readonly created_time: string;
+  readonly updated_time: string;
   readonly current_version: number;
   readonly custom_metadata: Readonly<Record<string, string>> | null;
   readonly versions: Readonly<Record<string, Version>>;
@@ -29,17 +39,35 @@ export interface Metadata {
 
 /** What a token can learn of a secret. The version is 0 if there is none, and undefined if it is unknown or not kept. */
 export type Snapshot =
-  | { readonly state: "present"; readonly data: JsonObject; readonly version?: number; readonly time?: string }
+  | { readonly state: "present"; readonly data: JsonObject; readonly version?: number; readonly times?: Version }
   | { readonly state: "missing" | "deleted" | "destroyed"; readonly version?: number }
-  | { readonly state: "unreadable"; readonly version?: number; readonly refusal: Error };
+  | {
+      readonly state: "unreadable";
+      readonly version?: number;
+      readonly keys?: readonly string[];
+      readonly refusal?: Error;
+    };
+
+/** The result of a change. `newer` is set if nothing was changed, because another client was first. */
+interface Outcome {
+  readonly newer?: Snapshot;
+  readonly warnings?: readonly string[];
+}
 
 interface VersionedBody {
-  readonly data: JsonObject;
+  readonly data: JsonObject | null;
+  readonly subkeys?: JsonObject | null;
   readonly metadata: Version & { readonly version: number };
 }
 
 export function entryAt(mount: Mount, name: string): Entry {
   return { mount, name, path: mount.path + name, hasVersions: mount.options?.version === "2" };
+}
+
+/** Returns the folder that holds an entry. That of an engine is the engine itself. */
+export function folderOf({ mount, name }: Entry): Entry {
+  const steps = name.split("/").filter(Boolean).slice(0, -1);
+  return entryAt(mount, steps.map((step) => `${step}/`).join(""));
 }
 
 export function hrefOf(path: string): string {
@@ -61,15 +89,33 @@ export function isCubbyhole({ type }: Mount): boolean {
   return type.endsWith("cubbyhole");
 }
 
+/** Returns a function that tells whether the token has one of some capabilities on an aspect of the entry. */
+export function useMayOn(entry: Entry): (aspect: string, ...capabilities: readonly string[]) => boolean {
+  const { may } = useRules();
+  return (aspect, ...capabilities) => may(apiPath(entry, aspect), ...capabilities);
+}
+
+export function dataIn(snapshot: Snapshot): JsonObject {
+  return snapshot.state === "present" ? snapshot.data : {};
+}
+
+/** Converts the `data` of a read. A client may have stored null as a whole secret. */
+export function snapshotOf(entry: Entry, body: JsonObject): Snapshot {
+  if (!entry.hasVersions) return { state: "present", data: body };
+  const { data, metadata } = body as unknown as VersionedBody;
+  return { state: "present", data: data ?? {}, version: metadata.version, times: metadata };
+}
+
 /** Reads a version, or the newest one. Throws `ApiError` for anything but a 403 or a 404. */
-export async function readSecret(entry: Entry, version?: number): Promise<Snapshot> {
+export async function readSecret(entry: Entry, rules: Rules, version?: number): Promise<Snapshot> {
+  const path = apiPath(entry, "data");
+  if (!rules.may(path, "read")) return { state: "unreadable", ...(await readOutline(entry, rules, version)) };
   try {
-    const body = await read<JsonObject>(apiPath(entry, "data"), { exact: true, query: { version } });
-    if (!entry.hasVersions) return { state: "present", data: body };
-    const { data, metadata } = body as unknown as VersionedBody;
-    return { state: "present", data, version: metadata.version, time: metadata.created_time };
+    return snapshotOf(entry, await read<JsonObject>(path, { exact: true, query: { version } }));
   } catch (error) {
-    if (hasStatus(error, 403)) return { state: "unreadable", refusal: error, ...(await newestVersion(entry)) };
+    if (hasStatus(error, 403)) {
+      return { state: "unreadable", refusal: error, ...(await readOutline(entry, rules, version)) };
+    }
     if (!hasStatus(error, 404)) throw error;
     const body = isObject(error.body) ? (error.body["data"] as VersionedBody | null | undefined) : undefined;
     if (!body?.metadata) return { state: "missing", ...(entry.hasVersions && { version: 0 }) };
@@ -77,33 +123,69 @@ export async function readSecret(entry: Entry, version?: number): Promise<Snapsh
   }
 }
 
-/**
- * Writes `data` if the secret is still as in `base`, and otherwise returns its present state. An engine without versions
- * has no check-and-set, so there a write between the comparison and this one is lost.
- */
-export async function writeIfUnchanged(entry: Entry, base: Snapshot, data: JsonObject): Promise<Snapshot | undefined> {
-  if (!entry.hasVersions) {
-    const now = await readSecret(entry);
-    const contentOf = (each: Snapshot): string => JSON.stringify(each.state === "present" ? each.data : each.state);
-    if (contentOf(now) !== contentOf(base)) return now;
-    return write(entry.path, data).then(() => undefined);
-  }
+/** Writes or patches the secret if it is still as in `base`. */
+export function writeIfUnchanged(
+  entry: Entry,
+  rules: Rules,
+  { base, data, operation }: { base: Snapshot; data: JsonObject; operation: "update" | "patch" },
+): Promise<Outcome> {
+  const body = bodyFor(entry, base, data);
+  return ifUnchanged(entry, rules, { base, call: { operation, body }, compares: !entry.hasVersions });
+}
+
+/** Deletes the secret if it is still as in `base`. A node before 0.4.0 ignores the version, so it is also compared here. */
+export function deleteIfUnchanged(entry: Entry, rules: Rules, base: Snapshot): Promise<Outcome> {
+  const call = { operation: "delete", query: { version: base.version } } as const;
+  return ifUnchanged(entry, rules, { base, call, compares: true });
+}
+
+/** Returns the body of a write that succeeds only on top of `base`, if the engine can check that. */
+export function bodyFor({ hasVersions }: Entry, { version }: Snapshot, data: JsonObject): JsonObject {
+  return hasVersions ? { data, ...(version !== undefined && { options: { cas: version } }) } : data;
+}
+
+export function isSame(first: Snapshot, second: Snapshot): boolean {
+  const contentOf = (each: Snapshot): string => JSON.stringify([each.state, each.version, dataIn(each)]);
+  return contentOf(first) === contentOf(second);
+}
+
+export function isConflict(error: unknown): boolean {
+  return hasCode(error, ["check_and_set_mismatch"], /did not match/);
+}
+
+/** An engine without versions has no check-and-set, so there a write between the comparison and the call is lost. */
+async function ifUnchanged(
+  entry: Entry,
+  rules: Rules,
+  { base, call, compares }: { base: Snapshot; call: Omit<Call, "path">; compares: boolean },
+): Promise<Outcome> {
+  const newer = compares ? await readSecret(entry, rules) : base;
+  if (!isSame(newer, base)) return { newer };
   try {
-    await write(apiPath(entry, "data"), {
-      data,
-      ...(base.version !== undefined && { options: { cas: base.version } }),
-    });
-    return undefined;
+    const response = await request<Envelope<unknown> | null>({ ...call, path: apiPath(entry, "data") });
+    return { warnings: response?.warnings ?? [] };
   } catch (error) {
-    if (hasCode(error, ["check_and_set_mismatch"], /did not match/)) return readSecret(entry);
+    if (isConflict(error)) return { newer: await readSecret(entry, rules) };
     throw error;
   }
 }
 
-async function newestVersion(entry: Entry): Promise<{ version?: number }> {
+/** Reads what other endpoints tell of a secret whose values the token may not read. */
+async function readOutline(
+  entry: Entry,
+  { may }: Rules,
+  version: number | undefined,
+): Promise<{ version?: number; keys?: string[] }> {
   if (!entry.hasVersions) return {};
-  return orMissing(read<Metadata>(apiPath(entry, "metadata"))).then(
-    (metadata) => ({ version: metadata?.current_version ?? 0 }),
-    () => ({}),
-  );
+  const [subkeys, metadata] = [apiPath(entry, "subkeys"), apiPath(entry, "metadata")];
+  try {
+    const query = { version, depth: 1 };
+    const shape = may(subkeys, "read") && (await orMissing(read<VersionedBody>(subkeys, { query })));
+    if (shape) return { version: shape.metadata.version, keys: Object.keys(shape.subkeys ?? {}) };
+    if (version !== undefined || !may(metadata, "read")) return {};
+    return { version: (await orMissing(read<Metadata>(metadata)))?.current_version ?? 0 };
+  } catch (error) {
+    if (hasStatus(error, 403)) return {};
+    throw error;
+  }
 }

@@ -1,9 +1,10 @@
 import { ChevronDown, ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { useList } from "../../api/queries.ts";
 import { Button } from "../../components/button.tsx";
-import { apiPath, type Entry, entryAt, hrefOf } from "./store.ts";
+import { Visible } from "../../components/invisible.tsx";
+import { useNames } from "./names.ts";
+import { type Entry, entryAt, hrefOf } from "./store.ts";
 
 /** The list beside the tree shows all folders. */
 const MOST_BRANCHES = 100;
@@ -23,8 +24,8 @@ function Branch({ entry, text, current }: { entry: Entry; text: string; current:
   const [chosen, setChosen] = useState<boolean>();
   const leadsToCurrent = current.startsWith(entry.path);
   const isOpen = chosen ?? leadsToCurrent;
-  const { data } = useList(apiPath(entry, "metadata"), { enabled: isOpen });
-  const folders = data?.keys.filter((key) => key.endsWith("/")) ?? [];
+  const { data } = useNames(entry, { enabled: isOpen });
+  const folders = data?.names.filter((key) => key.endsWith("/")) ?? [];
   // The way to the current folder is known even if the token may not list this one.
   const next = leadsToCurrent ? (/^[^/]+\//.exec(current.slice(entry.path.length)) ?? []) : [];
   const shown = [...new Set([...folders.slice(0, MOST_BRANCHES), ...next])];
@@ -43,7 +44,7 @@ function Branch({ entry, text, current }: { entry: Entry; text: string; current:
           href={hrefOf(entry.path)}
           aria-current={current === entry.path ? "page" : undefined}
         >
-          {text.slice(0, -1)}
+          <Visible text={text.slice(0, -1)} />
         </Link>
       </div>
       {isOpen && shown.length > 0 && (

@@ -1,20 +1,24 @@
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
 import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
-import { useLoad, useMay, useRead } from "../../api/queries.ts";
+import { useLoad } from "../../api/queries.ts";
 import { remove, write } from "../../api/request.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton, Dialog } from "../../components/dialog.tsx";
-import { Badge, Card, Facts } from "../../components/layout.tsx";
-import { Loaded } from "../../components/states.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
+import { MayLink } from "../../components/may-link.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
-import { Ago } from "../../components/time.tsx";
+import { Ago, Moment } from "../../components/time.tsx";
 import { Changes } from "./changes.tsx";
 import { changesOf } from "./fields.ts";
-import { apiPath, type Entry, hrefOf, type Metadata, readSecret, type Version } from "./store.ts";
+import { erasedByWrite, isDeleted, versionsKept } from "./retention.ts";
+import { Settings } from "./settings.tsx";
+import { apiPath, type Entry, folderOf, hrefOf, readSecret, type Version } from "./store.ts";
+import { type Stored, useStored, WriteEffects } from "./write-effects.tsx";
 
 type Row = Version & { readonly number: number; readonly isLive: boolean };
 
@@ -27,7 +31,8 @@ const ACTIONS = {
 
 export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
   const at = (aspect: string): string => apiPath(entry, aspect);
-  const may = useMay(["data", "metadata", ...Object.keys(ACTIONS)].map(at));
+  const rules = useRules();
+  const { may } = rules;
   const [compared, setCompared] = useState<readonly [number, number]>();
 
   const action = (aspect: keyof typeof ACTIONS, { number }: Row): ReactNode =>
@@ -54,9 +59,10 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
           verb="Restore"
           title={`Restore version ${number}?`}
           command={["kv", "rollback", `-version=${number}`, entry.path]}
-          run={async () => write(at("data"), { data: await valuesOf(entry, number), options: { cas: current } })}
+          run={async () => write(at("data"), { data: await valuesOf(entry, rules, number), options: { cas: current } })}
         >
           <p>Its values become version {current + 1}, which applications then read.</p>
+          <WriteEffects entry={entry} />
         </ActionButton>
       )}
     </>
@@ -70,57 +76,70 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
       typed={entry.name}
       command={["kv", "metadata", "delete", entry.path]}
       run={() => remove(at("metadata"))}
-      onDone={() => goTo(hrefOf(entry.path.replace(/[^/]*$/, "")))}
+      onDone={() => goTo(hrefOf(folderOf(entry).path))}
     >
       <p>All versions and the metadata are erased. Only a backup can bring them back.</p>
     </ActionButton>
   );
 
+  const table = (metadata: NonNullable<Stored["metadata"]>, config: Stored["config"]): ReactNode => {
+    const { versions, current_version: current } = metadata;
+    const next = erasedByWrite(metadata, versionsKept(metadata, config) ?? Number.POSITIVE_INFINITY);
+    return (
+      <Table
+        label="Versions"
+        rows={Object.entries(versions).map(rowOf).reverse()}
+        keyOf={({ number }) => String(number)}
+        columns={{
+          Version: ({ number }) => (
+            <MayLink path={at("data")} needs="read" href={`${hrefOf(entry.path)}?version=${number}`}>
+              <span className="nowrap">Version {number}</span>
+            </MayLink>
+          ),
+          State: (row) => (
+            <div className="row">
+              {stateOf(row, current)}
+              {next.includes(row.number) && <Badge tone="warn">erased by the next write</Badge>}
+            </div>
+          ),
+          Written: (row) => <Ago time={row.created_time} />,
+          Deletion: ({ deletion_time: time, destroyed }) => time !== "" && !destroyed && <Moment time={time} />,
+          By: ({ created_by: by }) => by && `${by.actor} (${by.operation})`,
+          Actions: (row) => (
+            <>
+              {row.isLive && row.number !== current && may(at("data"), "read") && older(row, current)}
+              {!row.destroyed && action(row.isLive ? "delete" : "undelete", row)}
+              {!row.destroyed && action("destroy", row)}
+            </>
+          ),
+        }}
+      />
+    );
+  };
+
   return (
-    <Loaded query={useRead<Metadata>(at("metadata"))}>
-      {({ versions, current_version: current, custom_metadata: custom }) => (
-        <>
-          <Card flush title="Versions" actions={erase}>
-            <Table
-              label="Versions"
-              rows={Object.entries(versions).map(rowOf).reverse()}
-              keyOf={({ number }) => String(number)}
-              columns={{
-                Version: ({ number }) => <Link href={`${hrefOf(entry.path)}?version=${number}`}>Version {number}</Link>,
-                State: (row) => stateOf(row, current),
-                Written: (row) => <Ago time={row.created_time} />,
-                By: ({ created_by: by }) => by && `${by.actor} (${by.operation})`,
-                Actions: (row) => (
-                  <>
-                    {row.isLive && row.number !== current && may(at("data"), "read") && older(row, current)}
-                    {!row.destroyed && action(row.isLive ? "delete" : "undelete", row)}
-                    {!row.destroyed && action("destroy", row)}
-                  </>
-                ),
-              }}
-            />
-          </Card>
-          {custom && (
-            <Card title="Metadata">
-              <Facts facts={custom} />
+    <Loaded query={useStored(entry)}>
+      {({ metadata, config }) =>
+        metadata ? (
+          <>
+            <Card flush title="Versions" actions={erase}>
+              {table(metadata, config)}
             </Card>
-          )}
-          <Command words={["kv", "metadata", "get", entry.path]} />
-          {compared && <Comparison entry={entry} versions={compared} onClose={() => setCompared(undefined)} />}
-        </>
-      )}
+            <Settings entry={entry} metadata={metadata} config={config} />
+            <Command words={["kv", "metadata", "get", entry.path]} />
+            {compared && <Comparison entry={entry} versions={compared} onClose={() => setCompared(undefined)} />}
+          </>
+        ) : (
+          <Empty title={metadata === null ? "No secret has this path" : "Your token may not read the versions"} />
+        )
+      }
     </Loaded>
   );
 }
 
-/** A deletion time in the future comes from `delete_version_after`. */
 function rowOf([number, version]: [string, Version]): Row {
-  const isDeleted = version.deletion_time !== "" && Date.parse(version.deletion_time) < Date.now() + CLOCK_SLACK_MS;
-  return { ...version, number: Number(number), isLive: !isDeleted && !version.destroyed };
+  return { ...version, number: Number(number), isLive: !isDeleted(version, Date.now()) && !version.destroyed };
 }
-
-/** A version that was just deleted must look so although the browser's clock is a little behind. */
-const CLOCK_SLACK_MS = 60_000;
 
 function stateOf({ destroyed, isLive, number }: Row, current: number): ReactNode {
   if (destroyed) return <Badge tone="bad">destroyed</Badge>;
@@ -128,8 +147,9 @@ function stateOf({ destroyed, isLive, number }: Row, current: number): ReactNode
   return number === current ? <Badge tone="good">current</Badge> : <Badge>kept</Badge>;
 }
 
-async function valuesOf(entry: Entry, version: number): Promise<JsonObject> {
-  const snapshot = await readSecret(entry, version);
+async function valuesOf(entry: Entry, rules: Rules, version: number): Promise<JsonObject> {
+  const snapshot = await readSecret(entry, rules, version);
+  if (snapshot.state === "unreadable" && snapshot.refusal) throw snapshot.refusal;
   if (snapshot.state !== "present") throw new Error(`Version ${version} is ${snapshot.state}.`);
   return snapshot.data;
 }
@@ -141,8 +161,9 @@ interface ComparisonProps {
 }
 
 function Comparison({ entry, versions: [from, to], onClose }: ComparisonProps): ReactNode {
+  const rules = useRules();
   const query = useLoad(["comparison", entry.path, from, to], async () =>
-    changesOf(await valuesOf(entry, from), await valuesOf(entry, to)),
+    changesOf(await valuesOf(entry, rules, from), await valuesOf(entry, rules, to)),
   );
   return (
     <Dialog title={`From version ${from} to ${to}`} onClose={onClose}>

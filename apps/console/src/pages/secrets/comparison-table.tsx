@@ -1,0 +1,112 @@
+import { FileKey } from "lucide-react";
+import { type ReactNode, useDeferredValue, useState } from "react";
+import { Segments, VERBATIM } from "../../components/form.tsx";
+import { Visible } from "../../components/invisible.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
+import { MayLink } from "../../components/may-link.tsx";
+import { matcher } from "../../components/name-list.tsx";
+import { Empty } from "../../components/states.tsx";
+import { Table } from "../../components/table.tsx";
+import type { Cell, Row } from "./comparison.ts";
+import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
+
+const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
+
+export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; rows: readonly Row[] }): ReactNode {
+  const [filter, setFilter] = useState("");
+  const [wanted, setWanted] = useState<keyof typeof FILTERS>("all");
+  const matches = matcher(useDeferredValue(filter));
+  const hits = new Set(
+    rows.filter(
+      ({ name, key, verdict }) =>
+        (wanted === "all" || (verdict === wanted && (key !== undefined || wanted === "missing"))) &&
+        matches(`${name} ${key ?? ""}`),
+    ),
+  );
+  const secrets = new Set([...hits].map(({ name }) => name));
+  const shown = rows.filter((row) => (row.key === undefined ? secrets.has(row.name) : hits.has(row)));
+  const keys = Object.groupBy(
+    rows.filter(({ key }) => key !== undefined),
+    ({ verdict }) => verdict,
+  );
+  const count = (verdict: Row["verdict"]): number => keys[verdict]?.length ?? 0;
+
+  const parents = new Set(columns.map((column) => column.name && folderOf(column).path));
+  const prefix = parents.size === 1 ? ([...parents][0] ?? "") : "";
+  const cells = columns.map((column, index): [string, (row: Row) => ReactNode] => [
+    column.path.slice(prefix.length),
+    (row) => cellOf(row, row.cells[index], entryAt(column.mount, column.name + row.name)),
+  ]);
+  return (
+    <Card flush>
+      <search className="row padded">
+        <input
+          {...VERBATIM}
+          className="grow"
+          type="search"
+          aria-label="Filter by secret or key"
+          placeholder="Filter by secret or key"
+          value={filter}
+          onChange={({ target }) => setFilter(target.value)}
+        />
+        <Segments label="Show" value={wanted} options={FILTERS} onChange={setWanted} />
+      </search>
+      <p className="tally muted small" role="status">
+        Keys: {count("missing")} missing somewhere, {count("differs")} different, {count("equal")} equal
+        {count("unknown") > 0 && `, ${count("unknown")} not readable everywhere`}.
+      </p>
+      {shown.length === 0 ? (
+        <Empty title={rows.length === 0 ? "No secret was found" : "No row matches the filter"} />
+      ) : (
+        <div className="comparison">
+          <Table
+            label="Comparison"
+            rows={shown}
+            keyOf={({ name, key }) => JSON.stringify([name, key])}
+            columns={{ "Secret and key": headingOf, ...Object.fromEntries(cells) }}
+          />
+        </div>
+      )}
+    </Card>
+  );
+}
+
+function headingOf({ name, key }: Row): ReactNode {
+  if (key !== undefined) {
+    return (
+      <code>
+        <Visible text={key} />
+      </code>
+    );
+  }
+  return (
+    <strong>
+      <FileKey />
+      <span>{name === "" ? "Secret" : <Visible text={name} />}</span>
+    </strong>
+  );
+}
+
+function cellOf({ verdict }: Row, cell: Cell | undefined, entry: Entry): ReactNode {
+  switch (cell?.state) {
+    case "present":
+      return (
+        <MayLink path={apiPath(entry, "data")} needs="read" href={hrefOf(entry.path)}>
+          open<span className="unseen"> {entry.path}</span>
+        </MayLink>
+      );
+    case "value":
+      return (
+        <Badge tone={verdict === "equal" ? "good" : verdict === "differs" ? "info" : "neutral"}>
+          {verdict === "equal" ? "equal" : `value ${cell.letter}`}
+          {cell.isEmpty && ", empty"}
+        </Badge>
+      );
+    case "missing":
+    case "deleted":
+      return <Badge tone="bad">{cell.state}</Badge>;
+    case "unreadable":
+    case undefined:
+      return <span className="muted small nowrap">not readable</span>;
+  }
+}

@@ -1,0 +1,127 @@
+/** Imports a `.env` file into a secret, or into a folder. The file is read in the browser, by the parser of the commands. */
+import { looksLikeEnvFile, parseEnvFile } from "@strongroom/runtime/env-file";
+import { type ReactNode, useState } from "react";
+import type { JsonObject } from "../../api/json.ts";
+import { goTo } from "../../api/location.ts";
+import { useAction } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
+import { Button } from "../../components/button.tsx";
+import { Checkbox, Form, Segments, TextField } from "../../components/form.tsx";
+import { Page } from "../../components/layout.tsx";
+import { Failure, Notice } from "../../components/states.tsx";
+import { useDraft } from "../../session/drafts.ts";
+import { BatchReview } from "./batch-review.tsx";
+import { placesTo } from "./crumbs.ts";
+import { dataOfJson } from "./fields.ts";
+import { FileText } from "./file-text.tsx";
+import { counted } from "./retention.ts";
+import { Review } from "./review.tsx";
+import { apiPath, dataIn, type Entry, entryAt, hrefOf, isCubbyhole, readSecret, type Snapshot } from "./store.ts";
+
+interface Parsed {
+  readonly data?: JsonObject;
+  readonly warnings?: readonly string[];
+  readonly error?: Error;
+}
+
+export function Import({ entry }: { readonly entry: Entry }): ReactNode {
+  const rules = useRules();
+  const [text = "", setText] = useDraft<string>(`${entry.path}?import`);
+  const [layout, setLayout] = useState<"one" | "many">("one");
+  const [name, setName] = useState("");
+  const [removesOthers, setRemovesOthers] = useState(false);
+  const [edit, setEdit] = useState<{ base: Snapshot; data: JsonObject; isPatch: boolean }>();
+  const [isBatchOpen, setBatchOpen] = useState(false);
+  const isFolder = entry.path.endsWith("/");
+  const target = isFolder ? entryAt(entry.mount, entry.name + name) : entry;
+  const { data, warnings = [], error } = parsed(text);
+  const prepare = useAction(async (given: JsonObject) => {
+    const base = await readSecret(target, rules);
+    const isHidden = base.state === "unreadable" && base.version !== 0;
+    const isPatch = isHidden && !removesOthers && target.hasVersions && rules.may(apiPath(target, "data"), "patch");
+    return { base, isPatch, data: removesOthers ? given : { ...dataIn(base), ...given } };
+  }, setEdit);
+  const leaveTo = ({ path }: Entry): void => {
+    setText(undefined);
+    goTo(hrefOf(path));
+  };
+  return (
+    <Page title="Import a .env file" crumbs={placesTo(entry)}>
+      <Form
+        className="card stack padded"
+        onSubmit={() => data && (layout === "many" ? setBatchOpen(true) : prepare.mutate(data))}
+      >
+        <FileText label="Lines of the file" text={text} onChange={(next) => setText(next || undefined)} />
+        <Failure error={error} />
+        {data && <p role="status">Found {counted(Object.keys(data).length, "variable")}.</p>}
+        {warnings.length > 0 && (
+          <Notice tone="warn">
+            {warnings.map((warning) => (
+              <p key={warning}>{warning}</p>
+            ))}
+          </Notice>
+        )}
+        {isFolder && !isCubbyhole(entry.mount) && (
+          <div>
+            <Segments
+              label="Save as"
+              value={layout}
+              options={{ one: "One secret", many: "A secret per variable" }}
+              onChange={setLayout}
+            />
+          </div>
+        )}
+        {layout === "many" && (
+          <p className="muted">
+            Each variable becomes a secret in {entry.path}, with the key <code>value</code>.
+          </p>
+        )}
+        {layout === "one" && isFolder && (
+          <TextField
+            label="Name"
+            hint={`A new or existing secret below ${entry.path}. Each variable becomes a key.`}
+            required
+            pattern="[^\/]+(\/[^\/]+)*"
+            value={name}
+            onChange={setName}
+          />
+        )}
+        {layout === "one" && (
+          <Checkbox label="Remove the keys that the file lacks" checked={removesOthers} onChange={setRemovesOthers} />
+        )}
+        <Failure error={prepare.error} />
+        <div className="row end">
+          <Button onClick={() => leaveTo(entry)}>Discard</Button>
+          <Button type="submit" look="primary" busy={prepare.isPending} disabled={data === undefined}>
+            Review changes
+          </Button>
+        </div>
+      </Form>
+      {edit && (
+        <Review
+          {...edit}
+          entry={target}
+          onRebase={(base, merged) => setEdit({ ...edit, base, data: merged })}
+          onSaved={() => leaveTo(target)}
+          onClose={() => setEdit(undefined)}
+        />
+      )}
+      {isBatchOpen && data && (
+        <BatchReview folder={entry} values={data} onSaved={() => leaveTo(entry)} onClose={() => setBatchOpen(false)} />
+      )}
+    </Page>
+  );
+}
+
+/** Like `kv put PATH @FILE`, this also takes a JSON object. */
+function parsed(text: string): Parsed {
+  if (text.trim() === "") return {};
+  try {
+    const file = looksLikeEnvFile(text) ? parseEnvFile(text, "The file") : undefined;
+    const data = file ? Object.fromEntries(file.members) : dataOfJson(text);
+    if (Object.keys(data).length === 0) return { error: new Error("The file has no variables.") };
+    return { data, warnings: file?.warnings ?? [] };
+  } catch (error) {
+    return { error: error as Error };
+  }
+}

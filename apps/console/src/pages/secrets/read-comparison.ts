@@ -1,0 +1,56 @@
+/** Reads folders, or single secrets, for a comparison. */
+import { isObject } from "../../api/json.ts";
+import type { Rules } from "../../api/rules.ts";
+import { readPaths } from "./batch.ts";
+import { type Held, type Row, rowsOf } from "./comparison.ts";
+import { type Names, secretsBelow } from "./names.ts";
+import { apiPath, dataIn, type Entry, entryAt, snapshotOf } from "./store.ts";
+
+/** Each read is audited, so a whole engine is not read for one click. */
+const MAX_SECRETS = 2000;
+
+export interface Comparison {
+  readonly rows: readonly Row[];
+  /** The folders that may have secrets which no row shows. */
+  readonly unlisted: readonly string[];
+  readonly time: string;
+}
+
+/** Throws an `Error` for the user. */
+export async function readComparison(columns: readonly Entry[], rules: Rules): Promise<Comparison> {
+  const areFolders = columns.map(({ path }) => path.endsWith("/"));
+  if (new Set(areFolders).size > 1) throw new Error("Compare folders with folders, or secrets with secrets.");
+  const single: Names = { names: [""], isListed: false };
+  const lists = await Promise.all(columns.map(async (each) => (areFolders[0] ? secretsBelow(each, rules) : single)));
+  const names = [...new Set(lists.flatMap((list) => list.names))].sort();
+  if (names.length > MAX_SECRETS)
+    throw new Error(`These folders have over ${MAX_SECRETS} secrets. Compare subfolders.`);
+
+  const listed = lists.map((list) => new Set(list.names));
+  const grid = names.map((name) =>
+    columns.map((column, index) => {
+      const entry = entryAt(column.mount, column.name + name);
+      const showsKeysOnly = entry.hasVersions && !rules.may(apiPath(entry, "data"), "read");
+      const exists = lists[index]?.isListed ? listed[index]?.has(name) : undefined;
+      return { entry, exists, showsKeysOnly, path: apiPath(entry, showsKeysOnly ? "subkeys" : "data") };
+    }),
+  );
+  const wanted = grid.flat().filter(({ exists }) => exists !== false);
+  const bodies = await readPaths(
+    wanted.map(({ path }) => path),
+    rules,
+  );
+  const heldAt = ({ entry, exists, showsKeysOnly, path }: (typeof wanted)[number]): Held => {
+    const body = bodies.get(path);
+    if (exists === false) return { state: "missing" };
+    if (body === undefined) return { state: "unreadable" };
+    if (body === null) return { state: exists ? "deleted" : "missing" };
+    if (showsKeysOnly) return { state: "outline", data: isObject(body["subkeys"]) ? body["subkeys"] : {} };
+    return { state: "present", data: dataIn(snapshotOf(entry, body)) };
+  };
+  return {
+    rows: grid.flatMap((cells, index) => rowsOf(names[index] ?? "", cells.map(heldAt))),
+    unlisted: columns.filter((_each, index) => areFolders[index] && !lists[index]?.isListed).map(({ path }) => path),
+    time: new Date().toISOString(),
+  };
+}

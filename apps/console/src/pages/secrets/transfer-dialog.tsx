@@ -1,0 +1,128 @@
+import { CopyPlus } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { goTo } from "../../api/location.ts";
+import { type Mount, useMounts } from "../../api/node.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
+import { Button } from "../../components/button.tsx";
+import { ActionDialog } from "../../components/dialog.tsx";
+import { Checkbox, Segments, SelectField, TextField } from "../../components/form.tsx";
+import { Notice } from "../../components/states.tsx";
+import { report } from "./report.tsx";
+import { counted } from "./retention.ts";
+import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
+import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer } from "./transfer.ts";
+
+/** Offers to copy or move a secret or a folder, if the token can do that. */
+export function TransferButton({ source }: { readonly source: Entry }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  const rules = useRules();
+  const stores = useMounts().data?.stores ?? [];
+  const mounts = stores.filter(
+    (mount) => !isCubbyhole(mount) && mayWithin(rules, entryAt(mount, ""), "data", "create"),
+  );
+  const kinds = kindsFor(source, rules);
+  if (kinds.length === 0 || mounts.length === 0) return null;
+  return (
+    <>
+      <Button icon={CopyPlus} onClick={() => setOpen(true)}>
+        {kinds.length > 1 ? "Copy or move" : kinds[0] === "copy" ? "Copy to" : "Move to"}
+      </Button>
+      {isOpen && <TransferDialog source={source} kinds={kinds} mounts={mounts} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function kindsFor(source: Entry, rules: Rules): TransferKind[] {
+  const isUnlisted = source.path.endsWith("/") && !rules.may(apiPath(source, "metadata"), "list");
+  if (isCubbyhole(source.mount) || isUnlisted) return [];
+  const may = (aspect: string, capability: string): boolean => mayWithin(rules, source, aspect, capability);
+  return (["copy", "move"] as const).filter((kind) => {
+    const byNode = source.hasVersions && may(kind, "update") && (may("data", "read") || may(kind, "sudo"));
+    if (kind === "copy") return byNode || may("data", "read");
+    return (byNode && may("metadata", "delete")) || (may("data", "read") && may("data", "delete"));
+  });
+}
+
+interface TransferDialogProps {
+  readonly source: Entry;
+  readonly kinds: readonly TransferKind[];
+  /** The engines in which the token may create a secret. */
+  readonly mounts: readonly Mount[];
+  readonly onClose: () => void;
+}
+
+function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps): ReactNode {
+  const rules = useRules();
+  const [kind, setKind] = useState(kinds[0] ?? "copy");
+  const [mountPath, setMountPath] = useState(source.mount.path);
+  const [name, setName] = useState(source.name);
+  const [skipsExisting, setSkipsExisting] = useState(false);
+  const isFolder = source.path.endsWith("/");
+  const mount = mounts.find(({ path }) => path === mountPath) ?? mounts[0] ?? source.mount;
+  // As with `cp`, a secret keeps its name in a destination that ends in a slash.
+  const isInside = name === "" || name.endsWith("/");
+  const ending = isFolder ? (isInside ? "" : "/") : isInside ? (source.name.split("/").at(-1) ?? "") : "";
+  const target = entryAt(mount, name + ending);
+  const asked = { kind, source, target, skipsExisting };
+  const isWhole = keepsVersions(asked, rules);
+  const verb = kind === "copy" ? "Copy" : "Move";
+  const run = async (): Promise<void> => {
+    if (!mayWithin(rules, target, "data", "create")) throw new Error(`Your token may not create ${target.path}.`);
+    const { count, warnings } = await transfer(asked, rules);
+    const what = isFolder ? counted(count, "secret") : "the secret";
+    report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, warnings);
+    goTo(hrefOf(target.path));
+  };
+  const command = ["kv", kind, ...(skipsExisting ? ["-skip-existing"] : []), source.path, target.path];
+  return (
+    <ActionDialog
+      verb={`${verb} ${isFolder ? "folder" : "secret"}`}
+      title={`${verb} ${source.path}`}
+      command={isWhole && target.path !== source.path ? command : []}
+      run={run}
+      onClose={onClose}
+    >
+      {kinds.length > 1 && (
+        <div>
+          <Segments label="Action" value={kind} options={{ copy: "Copy", move: "Move" }} onChange={setKind} />
+        </div>
+      )}
+      <SelectField
+        label="To engine"
+        value={mount.path}
+        options={Object.fromEntries(mounts.map(({ path }) => [path, path]))}
+        onChange={setMountPath}
+      />
+      <TextField label="New name" hint={`The destination is ${target.path}`} value={name} onChange={setName} />
+      {isFolder && (
+        <Checkbox label="Leave out secrets that exist there" checked={skipsExisting} onChange={setSkipsExisting} />
+      )}
+      <Notice tone={isWhole ? "info" : "warn"}>
+        {consequencesOf(asked, isWhole).map((text) => (
+          <p key={text}>{text}</p>
+        ))}
+      </Notice>
+    </ActionDialog>
+  );
+}
+
+function consequencesOf({ kind, source, target }: Transfer, isWhole: boolean): string[] {
+  const reason =
+    source.hasVersions && target.hasVersions
+      ? `The versions would need update on ${apiPath(source, kind)}, and ${kind === "move" ? "delete and " : ""}create on metadata/.`
+      : "An engine without versions keeps no more.";
+  const copied = isWhole
+    ? "All versions and the metadata go along, as far as the destination's settings keep them. Rotations and references do not."
+    : `Only the newest values go along. ${reason}`;
+  if (kind === "copy") return [copied, "No secret is replaced."];
+  const left = source.hasVersions
+    ? "its newest version is deleted, and its versions stay there"
+    : "it is deleted for good";
+  return [
+    copied,
+    isWhole
+      ? "No secret is replaced. The move happens whole or not at all."
+      : `No secret is replaced. The source stays until the copy is stored. Then ${left}.`,
+    "Applications and policies that name the old path must be changed.",
+  ];
+}

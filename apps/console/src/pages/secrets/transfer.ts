@@ -1,0 +1,113 @@
+/** Copies and moves a secret or a folder. No secret is replaced, and a source goes only after its copy is stored. */
+import { type Envelope, orMissing, request } from "../../api/request.ts";
+import type { Rules } from "../../api/rules.ts";
+import { MAX_WRITES, type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
+import { secretsBelow } from "./names.ts";
+import { counted } from "./retention.ts";
+import { apiPath, dataIn, deleteIfUnchanged, type Entry, entryAt } from "./store.ts";
+
+export type TransferKind = "copy" | "move";
+
+export interface Transfer {
+  readonly kind: TransferKind;
+  readonly source: Entry;
+  readonly target: Entry;
+  readonly skipsExisting: boolean;
+}
+
+interface Transferred {
+  readonly count: number;
+  readonly warnings: readonly string[];
+}
+
+/** True if the token has the capability on an aspect of the secret, or of some secrets in the folder. */
+export function mayWithin(rules: Rules, entry: Entry, aspect: string, capability: string): boolean {
+  return (entry.path.endsWith("/") ? rules.mayBelow : rules.may)(apiPath(entry, aspect), capability);
+}
+
+/** True if the node can do the transfer, with all versions and in one step. */
+export function keepsVersions({ kind, source, target }: Omit<Transfer, "skipsExisting">, rules: Rules): boolean {
+  return (
+    source.hasVersions &&
+    target.hasVersions &&
+    rules.may(endpointOf(source, kind), "update") &&
+    mayWithin(rules, target, "metadata", "create") &&
+    (kind === "copy" || mayWithin(rules, source, "metadata", "delete"))
+  );
+}
+
+/** Throws an `Error` for the user if nothing was changed. */
+export async function transfer(asked: Transfer, rules: Rules): Promise<Transferred> {
+  const { kind, source, target, skipsExisting } = asked;
+  const recursive = source.path.endsWith("/");
+  if (recursive ? target.path.startsWith(source.path) : target.path === source.path) {
+    throw new Error(recursive ? "The destination is inside of the folder." : "The destination is the secret itself.");
+  }
+  if (!keepsVersions(asked, rules)) return transferNewest(asked, rules);
+  const body = { destination: target.path, recursive, skip_existing: skipsExisting };
+  const call = { operation: "update", path: endpointOf(source, kind), body } as const;
+  const response = await orMissing(request<Envelope<{ secrets: number; skipped: number }>>(call));
+  if (response === null) throw new Error(`There is no secret at ${source.path}.`);
+  return { count: response.data.secrets, warnings: [...(response.warnings ?? []), ...leftOut(response.data.skipped)] };
+}
+
+/** Does the steps that a user would do by hand: read the newest values, write them as new secrets, delete the sources. */
+async function transferNewest({ kind, source, target, skipsExisting }: Transfer, rules: Rules): Promise<Transferred> {
+  const { names, isListed } = source.path.endsWith("/")
+    ? await secretsBelow(source, rules)
+    : { names: [""], isListed: true };
+  if (!isListed) throw new Error(`Your token may not list all of ${source.path}, so nothing was changed.`);
+  if (names.length > MAX_WRITES) throw new Error(`This way takes at most ${MAX_WRITES} secrets. Choose a subfolder.`);
+  const readBelow = ({ mount, name }: Entry) =>
+    readSecrets(
+      names.map((each) => entryAt(mount, name + each)),
+      rules,
+    );
+  const [originals, copies] = await Promise.all([readBelow(source), readBelow(target)]);
+  const steps: { original: (typeof originals)[number]; write: PlannedWrite }[] = [];
+  let [skipped, deleted] = [0, 0];
+  for (const [index, original] of originals.entries()) {
+    const { entry, snapshot } = copies[index] ?? original;
+    // With versions, check-and-set proves that an unreadable name is free.
+    const isTaken = snapshot.state === "unreadable" ? Boolean(snapshot.version) : snapshot.state !== "missing";
+    if (original.snapshot.state === "unreadable") throw new Error(`Your token may not read ${original.entry.path}.`);
+    if (snapshot.state === "unreadable" && !entry.hasVersions) {
+      throw new Error(`Your token may not read ${entry.path}, so it cannot tell whether a secret would be replaced.`);
+    }
+    if (original.snapshot.state !== "present") deleted++;
+    else if (isTaken && skipsExisting) skipped++;
+    else if (isTaken) throw new Error(`${entry.path} exists already, so nothing was changed.`);
+    else {
+      const free = { ...snapshot, ...(entry.hasVersions && { version: 0 }) };
+      steps.push({ original, write: { entry, snapshot: free, data: dataIn(original.snapshot) } });
+    }
+  }
+  if (steps.length + skipped === 0) throw new Error(`There is no secret with values at ${source.path}.`);
+  const warnings =
+    steps.length === 0
+      ? []
+      : await writeAll(
+          steps.map(({ write }) => write),
+          rules,
+        );
+  if (warnings === undefined) throw new Error("A secret exists at the destination, so nothing was changed.");
+  if (deleted > 0) warnings.push(`Left out ${counted(deleted, "secret")} whose newest version is deleted.`);
+  for (const { entry, snapshot } of kind === "move" ? steps.map(({ original }) => original) : []) {
+    try {
+      const outcome = await deleteIfUnchanged(entry, rules, snapshot);
+      if (outcome.newer) warnings.push(`${entry.path} has changed since it was copied, so it was not deleted.`);
+      warnings.push(...(outcome.warnings ?? []));
+    } catch (error) {
+      warnings.push(`${entry.path} was copied, but deleting it failed: ${(error as Error).message}`);
+    }
+  }
+  return { count: steps.length, warnings: [...warnings, ...leftOut(skipped)] };
+}
+
+function endpointOf(source: Entry, kind: TransferKind): string {
+  return apiPath(source, kind).replace(/\/$/, "");
+}
+
+function leftOut(count: number): string[] {
+  return count === 0 ? [] : [`Left out ${counted(count, "secret")} that the destination already had.`];
+}

@@ -1,0 +1,88 @@
+/** Says what a write does to the other versions of a secret, and how long the new one lives. */
+import type { UseQueryResult } from "@tanstack/react-query";
+import type { ReactNode } from "react";
+import { useLoad } from "../../api/queries.ts";
+import { hasStatus, orMissing, read } from "../../api/request.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
+import { Loaded, Notice } from "../../components/states.tsx";
+import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
+import { apiPath, type Entry, type Metadata, type Settings } from "./store.ts";
+
+/** A member is undefined if the token may not read it. The metadata of a secret that does not exist is null. */
+export interface Stored {
+  readonly metadata: Metadata | null | undefined;
+  readonly config: (Settings & { readonly max_age?: string }) | undefined;
+}
+
+export function useStored(entry: Entry): UseQueryResult<Stored> {
+  const rules = useRules();
+  return useLoad(["secret", "settings", entry.path], () => readStored(entry, rules));
+}
+
+export async function readStored(entry: Entry, rules: Rules): Promise<Stored> {
+  if (!entry.hasVersions) return { metadata: undefined, config: undefined };
+  const [metadata, config] = await Promise.all([
+    ifAllowed<Metadata>(apiPath(entry, "metadata"), rules),
+    ifAllowed<Settings>(`${entry.mount.path}config`, rules),
+  ]);
+  return { metadata, config: config ?? undefined };
+}
+
+export function WriteEffects({ entry, isNew = false }: { readonly entry: Entry; readonly isNew?: boolean }): ReactNode {
+  return (
+    <Loaded query={useStored(entry)}>{(stored) => <Effects entry={entry} stored={stored} isNew={isNew} />}</Loaded>
+  );
+}
+
+export function Effects({ entry, stored, isNew }: { entry: Entry; stored: Stored; isNew: boolean }): ReactNode {
+  if (!entry.hasVersions) {
+    return !isNew && <Notice tone="warn">This engine keeps no versions, so the old values are erased.</Notice>;
+  }
+  const { metadata, config } = stored;
+  const seconds = lifetimeSeconds(metadata ?? undefined, config);
+  const isExact = metadata !== undefined && config !== undefined;
+  return (
+    <>
+      {!isNew && <Erasure {...stored} />}
+      {seconds > 0 && (
+        <Notice tone="warn">
+          The new version is deleted automatically after {durationText(seconds)}
+          {isExact ? "." : ", unless a setting that your token may not read changes that."}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Erasure({ metadata, config }: Stored): ReactNode {
+  if (metadata === null) return null;
+  if (metadata === undefined) {
+    return <p className="muted small">This may erase the oldest version. Your token may not read how many are kept.</p>;
+  }
+  const kept = versionsKept(metadata, config);
+  const erased = erasedByWrite(metadata, kept ?? 1);
+  const [oldest] = erased;
+  if (oldest === undefined) return null;
+  if (kept === undefined) {
+    return (
+      <p className="muted small">
+        This erases version {oldest} if the engine keeps only{" "}
+        {counted(metadata.current_version + 1 - oldest, "version")}. Your token may not read that setting.
+      </p>
+    );
+  }
+  return (
+    <Notice tone="warn">
+      This erases {versionsText(erased)} for good, because the secret keeps only {counted(kept, "version")}.
+    </Notice>
+  );
+}
+
+async function ifAllowed<T>(path: string, { may }: Rules): Promise<T | null | undefined> {
+  try {
+    return may(path, "read") ? await orMissing(read<T>(path)) : undefined;
+  } catch (error) {
+    if (hasStatus(error, 403)) return undefined;
+    throw error;
+  }
+}
