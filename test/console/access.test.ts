@@ -37,6 +37,42 @@ describe("the policy editor", () => {
     expect((await api("GET", "sys/policies/acl/reader")).data.policy).toBe(READER.replace("delete", "update"));
   });
 
+  it("finds a rule at the end of a long policy, compares its versions, and restores one after a deletion", async () => {
+    const rules = Array.from(
+      { length: 600 },
+      (_, i) => `path "secret/data/app-${i}" { capabilities = ["read"] }\n`,
+    ).join("");
+    for (const policy of [rules, `${rules}# second\n`]) await api("POST", "sys/policies/acl/long", { policy });
+    const page = await newPage();
+    await logIn(page, url(""), nodes.cluster.rootToken);
+    await link(page, "Access").click();
+    await link(page, "long").click();
+    await button(page, "Find in the text").waitFor();
+    await page.keyboard.press("Control+f");
+    await page.keyboard.type("app-590\n");
+    await sees(page.locator(".cm-searchMatch-selected"), "app-590");
+    expect(await page.evaluate("scrollY")).toBeGreaterThan(0);
+    await link(page, "Start").click();
+    expect(await page.evaluate("scrollY")).toBe(0);
+    await page.goBack();
+
+    await link(page, "History").click();
+    await sees(page.locator("ins"), "# second");
+    await sees(page, "592 unchanged lines");
+    await inspect(page, "policy-history");
+    await button(page, "Delete").click();
+    await page.getByLabel("Type long to confirm").fill("long");
+    await confirm(page, "Delete");
+    await page.goBack();
+    await sees(page, "This policy ended");
+    await link(page, "Version 1").click();
+    await page.getByRole("heading", { name: "Version 1" }).waitFor();
+    await button(page, "Restore").click();
+    await confirm(page, "Restore");
+    await page.getByRole("row", { name: /Version 3 in force restores 1/ }).waitFor();
+    expect((await api("GET", "sys/policies/acl/long")).data.policy).toBe(rules);
+  });
+
   it("creates a policy in a namespace for an author without sudo or list", async () => {
     await api("POST", "sys/namespaces/team");
     const token = await tokenWith("author", 'path "team/sys/policies/acl/web" { capabilities = ["read", "update"] }');

@@ -54,7 +54,30 @@ export async function logIn(page: Page, address: string, token: string): Promise
   await button(page, "Token").click();
   await page.getByLabel("Token", { exact: true }).fill(token);
   await button(page, "Log in").click();
-  await button(page, "Log out").waitFor();
+  await button(page, "Search everything").waitFor();
+}
+
+/** Logs in on the login page that is shown. The password is the username followed by `'s`, unless one is given. */
+export async function logInAs(
+  page: Page,
+  username: string,
+  password = `${username}'s`,
+  method = "Password",
+): Promise<void> {
+  await button(page, method).click();
+  await page.getByLabel("Username").fill(username);
+  await page.getByLabel("Password", { exact: true }).fill(password);
+  await page.keyboard.press("Enter");
+}
+
+/** Presses Tab until the target has the focus, and then Enter. */
+export async function pressByKeyboard(page: Page, target: Locator): Promise<void> {
+  await target.waitFor();
+  for (let presses = 0; (await target.and(page.locator(":focus")).count()) === 0; presses++) {
+    if (presses === 100) throw new Error(`Tab does not reach ${String(target)}`);
+    await page.keyboard.press("Tab");
+  }
+  await page.keyboard.press("Enter");
 }
 
 export function button(within: Page | Locator, name: string): Locator {

@@ -15,6 +15,7 @@ describe("the cluster's page", () => {
     const token = await tokenWith("watcher", 'path "sys/overview" { capabilities = ["read"] }');
     const page = await newPage();
     await logIn(page, url(""), token);
+    await page.getByRole("link", { name: "The cluster is healthy" }).click();
     await sees(page, "3 of 3 serving");
     await sees(page.getByRole("listitem", { name: "node-1" }), /iB free/);
     // The requests go to another node than the one that serves the page.

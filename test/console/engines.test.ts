@@ -189,9 +189,9 @@ describe("identities and namespaces", () => {
     await link(page, "shop").waitFor();
     await inspect(page, "namespaces");
     await link(page, "shop").click();
-    await page.waitForURL(nodes.url("secrets?namespace=shop"));
+    await page.waitForURL(nodes.url("?namespace=shop"));
     await button(page, "Namespace shop").click();
     await button(page, "root").click();
-    await page.waitForURL(nodes.url("cluster"));
+    await page.waitForURL(nodes.url(""));
   });
 });

@@ -7,7 +7,7 @@ import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { PASSWORD, Slapd } from "../engines/directory/slapd.ts";
 import { startProvider } from "../logins/oidc-provider.ts";
-import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
+import { browsers, button, confirm, inspect, link, logIn, logInAs, sees } from "./browser.ts";
 import { PLAIN_HOST } from "./chromium.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
@@ -28,13 +28,6 @@ const nodes = consoleCluster(async ({ api }) => {
   });
 });
 const { api, url, tokenWith } = nodes;
-
-async function logInAs(page: Page, username: string, password = `${username}'s`, method = "Password"): Promise<void> {
-  await button(page, method).click();
-  await page.getByLabel("Username").fill(username);
-  await page.getByLabel("Password", { exact: true }).fill(password);
-  await page.keyboard.press("Enter");
-}
 
 async function tokenOf(page: Page): Promise<string> {
   await button(page, "Log out").waitFor();
@@ -105,6 +98,37 @@ describe("a login", () => {
     await sees(page, "This token is not valid here");
   });
 
+  it("looks at a wrapping token without spending it, and unwraps it on request", async () => {
+    const wrapped = async (method: "GET" | "POST", path: string): Promise<string> => {
+      const body = method === "POST" ? { body: '{"policies":["app"],"display_name":"wrapped"}' } : {};
+      const response = await nodes.cluster.request(2, { method, path, ...body, wrapTtl: "5m" });
+      return JSON.parse(response.text).wrap_info.token;
+    };
+    const page = await newPage();
+    const paste = (token: string) => page.getByLabel("Token", { exact: true }).pressSequentially(`${token}\n`);
+    const secret = await wrapped("GET", "secret/data/app");
+    await page.goto(url(""));
+    await paste(secret);
+    await sees(page, "secret/data/app");
+    await inspect(page, "wrapping-token");
+    await button(page, "Leave it wrapped").click();
+    await paste(secret);
+    await button(page, "Unwrap").click();
+    await button(page, "Show password").click();
+    await sees(page, "hunter2");
+    await button(page, "Close").click();
+    await paste(await wrapped("POST", "auth/token/create"));
+    await button(page, "Unwrap").click();
+    await button(page, "Log in with this token").click();
+    await link(page, "Your token token-wrapped").waitFor();
+
+    await button(page, "Log out").click();
+    const scarce = (await api("POST", "auth/token/create", { policies: ["app"], num_uses: 2 })).auth.client_token;
+    await paste(scarce);
+    await sees(page, "Looking at it took one, which leaves 1.");
+    await api("GET", "secret/data/app", undefined, scarce);
+  });
+
   it("by LDAP in a namespace asks for the second factor", async () => {
     await api("POST", "sys/namespaces/team");
     await api("POST", "team/sys/auth/corp", { type: "ldap", config: { listing_visibility: "unauth" } });
@@ -130,7 +154,7 @@ describe("a login", () => {
     await page.getByLabel("Authenticator app code").fill(String((await api("GET", "totp/code/phone")).data.code));
     await page.keyboard.press("Enter");
     await sees(page, "corp-ada");
-    await page.waitForURL(url("secrets?namespace=team"));
+    await page.waitForURL(url("?namespace=team"));
   });
 
   it("by OIDC ends in the same tab, at the link where it began", async () => {

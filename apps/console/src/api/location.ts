@@ -44,4 +44,5 @@ export function useEscapedLocation(): [string, typeof go] {
 
 function go(href: string, options: { readonly replace?: boolean } = {}): void {
   navigate(inNamespace(href), options);
+  if (options.replace !== true) scrollTo(0, 0);
 }

@@ -18,6 +18,8 @@ export interface Call {
   readonly namespace?: string;
   /** Keeps the numbers of the response in their source form. */
   readonly exact?: boolean;
+  /** Lets a gate hold the call for approval, with this reason. Otherwise a gate refuses it. */
+  readonly approvalReason?: string;
   readonly signal?: AbortSignal;
 }
 
@@ -46,6 +48,16 @@ export class ApiError extends Error {
   }
 }
 
+/** A gate has stopped a call that it could hold for approval. */
+export class GatedError extends ApiError {
+  readonly gated: Call;
+
+  constructor(message: string, { signal: _signal, ...call }: Call) {
+    super(message, 403, call, null, "permission_denied");
+    this.gated = call;
+  }
+}
+
 /** True if `error` is a response with one of these statuses. */
 export function hasStatus(error: unknown, ...statuses: readonly number[]): error is ApiError {
   return error instanceof ApiError && statuses.includes(error.status);
@@ -65,12 +77,14 @@ const TIMEOUT_MS = 90_000;
 
 /** Returns the whole body: parsed if it is JSON, else its text, or null if it is empty. Throws `ApiError`. */
 export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
-  const { operation, path, body, signal } = call;
+  const { operation, path, body, signal, approvalReason } = call;
   const { token = sessions.current?.token ?? "", namespace = currentNamespace() } = call;
   const query = { ...call.query, ...((operation === "list" || operation === "scan") && { [operation]: true }) };
   const url = apiUrl(path, query);
   const headers = new Headers({
-    "strongroom-gate": "refuse",
+    ...(approvalReason === undefined
+      ? { "strongroom-gate": "refuse" }
+      : { "strongroom-reason": encodeURIComponent(approvalReason.toWellFormed()) }),
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
     ...(body && { "content-type": operation === "patch" ? "application/merge-patch+json" : "application/json" }),
@@ -94,6 +108,13 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
   const isJson = response.headers.get("content-type")?.includes("json") === true;
   const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseJson : JSON.parse)(text) : text;
   if (response.ok) return parsed as T;
+  // No gate holds a batch.
+  if (
+    response.headers.get("strongroom-subcode") === "approval_required" &&
+    !/(?:^|\/)batch-(?:read|write)$/.test(path)
+  ) {
+    throw new GatedError(messageOf(parsed, response.status), { ...call, namespace });
+  }
   if (response.status === 403 && call.token === undefined) refusals.dispatchEvent(new Event("refused"));
   throw new ApiError(
     messageOf(parsed, response.status),

@@ -4,6 +4,7 @@ interface RuleBody {
   readonly capabilities: readonly string[];
   readonly min_wrapping_ttl?: number;
   readonly max_wrapping_ttl?: number;
+  readonly control_group?: unknown;
 }
 
 /** The response of `sys/internal/ui/resultant-acl`. Templates are already replaced. */
@@ -41,10 +42,8 @@ export class RuleSet {
     this.#isRoot = root;
     this.#prefix = prefix;
     this.#exact = new Map(Object.entries(exact).map(([path, body]) => [path, ruleOf(path, false, body)]));
-    this.#patterns = Object.entries(globs)
-      .map(([key, body]) =>
-        /(?:^|\/)\+/.test(key) ? ruleOf(key.replace(/\*$/, ""), key.endsWith("*"), body) : ruleOf(key, true, body),
-      )
+    this.#patterns = globsOf(globs)
+      .map(([pattern, body]) => ruleOf(pattern.replace(/\*$/, ""), pattern.endsWith("*"), body))
       .sort(byPriority);
     this.#granting = [...this.#exact.values(), ...this.#patterns].filter(({ denies }) => !denies);
   }
@@ -118,6 +117,15 @@ export class RuleSet {
   #best(path: string): Rule | undefined {
     return this.#patterns.find((rule) => matches(rule, path));
   }
+}
+
+/** Returns each rule under its pattern as a policy writes it. */
+export function rulesOf(acl: ResultantAcl): (readonly [string, RuleBody])[] {
+  return [...Object.entries(acl.exact_paths), ...globsOf(acl.glob_paths)];
+}
+
+function globsOf(globs: ResultantAcl["glob_paths"]): (readonly [string, RuleBody])[] {
+  return Object.entries(globs).map(([key, body]) => [/(?:^|\/)\+/.test(key) ? key : `${key}*`, body]);
 }
 
 function ruleOf(literal: string, isGlob: boolean, body: RuleBody): Rule {

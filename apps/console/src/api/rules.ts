@@ -2,7 +2,7 @@
 import { useMemo } from "react";
 import { useSession } from "../session/store.ts";
 import { useNamespace } from "./location.ts";
-import { useLoad } from "./queries.ts";
+import { queries, useLoad } from "./queries.ts";
 import { hasStatus, read } from "./request.ts";
 import { type ResultantAcl, RuleSet } from "./rule-set.ts";
 
@@ -11,14 +11,18 @@ export interface Rules extends Pick<RuleSet, "may" | "mayBelow" | "namesBelow" |
   readonly isKnown: boolean;
   /** True if the token may not read its rules. It is then offered everything, and the node decides. */
   readonly isBlind: boolean;
+  /** The rules as the node has sent them, with paths that begin at the token's namespace. */
+  readonly acl: ResultantAcl;
 }
 
 const NOTHING: ResultantAcl = { root: false, exact_paths: {}, glob_paths: {} };
 const EVERYTHING: ResultantAcl = { ...NOTHING, root: true };
 
-export function useRules(): Rules {
+/** Paths are relative to the namespace `inside`, by default that of the page. */
+export function useRules(inside?: string): Rules {
   const home = useSession()?.namespace;
-  const namespace = useNamespace();
+  const ofPage = useNamespace();
+  const namespace = inside ?? ofPage;
   const { data, errorUpdateCount } = useLoad(["rules"], (signal) => readRules(home ?? "", signal), {
     enabled: home !== undefined,
   });
@@ -28,8 +32,16 @@ export function useRules(): Rules {
     const [from, to] = [home ? `${home}/` : "", namespace ? `${namespace}/` : ""];
     const acl = isBlind ? EVERYTHING : to.startsWith(from) ? (data ?? NOTHING) : NOTHING;
     const { may, mayBelow, namesBelow, pathsBelow } = new RuleSet(acl, to.slice(from.length));
-    return { isKnown: isBlind || data !== undefined, isBlind, may, mayBelow, namesBelow, pathsBelow };
+    return { isKnown: isBlind || data !== undefined, isBlind, acl, may, mayBelow, namesBelow, pathsBelow };
   }, [data, isBlind, home, namespace]);
+}
+
+/** Reads the token's rules and mounts again if they are older than `ageMs`. A policy or a membership may have changed. */
+export function refreshRules(ageMs = 0): void {
+  void queries.invalidateQueries({
+    predicate: ({ queryKey: [kind], state }) =>
+      (kind === "rules" || kind === "mounts") && state.dataUpdatedAt > 0 && Date.now() - state.dataUpdatedAt >= ageMs,
+  });
 }
 
 async function readRules(namespace: string, signal: AbortSignal): Promise<ResultantAcl | null> {

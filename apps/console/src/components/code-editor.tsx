@@ -2,10 +2,13 @@
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { HighlightStyle, StreamLanguage, syntaxHighlighting } from "@codemirror/language";
 import { lintGutter, setDiagnostics } from "@codemirror/lint";
+import { openSearchPanel, search, searchKeymap } from "@codemirror/search";
 import { EditorState } from "@codemirror/state";
 import { EditorView, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
+import { Search } from "lucide-react";
 import { type ReactNode, useEffect, useEffectEvent, useRef } from "react";
+import { Button } from "./button.tsx";
 
 export interface Problem {
   readonly line: number;
@@ -21,6 +24,9 @@ interface CodeEditorProps {
   /** A line to scroll to and select. */
   readonly line?: number;
 }
+
+/** The editor renders only the lines near the window, so the browser's search may miss some of a longer text. */
+const SHORT_LINES = 25;
 
 /** The tokens that HCL and JSON share. */
 const language = StreamLanguage.define({
@@ -48,6 +54,26 @@ const theme = EditorView.theme({
   ".cm-content": { minHeight: "14rem", paddingBlock: "0.5rem", caretColor: "var(--text)" },
   ".cm-gutters": { border: "0", background: "var(--sunken)", color: "var(--muted)" },
   ".cm-tooltip": { border: "1px solid var(--line-strong)", background: "var(--surface)" },
+  ".cm-panels": {
+    borderColor: "var(--line)",
+    borderRadius: "0.45rem 0.45rem 0 0",
+    background: "var(--sunken)",
+    color: "inherit",
+    zIndex: "4",
+  },
+  ".cm-panel.cm-search": { padding: "0.4rem 2rem 0.4rem 0.6rem" },
+  ".cm-panel.cm-search label": { display: "inline-flex", alignItems: "center", verticalAlign: "middle" },
+  ".cm-panel.cm-search [name=close]": { padding: "0.4rem 0.6rem", color: "inherit" },
+  ".cm-panel .cm-textfield, .cm-panel .cm-button": {
+    width: "auto",
+    minHeight: "1.875rem",
+    border: "1px solid var(--line-strong)",
+    borderRadius: "0.45rem",
+    background: "var(--surface)",
+    fontSize: "0.8125rem",
+  },
+  ".cm-content .cm-searchMatch": { background: "var(--warn-soft)" },
+  ".cm-content .cm-searchMatch-selected": { outline: "2px solid var(--warn)" },
 });
 
 export default function CodeEditor({ label, value, onChange, problem, line = 0 }: CodeEditorProps): ReactNode {
@@ -61,7 +87,8 @@ export default function CodeEditor({ label, value, onChange, problem, line = 0 }
     const view = new EditorView({
       doc: initial(),
       extensions: [
-        [lineNumbers(), lintGutter(), history(), keymap.of([...defaultKeymap, ...historyKeymap])],
+        [lineNumbers(), lintGutter(), history(), search({ top: true })],
+        keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap]),
         [language, syntaxHighlighting(colors), theme, EditorView.lineWrapping],
         EditorState.readOnly.of(isReadOnly),
         EditorView.contentAttributes.of({ "aria-label": label, tabindex: "0" }),
@@ -96,7 +123,31 @@ export default function CodeEditor({ label, value, onChange, problem, line = 0 }
     view.focus();
   }, [line]);
 
-  return <div ref={host} />;
+  const isLong = value.split("\n", SHORT_LINES + 1).length > SHORT_LINES;
+  useEffect(() => {
+    if (!isLong) return undefined;
+    const onKey = (event: KeyboardEvent): void => {
+      const isFind = event.key === "f" && (event.ctrlKey || event.metaKey) && !event.defaultPrevented;
+      if (!isFind || editor.current === undefined || document.querySelector("[role=dialog]")) return;
+      event.preventDefault();
+      openSearchPanel(editor.current);
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, [isLong]);
+
+  return (
+    <div className="stack tight">
+      {isLong && (
+        <div className="row end">
+          <Button look="quiet" icon={Search} onClick={() => editor.current && openSearchPanel(editor.current)}>
+            Find in the text
+          </Button>
+        </div>
+      )}
+      <div ref={host} />
+    </div>
+  );
 }
 
 function rangeOf({ state: { doc } }: EditorView, line: number): { from: number; to: number } {

@@ -85,11 +85,13 @@ export function Card({ title, actions, flush = false, children }: CardProps): Re
 }
 
 /** A card that is a link. Several of them belong in an element of the class `tiles`. */
-export function Tile(props: Place & { readonly icon: LucideIcon; readonly detail: string }): ReactNode {
-  const { href, text, detail, icon: Icon } = props;
+export function Tile(
+  props: Place & { readonly icon: LucideIcon; readonly detail: string; readonly tone?: Tone },
+): ReactNode {
+  const { href, text, detail, tone = "info", icon: Icon } = props;
   return (
     <Link href={href} className="card tile">
-      <span className="emblem info">
+      <span className={`emblem ${tone}`}>
         <Icon />
       </span>
       <span className="grow">

@@ -3,11 +3,14 @@ import type { UseQueryResult } from "@tanstack/react-query";
 import { CircleAlert, CircleCheck, Inbox, Info, LoaderCircle, type LucideIcon, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { useLoad } from "../api/queries.ts";
-import { ApiError, hasStatus, write } from "../api/request.ts";
+import { ApiError, GatedError, hasStatus, write } from "../api/request.ts";
 import { useSession } from "../session/store.ts";
 import { Button } from "./button.tsx";
 import { ErrorGuide } from "./guide-link.tsx";
 import type { Tone } from "./layout.tsx";
+import { lazy } from "./lazy.tsx";
+
+const AskForApproval = lazy(() => import("../pages/approvals/ask.tsx"));
 
 export function Loading(): ReactNode {
   return (
@@ -51,10 +54,22 @@ export function Notice({ tone = "info", children }: { readonly tone?: Tone; read
   );
 }
 
-/** Shows an error, if there is one. A refusal by policy comes with its reason. */
+/** Shows an error, if there is one. A refusal by policy comes with its reason, and one by a gate with the way to ask. */
 export function Failure({ error }: { readonly error: Error | null | undefined }): ReactNode {
   const session = useSession();
   if (!error) return null;
+  if (error instanceof GatedError) {
+    return (
+      <Notice tone="warn">
+        <p>{error.message.replace(/^permission denied: this/, "This")}.</p>
+        {session?.entityId ? (
+          <AskForApproval call={error.gated} />
+        ) : (
+          <p>Your token belongs to no person, so it cannot ask. Log in with a password, LDAP or OIDC.</p>
+        )}
+      </Notice>
+    );
+  }
   return (
     <Notice tone="bad">
       <p>{error.message.charAt(0).toUpperCase() + error.message.slice(1)}</p>

@@ -2,12 +2,14 @@
  * Unsaved edits. They live in memory only, and survive a change of page, a seal and the end of a token. A logout or
  * another user's login discards them.
  */
-import { useSyncExternalStore } from "react";
+import { useEffect, useSyncExternalStore } from "react";
 import { useNamespace } from "../api/location.ts";
 import { sessions } from "./store.ts";
 
 const drafts = new Map<string, unknown>();
 const listeners = new Set<() => void>();
+/** The drafts that the page now shows or could show. */
+const shown = new Set<{ readonly key: string }>();
 
 /** Ties the drafts to the user from now on, and lets the browser warn before it discards any. */
 export function superviseDrafts(): void {
@@ -26,9 +28,20 @@ export function hasDrafts(): boolean {
   return drafts.size > 0;
 }
 
+/** Discards the drafts of the page, whose edit has been handed over. */
+export function discardShownDrafts(): void {
+  for (const { key } of shown) drafts.delete(key);
+  for (const listener of listeners) listener();
+}
+
 /** Returns the draft of an object, such as a secret's path, and a function that replaces or discards it. */
 export function useDraft<T>(name: string): [T | undefined, (draft: T | undefined) => void] {
   const key = JSON.stringify([useNamespace(), name]);
+  useEffect(() => {
+    const use = { key };
+    shown.add(use);
+    return () => void shown.delete(use);
+  }, [key]);
   const set = (draft: T | undefined): void => {
     if (draft === undefined) drafts.delete(key);
     else drafts.set(key, draft);

@@ -8,8 +8,11 @@ export const IDLE_MS: number = 15 * 60_000;
 /** Activity is passed to the other tabs at most this often. */
 const ACTIVITY_STEP_MS = 5000;
 const RENEWAL_RETRY_MS = 10_000;
+/** The first pages take about as many requests. */
+const FEWEST_USES = 20;
 
-interface TokenFacts {
+/** The response of `auth/token/lookup-self`. */
+export interface TokenFacts {
   readonly accessor: string;
   readonly display_name: string;
   readonly entity_id: string;
@@ -17,14 +20,26 @@ interface TokenFacts {
   /** Missing in the root namespace. */
   readonly namespace_path?: string;
   readonly renewable?: boolean;
+  readonly issue_time: string;
+  readonly path: string;
+  readonly type: string;
+  readonly policies: readonly string[];
+  readonly identity_policies?: readonly string[];
+  readonly bound_cidrs?: readonly string[];
+  /** Zero if the uses are not limited. */
+  readonly num_uses: number;
   readonly ttl: number;
 }
 
-/** Starts a session with a token. Throws `ApiError` if the node does not accept it. */
+/** Starts a session with a token. Throws `ApiError` if the node does not accept it, and `Error` if it would be used up. */
 export async function begin(token: string, { isOwned }: { readonly isOwned: boolean }): Promise<void> {
   const namespace = currentNamespace();
   // A token without the default policy cannot look itself up.
   const facts = await read<TokenFacts>("auth/token/lookup-self", { token }).catch(() => undefined);
+  if (facts !== undefined && facts.num_uses !== 0 && facts.num_uses < FEWEST_USES) {
+    const left = Math.max(0, facts.num_uses);
+    throw new Error(`This token has too few uses for the console. Looking at it took one, which leaves ${left}.`);
+  }
   // A tenant's token needs no namespace in the form, because the start page leads to its own.
   if (facts === undefined || namespace !== "") await requireValid({ token, namespace });
   const lifetime = facts?.expire_time ? lifetimeOf(facts.ttl, facts.renewable === true) : undefined;
@@ -33,6 +48,7 @@ export async function begin(token: string, { isOwned }: { readonly isOwned: bool
     namespace: facts === undefined ? namespace : (facts.namespace_path ?? "").replace(/\/$/, ""),
     name: facts?.display_name || "token",
     identity: facts?.entity_id || facts?.accessor || token,
+    entityId: facts?.entity_id ?? "",
     isOwned,
     activeAtMs: Date.now(),
     ...(lifetime ?? { expiresAtMs: null, renewAtMs: null }),
@@ -87,20 +103,25 @@ function check(): void {
 }
 
 async function renew(session: Session): Promise<void> {
+  change(session, { renewAtMs: Date.now() + RENEWAL_RETRY_MS });
+  await extend(session).catch((error: unknown) => {
+    if (hasStatus(error, 400, 403)) change(session, { renewAtMs: null });
+  });
+}
+
+/** Renews the session's token, and tells whether it has gained time. Throws `ApiError`. */
+export async function extend(session: Session): Promise<boolean> {
   const { token, namespace } = session;
-  const change = (changes: Partial<Session>): void => {
-    if (sessions.current?.token === token) sessions.set({ ...sessions.current, ...changes });
-  };
-  change({ renewAtMs: Date.now() + RENEWAL_RETRY_MS });
-  try {
-    const call = { operation: "update", path: "auth/token/renew-self", token, namespace } as const;
-    const { auth } = await request<{ auth: { lease_duration: number } }>(call);
-    // A token that gains no time has reached its maximum.
-    const hasGained = Date.now() + (auth.lease_duration - 1) * 1000 > (session.expiresAtMs ?? 0);
-    change(lifetimeOf(auth.lease_duration, hasGained));
-  } catch (error) {
-    if (hasStatus(error, 400, 403)) change({ renewAtMs: null });
-  }
+  const call = { operation: "update", path: "auth/token/renew-self", token, namespace } as const;
+  const { auth } = await request<{ auth: { lease_duration: number } }>(call);
+  const hasGained = Date.now() + (auth.lease_duration - 1) * 1000 > (session.expiresAtMs ?? 0);
+  // A token that gains no time when its renewal is due has reached its maximum.
+  if (hasGained || Date.now() >= (session.renewAtMs ?? 0)) change(session, lifetimeOf(auth.lease_duration, hasGained));
+  return hasGained;
+}
+
+function change({ token }: Session, changes: Partial<Session>): void {
+  if (sessions.current?.token === token) sessions.set({ ...sessions.current, ...changes });
 }
 
 async function endIfRevoked(): Promise<void> {

@@ -11,6 +11,8 @@ export interface Session {
   readonly name: string;
   /** Tells whether a later login is the same user's. */
   readonly identity: string;
+  /** Empty if the token belongs to no person. */
+  readonly entityId: string;
   /** True if the console obtained the token, and so revokes it at the end. */
   readonly isOwned: boolean;
   readonly expiresAtMs: number | null;

@@ -1,19 +1,24 @@
 /** Chooses what the window shows, by the state of the node, the login and the address. */
-import { Lock, SearchX, Sparkles, Unplug } from "lucide-react";
+import { Lock, Sparkles, Unplug } from "lucide-react";
 import { type ReactNode, Suspense, useEffect, useRef } from "react";
 import { Link, Redirect, useLocation } from "wouter";
 import { useNamespace } from "../api/location.ts";
 import { type SealStatus, useSealStatus } from "../api/node.ts";
 import { decodePath, queryString } from "../api/paths.ts";
 import { queries } from "../api/queries.ts";
+import { refreshRules } from "../api/rules.ts";
 import { Empty, Loading } from "../components/states.tsx";
 import { LoginPage } from "../pages/login/page.tsx";
 import { useSession } from "../session/store.ts";
 import { Banners } from "./banners.tsx";
 import { CrashGuard } from "./crash-guard.tsx";
-import { SECTIONS, useUsableSections } from "./sections.ts";
+import { NotFound } from "./not-found.tsx";
+import { SECTIONS } from "./sections.ts";
 import { Brand, Sidebar } from "./sidebar.tsx";
 import "./shell.css";
+
+/** A change of page reads the rules again if they are older than this. */
+const RULES_AGE_MS = 30_000;
 
 export function App(): ReactNode {
   const [location] = useLocation();
@@ -32,6 +37,7 @@ export function App(): ReactNode {
   // A link that was followed is often gone, and the keyboard would start again from the top of the window.
   useEffect(() => {
     if (location !== "" && document.activeElement === document.body) main.current?.focus({ preventScroll: true });
+    refreshRules(RULES_AGE_MS);
   }, [location]);
 
   const content = (): ReactNode => {
@@ -41,8 +47,12 @@ export function App(): ReactNode {
     if (name === "ceremony") return view;
     if (!isOpen) return name === "" ? <Redirect to="/ceremony" replace /> : <Closed status={status.data} />;
     if (session === undefined || location.endsWith("/oidc/callback")) return <LoginPage />;
-    if (name === "" || name === "login") return <Home namespace={namespace || session.namespace} />;
-    return view ?? <Empty icon={SearchX} title="This page does not exist" action={<Link href="/">Start page</Link>} />;
+    // A start page without a namespace would show a tenant nothing.
+    const home = namespace || session.namespace;
+    if (name === "login" || (name === "" && home !== namespace)) {
+      return <Redirect to={`/${queryString({ namespace: home })}`} replace />;
+    }
+    return view ?? <NotFound />;
   };
 
   // The ceremony room keeps new shares on screen while the node opens or a login ends, so its place in the tree is fixed.
@@ -66,13 +76,6 @@ export function App(): ReactNode {
       </main>
     </div>
   );
-}
-
-/** Leads to the first usable section. An address without a namespace would show a tenant nothing. */
-function Home({ namespace }: { readonly namespace: string }): ReactNode {
-  const [first] = useUsableSections() ?? [];
-  if (namespace !== useNamespace()) return <Redirect to={`/${queryString({ namespace })}`} replace />;
-  return first === undefined ? <Loading /> : <Redirect to={`/${first.name}`} replace />;
 }
 
 function Disconnected(): ReactNode {

@@ -1,16 +1,33 @@
 /** The sections of the console, in the order of the menu. Each is loaded when it is first opened. */
-import { Blocks, KeyRound, LogIn, type LucideIcon, Network, ScrollText, ShieldCheck, Users } from "lucide-react";
-import { type ComponentType, lazy } from "react";
+import {
+  Blocks,
+  House,
+  KeyRound,
+  LogIn,
+  type LucideIcon,
+  Network,
+  ScrollText,
+  ShieldCheck,
+  Stamp,
+  Ticket,
+  Users,
+} from "lucide-react";
+import { type ComponentType, createElement } from "react";
 import { useNamespace } from "../api/location.ts";
 import { type Mounts, useMounts } from "../api/node.ts";
 import { type Rules, useRules } from "../api/rules.ts";
+import { lazy as lazyWith } from "../components/lazy.tsx";
+import { Loading } from "../components/states.tsx";
 import type { SectionProps } from "../pages/section-props.ts";
+import { useSession } from "../session/store.ts";
 
 /** What decides whether the menu offers a section. */
 interface Standing extends Pick<Rules, "may" | "mayBelow"> {
   readonly mounts: Mounts;
   /** True in the root namespace. */
   readonly isRoot: boolean;
+  /** True if the token belongs to an entity. */
+  readonly isPerson: boolean;
 }
 
 export interface Section {
@@ -23,7 +40,10 @@ export interface Section {
   readonly isOffered?: (standing: Standing) => boolean;
 }
 
+const lazy = (load: () => Promise<{ default: Section["View"] }>) => lazyWith(load, createElement(Loading));
+
 export const SECTIONS: readonly Section[] = [
+  { name: "", title: "Start", icon: House, View: lazy(() => import("../pages/home/page.tsx")), isOffered: () => true },
   {
     name: "cluster",
     title: "Cluster",
@@ -45,6 +65,13 @@ export const SECTIONS: readonly Section[] = [
     View: lazy(() => import("../pages/engines/page.tsx")),
     isOffered: ({ may, mounts }) =>
       mounts.engines.length > 0 || may("sys/mounts/new", "update") || may("sys/leases/lookup/", "sudo"),
+  },
+  {
+    name: "approvals",
+    title: "Approvals",
+    icon: Stamp,
+    View: lazy(() => import("../pages/approvals/page.tsx")),
+    isOffered: ({ isPerson }) => isPerson,
   },
   {
     name: "logins",
@@ -75,6 +102,8 @@ export const SECTIONS: readonly Section[] = [
     View: lazy(() => import("../pages/ceremony/page.tsx")),
     isOffered: ({ isRoot }) => isRoot,
   },
+  { name: "token", title: "Your token", icon: Ticket, View: lazy(() => import("../pages/token/page.tsx")) },
+  { name: "vault", title: "Bookmark", icon: House, View: lazy(() => import("./bookmark.tsx")) },
 ];
 
 const NO_MOUNTS: Mounts = { stores: [], engines: [], logins: [] };
@@ -84,8 +113,9 @@ export function useUsableSections(): readonly Section[] | undefined {
   const rules = useRules();
   const { data: mounts = NO_MOUNTS, isPending } = useMounts();
   const isRoot = useNamespace() === "";
+  const isPerson = Boolean(useSession()?.entityId);
   if (!rules.isKnown || isPending) return undefined;
   // A token that may not read its rules is offered only what its mounts show.
   const may: Rules["may"] = rules.isBlind ? () => false : rules.may;
-  return SECTIONS.filter(({ isOffered }) => isOffered?.({ may, mayBelow: rules.mayBelow, mounts, isRoot }));
+  return SECTIONS.filter(({ isOffered }) => isOffered?.({ may, mayBelow: rules.mayBelow, mounts, isRoot, isPerson }));
 }

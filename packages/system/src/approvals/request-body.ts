@@ -15,7 +15,11 @@ export function requestBody(requests: HeldRequests, request: HeldRequest): JsonM
 /** Leaves out the parameters. */
 export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMembers {
   const { id, subject, requesterId, reason, end } = request;
-  const nameOf = (entityId: string): string => requests.identityOf(entityId)?.entity?.name ?? "";
+  const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
+    const entity = requests.identityOf(entityId)?.entity;
+    const names = { entity_name: entity?.name ?? "", alias_names: entity?.aliases.map(({ name }) => name) ?? [] };
+    return { entity_id: entityId, ...names, time: formatTimestamp(timeMs) };
+  };
   const requester = requests.identityOf(requesterId)?.entity;
   const state = requests.stateOf(request);
   const approvers = requests.approversOf(request);
@@ -42,18 +46,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
       given: approvers.filter((approver) => isMember(approver, factor)).length,
     })),
     needs: state === "pending" ? describeNamed(requests, requests.missing(request)) : "",
-    authorizations: request.approvals.map(({ entityId, timeMs }) => ({
-      entity_id: entityId,
-      entity_name: nameOf(entityId),
-      time: formatTimestamp(timeMs),
-    })),
-    ended: end
-      ? {
-          entity_id: end.entityId,
-          entity_name: nameOf(end.entityId),
-          time: formatTimestamp(end.timeMs),
-          reason: end.reason,
-        }
-      : null,
+    authorizations: request.approvals.map(decision),
+    ended: end ? { ...decision(end), reason: end.reason } : null,
   };
 }

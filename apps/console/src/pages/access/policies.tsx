@@ -1,12 +1,12 @@
 import { FileText } from "lucide-react";
 import type { ReactNode } from "react";
-import { useMay } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { NamePicker } from "../../components/name-picker.tsx";
 import { policyHref } from "../../components/references.tsx";
 
 export function Policies(): ReactNode {
-  const mayCreate = useMay(["sys/policies/acl/new"])("sys/policies/acl/new", "update");
+  const mayCreate = useRules().mayBelow("sys/policies/acl/", "update");
   return (
     <>
       <NamePicker

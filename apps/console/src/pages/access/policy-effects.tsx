@@ -3,6 +3,7 @@ import { diffLines } from "diff";
 import type { ReactNode } from "react";
 import { useLoad } from "../../api/queries.ts";
 import { type Envelope, hasStatus, request } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Badge } from "../../components/layout.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
@@ -18,14 +19,23 @@ interface Holder extends NamedHolder {
   }[];
 }
 
+/** The unchanged lines that are shown on each side of a change. */
+const CONTEXT_LINES = 4;
+
 export function TextChanges({ before, after }: { readonly before: string; readonly after: string }): ReactNode {
   return (
     <pre className="text-changes">
       {diffLines(before, after).map(({ added, removed, value }, index) => {
         const Part = added ? "ins" : removed ? "del" : "span";
         const sign = added ? "+" : removed ? "−" : " ";
+        const lines = value
+          .replace(/\n$/, "")
+          .split("\n")
+          .map((line) => `${sign} ${line}`);
+        const left = lines.length - 2 * CONTEXT_LINES;
+        if (Part === "span" && left > CONTEXT_LINES) lines.splice(CONTEXT_LINES, left, `⋯ ${left} unchanged lines`);
         // biome-ignore lint/suspicious/noArrayIndexKey: the parts have no identity but their place.
-        return <Part key={index}>{value.replace(/\n$/, "").replaceAll(/^/gm, `${sign} `)}</Part>;
+        return <Part key={index}>{lines.join("\n")}</Part>;
       })}
     </pre>
   );
@@ -34,10 +44,11 @@ export function TextChanges({ before, after }: { readonly before: string; readon
 /** Lists the entities, groups, tokens, login roles, links and webhooks that would gain or lose access. */
 export function Effects({ name, text }: { readonly name: string; readonly text: string }): ReactNode {
   const call = { operation: "update", path: "sys/policies/diff", body: { name, policy: text } } as const;
-  const query = useLoad(["diff", name, text], (signal) =>
-    request<Envelope<{ holders: Holder[] }>>({ ...call, signal }),
-  );
-  if (hasStatus(query.error, 403)) {
+  const { may } = useRules();
+  const enabled = may(call.path, "update") && may(call.path, "sudo");
+  const load = (signal: AbortSignal) => request<Envelope<{ holders: Holder[] }>>({ ...call, signal });
+  const query = useLoad(["diff", name, text], load, { enabled });
+  if (!enabled || hasStatus(query.error, 403)) {
     return (
       <Notice tone="warn">
         This applies at once to every token with the policy. To see who gains and loses, your token needs update and

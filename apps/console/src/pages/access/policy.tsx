@@ -1,21 +1,27 @@
 /** The editor of one policy. */
 import { Trash2 } from "lucide-react";
-import { lazy, type ReactNode, Suspense, useEffect, useState } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { goTo, useParameter } from "../../api/location.ts";
-import { useLoad, useMay } from "../../api/queries.ts";
+import { useLoad } from "../../api/queries.ts";
 import { orMissing, read, remove, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import type { Problem } from "../../components/code-editor.tsx";
-import { Command } from "../../components/copy.tsx";
+import { Command, CopyButton } from "../../components/copy.tsx";
 import { ActionButton, ActionDialog } from "../../components/dialog.tsx";
-import { Page } from "../../components/layout.tsx";
+import { Page, Tabs } from "../../components/layout.tsx";
+import { lazy } from "../../components/lazy.tsx";
+import { policyHref } from "../../components/references.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
+import { Moment } from "../../components/time.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { Effects, TextChanges } from "./policy-effects.tsx";
+import { PolicyHistory, usePolicyHistory } from "./policy-history.tsx";
 
-const CodeEditor = lazy(() => import("../../components/code-editor.tsx"));
+const CodeEditor = lazy(() => import("../../components/code-editor.tsx"), <Loading />);
 
 const CRUMBS = [{ text: "Policies", href: "/access/policies" }];
+const IMMUTABLE = ["root", "response-wrapping"];
 const EXAMPLE = `# Each rule grants capabilities on a path of the API.
 path "secret/data/app/*" {
   capabilities = ["read"]
@@ -39,9 +45,14 @@ interface StoredPolicy {
 
 export function PolicyPage({ name }: { readonly name: string }): ReactNode {
   const path = `sys/policies/acl/${name}`;
-  const may = useMay([path]);
-  const stored = useLoad(["policy", name], () => storedText(path));
-  const deletion = stored.data && may(path, "delete") && name !== "default" && (
+  const { isKnown, may } = useRules();
+  const isHistory = useParameter("view") === "history";
+  const [mayRead, mayWrite] = [may(path, "read"), may(path, "update") && !IMMUTABLE.includes(name)];
+  const stored = useLoad(["policy", name], () => orMissing(read<StoredPolicy>(path)), { enabled: mayRead });
+  const ended = usePolicyHistory(name, stored.data === null).data;
+  const hasHistory = Boolean(stored.data?.version) || (stored.data === null && Boolean(ended));
+  const [text, history] = [policyHref(name), `${policyHref(name)}?view=history`];
+  const deletion = stored.data && may(path, "delete") && name !== "default" && !IMMUTABLE.includes(name) && (
     <ActionButton
       dangerous
       verb="Delete"
@@ -52,30 +63,44 @@ export function PolicyPage({ name }: { readonly name: string }): ReactNode {
       run={() => remove(path)}
       onDone={() => goTo("/access/policies")}
     >
+      {hasHistory && <p>Its history can restore it for 30 days.</p>}
       <Effects name={name} text="# deleted" />
     </ActionButton>
   );
+  const tabs = [
+    { text: "Text", href: text },
+    { text: "History", href: history },
+  ];
   return (
-    <Page title={name} crumbs={CRUMBS} actions={deletion}>
-      <Loaded query={stored}>
-        {(text) =>
-          may.isKnown ? <PolicyEditor name={name} stored={text} mayWrite={may(path, "update")} /> : <Loading />
-        }
-      </Loaded>
+    <Page title={name} crumbs={may("sys/policies/acl/", "list") ? CRUMBS : []} actions={deletion}>
+      {(hasHistory || isHistory) && <Tabs tabs={tabs} current={isHistory ? history : text} />}
+      {isKnown && !mayRead ? (
+        <Notice>To see this policy, your token needs read on {path}.</Notice>
+      ) : (
+        <Loaded query={stored}>
+          {(policy) =>
+            isHistory ? (
+              <PolicyHistory name={name} mayWrite={mayWrite} />
+            ) : (
+              <PolicyEditor name={name} policy={policy} mayWrite={mayWrite} />
+            )
+          }
+        </Loaded>
+      )}
     </Page>
   );
 }
 
-function PolicyEditor({
-  name,
-  stored,
-  mayWrite,
-}: {
-  name: string;
-  stored: string | null;
-  mayWrite: boolean;
-}): ReactNode {
+interface PolicyEditorProps {
+  readonly name: string;
+  /** Null if it does not exist. */
+  readonly policy: StoredPolicy | null;
+  readonly mayWrite: boolean;
+}
+
+function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode {
   const path = `sys/policies/acl/${name}`;
+  const stored = policy?.policy ?? null;
   const [draft, setDraft] = useDraft<Draft>(path);
   const [isReviewing, setReviewing] = useState(false);
   const { base, text } = draft ?? { base: stored, text: stored ?? EXAMPLE };
@@ -103,15 +128,20 @@ function PolicyEditor({
   return (
     <>
       {stored === null && <Notice>This policy does not exist yet. Saving creates it.</Notice>}
-      <Suspense fallback={<Loading />}>
-        <CodeEditor
-          label="Policy text"
-          value={text}
-          line={line}
-          problem={problem ?? undefined}
-          onChange={mayWrite ? (next) => setDraft(next === base ? undefined : { base, text: next }) : undefined}
-        />
-      </Suspense>
+      {policy?.expiration && (
+        <Notice tone="warn">
+          <p>
+            This policy expires on <Moment time={policy.expiration} />.
+          </p>
+        </Notice>
+      )}
+      <CodeEditor
+        label="Policy text"
+        value={text}
+        line={line}
+        problem={problem ?? undefined}
+        onChange={mayWrite ? (next) => setDraft(next === base ? undefined : { base, text: next }) : undefined}
+      />
       {problem && (
         <Notice tone="bad">
           Line {problem.line}: {problem.message}
@@ -135,21 +165,27 @@ function PolicyEditor({
         <ActionDialog
           verb="Save"
           title={`Save the policy ${name}?`}
-          command={["policy", "write", name, "policy.hcl"]}
+          command={writeCommand(name, policy)}
           run={save}
           onDone={() => setDraft(undefined)}
           onClose={() => setReviewing(false)}
         >
           <TextChanges before={base ?? ""} after={text} />
           <Effects name={name} text={text} />
+          <p className="row muted small">
+            The command reads the text from its input. <CopyButton text={text} name="the text" />
+          </p>
         </ActionDialog>
       )}
     </>
   );
 }
 
-async function storedText(path: string): Promise<string | null> {
-  return (await orMissing(read<StoredPolicy>(path)))?.policy ?? null;
+/** The command reads the text from standard input. It keeps the settings, which a write would otherwise reset. */
+function writeCommand(name: string, policy: StoredPolicy | null): string[] {
+  const { version, cas_required: needsCas, expiration } = policy ?? {};
+  const flags = [expiration && `-expiration=${expiration}`, needsCas && "-cas-required", needsCas && `-cas=${version}`];
+  return ["policy", "write", ...flags.filter((flag) => typeof flag === "string"), name, "-"];
 }
 
 interface Validation {

@@ -2,7 +2,7 @@
 import { CalendarCheck, DatabaseBackup } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useMay, useRead } from "../../api/queries.ts";
-import { Command } from "../../components/copy.tsx";
+import { Command, CopyButton } from "../../components/copy.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
@@ -101,7 +101,7 @@ export function Expiring(): ReactNode {
               rows={items}
               keyOf={(_item, index) => String(index)}
               columns={{
-                Item: ({ name, detail }) => <code title={detail}>{name}</code>,
+                Item: (item) => <ItemName item={item} />,
                 Kind: ({ kind }) => (
                   <Badge tone={kind.startsWith("failed") ? "bad" : "neutral"}>{kind.replaceAll("_", " ")}</Badge>
                 ),
@@ -112,6 +112,21 @@ export function Expiring(): ReactNode {
         }
       </Loaded>
     </Card>
+  );
+}
+
+/** The server names a token by its accessor, and has its display name and policies in the detail. */
+function ItemName({ item: { kind, name, detail } }: { readonly item: ExpiringItem }): ReactNode {
+  const split = kind.endsWith("token") ? detail.lastIndexOf(", policies: ") : -1;
+  if (split < 0) return <code title={detail}>{name}</code>;
+  return (
+    <>
+      <div className="row nowrap">
+        {detail.slice(0, split)}
+        <CopyButton text={name} name={`the accessor of ${detail.slice(0, split)}`} />
+      </div>
+      <div className="muted small">{detail.slice(split + ", ".length)}</div>
+    </>
   );
 }
 

@@ -9,7 +9,7 @@ import { Loaded, Notice } from "../../components/states.tsx";
 import { Backups, Expiring, Hold } from "./attention.tsx";
 import { Charts } from "./charts.tsx";
 import { Nodes } from "./nodes.tsx";
-import { type Overview, type Sample, sampleBetween } from "./overview.ts";
+import { healthOf, type Overview, type Sample, sampleBetween } from "./overview.ts";
 import "./cluster.css";
 
 type Message = ({ readonly type: "overview" } & Overview) | { readonly type: "no_leader" | "error" };
@@ -63,9 +63,8 @@ export default function ClusterPage(): ReactNode {
 
 function Summary({ overview, hasLeader }: { readonly overview: Overview; readonly hasLeader: boolean }): ReactNode {
   const { nodes, failure_tolerance: tolerance, term } = overview;
-  const serving = nodes.filter(({ online, sealed }) => online && sealed !== true).length;
   const voters = nodes.filter(({ voter }) => voter).length;
-  const isWhole = serving === nodes.length && !nodes.some(({ vitals }) => vitals?.disk_low);
+  const { isWhole, detail } = healthOf(nodes);
   const [health, tone]: [string, Tone] = !hasLeader
     ? ["No leader", "bad"]
     : isWhole
@@ -74,12 +73,7 @@ function Summary({ overview, hasLeader }: { readonly overview: Overview; readonl
   const versions = [...new Set(nodes.flatMap(({ vitals }) => vitals?.version ?? []))];
   return (
     <dl className="card figures">
-      <Figure
-        name="State"
-        tone={tone}
-        value={health}
-        detail={hasLeader ? `${serving} of ${nodes.length} serving` : "this node cannot serve"}
-      />
+      <Figure name="State" tone={tone} value={health} detail={hasLeader ? detail : "this node cannot serve"} />
       <Figure
         name="Leader"
         value={nodes.find(({ leader }) => leader && hasLeader)?.name ?? "none"}

@@ -8,15 +8,20 @@ import { Form, Segments, TextField } from "../../components/form.tsx";
 import { Failure } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
-import { type Auth, logInWithPassword, startOidc } from "./methods.ts";
+import { type Auth, logInWithPassword, startOidc, type Wrapping, wrappingOf } from "./methods.ts";
 
 const METHODS = { token: "Token", userpass: "Password", ldap: "LDAP", oidc: "OIDC" };
 type Method = keyof typeof METHODS;
 
 const isMethod = (name: string | undefined): name is Method => Object.hasOwn(METHODS, name ?? "");
 
+interface CredentialsProps {
+  readonly accept: (auth: Auth) => Promise<void>;
+  readonly onWrapping: (wrapping: Wrapping) => void;
+}
+
 /** The first step of a login. It starts with the method of the parameter `with`, or with the first public one. */
-export function Credentials({ accept }: { readonly accept: (auth: Auth) => Promise<void> }): ReactNode {
+export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode {
   const listed = useMounts().data?.logins ?? [];
   const [chosen, setChosen] = useState<string>(useParameter("with"));
   const method = [chosen, ...listed.map(({ type }) => type)].find(isMethod) ?? "token";
@@ -33,7 +38,7 @@ export function Credentials({ accept }: { readonly accept: (auth: Auth) => Promi
       query.set("namespace", typed.namespace.trim());
       goTo(`${location.pathname.slice(BASE.length)}?${query}`, { replace: true });
       const mount = typed.mount.split("/").filter(Boolean).join("/") || usualMount;
-      if (method === "token") await logInWithToken(typed.secret.trim());
+      if (method === "token") await logInWithToken(typed.secret.trim(), onWrapping);
       else if (method !== "oidc") await accept(await logInWithPassword({ ...typed, mount, password: typed.secret }));
       // Leaving the page would lose the drafts. The other tab passes its login to this one.
       else if (hasDrafts()) window.open(inNamespace(`${BASE}/login?with=oidc`), "_blank", "noopener");
@@ -72,9 +77,11 @@ export function Credentials({ accept }: { readonly accept: (auth: Auth) => Promi
   );
 }
 
-async function logInWithToken(token: string): Promise<void> {
+async function logInWithToken(token: string, onWrapping: CredentialsProps["onWrapping"]): Promise<void> {
   const invalid = new Error("This token is not valid here. It may be mistyped, expired or of another namespace.");
   if (!/^[!-~]+$/.test(token)) throw invalid;
+  const wrapping = await wrappingOf(token);
+  if (wrapping !== undefined) return onWrapping(wrapping);
   await begin(token, { isOwned: false }).catch((error: unknown) => {
     throw hasStatus(error, 403) ? invalid : error;
   });

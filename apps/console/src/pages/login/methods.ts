@@ -1,6 +1,6 @@
 /** The requests of each way to log in. */
 import { BASE, currentNamespace } from "../../api/location.ts";
-import { request, write } from "../../api/request.ts";
+import { hasStatus, request, write } from "../../api/request.ts";
 
 interface SecondFactor {
   readonly id: string;
@@ -28,7 +28,28 @@ export interface OidcLogin {
   readonly page: string;
 }
 
+/** A wrapping token with the origin of its response. */
+export interface Wrapping {
+  readonly token: string;
+  readonly creation_path: string;
+  readonly creation_time: string;
+  readonly creation_ttl: number;
+}
+
+/** The root namespace knows the wrapping tokens of all others. */
+export const ANONYMOUS = { token: "", namespace: "" } as const;
+
 const OIDC_KEY = "strongroom-oidc-login";
+
+/** Returns undefined for any other token. A wrapping token is spent by any request that it authenticates, but not by this. */
+export async function wrappingOf(token: string): Promise<Wrapping | undefined> {
+  try {
+    return { ...(await write<Omit<Wrapping, "token">>("sys/wrapping/lookup", { token }, ANONYMOUS)), token };
+  } catch (error) {
+    if (hasStatus(error, 400, 403, 404)) return undefined;
+    throw error;
+  }
+}
 
 export function logInWithPassword(login: { mount: string; username: string; password: string }): Promise<Auth> {
   return authOf(`auth/${login.mount}/login/${login.username}`, { password: login.password });

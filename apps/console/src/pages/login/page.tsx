@@ -3,14 +3,17 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import { Page } from "../../components/layout.tsx";
+import { lazy } from "../../components/lazy.tsx";
 import { Failure, Loading, Notice } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
 import { sessions } from "../../session/store.ts";
 import { Credentials } from "./credentials.tsx";
-import { type Auth, finishOidc, type MfaRequirement, takeOidcLogin } from "./methods.ts";
+import { type Auth, finishOidc, type MfaRequirement, takeOidcLogin, type Wrapping } from "./methods.ts";
 import { SecondFactors } from "./second-factors.tsx";
 import "./login.css";
+
+const Wrapped = lazy(() => import("./wrapped.tsx"), <Loading />);
 
 const ENDINGS = {
   idle: "Your login ended because you were idle.",
@@ -20,6 +23,7 @@ const ENDINGS = {
 
 export function LoginPage(): ReactNode {
   const [requirement, setRequirement] = useState<MfaRequirement>();
+  const [wrapping, setWrapping] = useState<Wrapping>();
   const accept = async (auth: Auth): Promise<void> => {
     if (auth.mfa_requirement) setRequirement(auth.mfa_requirement);
     else await begin(auth.client_token, { isOwned: true });
@@ -38,6 +42,15 @@ export function LoginPage(): ReactNode {
   }, [returnFromProvider]);
 
   if (oidc.isPending) return <Loading />;
+  if (wrapping !== undefined) {
+    return (
+      <div className="card stack login">
+        <Page title="A wrapped response">
+          <Wrapped wrapping={wrapping} onClose={() => setWrapping(undefined)} />
+        </Page>
+      </div>
+    );
+  }
   return (
     <div className="card stack login">
       <Page title={requirement ? "Confirm that it is you" : "Log in"}>
@@ -50,7 +63,7 @@ export function LoginPage(): ReactNode {
         {requirement ? (
           <SecondFactors requirement={requirement} accept={accept} onCancel={() => setRequirement(undefined)} />
         ) : (
-          <Credentials accept={accept} />
+          <Credentials accept={accept} onWrapping={setWrapping} />
         )}
       </Page>
     </div>

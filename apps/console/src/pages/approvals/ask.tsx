@@ -1,0 +1,69 @@
+/** Offers to ask for the approval of a request that a gate has stopped. */
+import { Stamp } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { REASON_LENGTH, requestHref } from "../../api/approvals.ts";
+import type { Json } from "../../api/json.ts";
+import { goTo } from "../../api/location.ts";
+import { useAction } from "../../api/queries.ts";
+import { type Call, request } from "../../api/request.ts";
+import { Button } from "../../components/button.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Form, TextField } from "../../components/form.tsx";
+import { OneTimeResult } from "../../components/one-time-result.tsx";
+import { Notice } from "../../components/states.tsx";
+import { discardShownDrafts } from "../../session/drafts.ts";
+
+type Response = { readonly wrap_info?: { readonly accessor: string } | null } | null;
+
+export default function AskForApproval({ call }: { readonly call: Call }): ReactNode {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <div>
+      <Button look="primary" icon={Stamp} onClick={() => setOpen(true)}>
+        Ask for approval
+      </Button>
+      {isOpen && <AskDialog call={call} onClose={() => setOpen(false)} />}
+    </div>
+  );
+}
+
+function AskDialog({ call, onClose }: { readonly call: Call; readonly onClose: () => void }): ReactNode {
+  const [reason, setReason] = useState("");
+  const isChange = !["read", "list", "scan"].includes(call.operation);
+  const asking = useAction(
+    () => request<Response>({ ...call, exact: true, approvalReason: reason }),
+    (response) => {
+      if (!response?.wrap_info) return;
+      goTo(requestHref(response.wrap_info.accessor));
+      // The request now holds the edit.
+      if (isChange) discardShownDrafts();
+    },
+  );
+  if (asking.isSuccess && !asking.data?.wrap_info) {
+    return (
+      <Dialog title="The request has run" onClose={onClose}>
+        <p>It no longer needed an approval.</p>
+        <OneTimeResult response={asking.data as Json} />
+        <Button onClick={onClose}>Close</Button>
+      </Dialog>
+    );
+  }
+  return (
+    <Dialog title="Ask for approval" onClose={onClose}>
+      <Form onSubmit={asking.mutate}>
+        <p>
+          The approvers see your name, your reason and the request for <code>{call.path}</code>, without secret values.
+          Once they agree, you run it from its page under Approvals.
+        </p>
+        <TextField label="Reason" required maxLength={REASON_LENGTH} value={reason} onChange={setReason} />
+        {asking.error && <Notice tone="bad">{asking.error.message}</Notice>}
+        <div className="row end">
+          <Button onClick={onClose}>Cancel</Button>
+          <Button type="submit" look="primary" busy={asking.isPending}>
+            Ask
+          </Button>
+        </div>
+      </Form>
+    </Dialog>
+  );
+}

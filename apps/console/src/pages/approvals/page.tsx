@@ -1,0 +1,65 @@
+/** What waits for the user's approval, the user's own requests, and the groups that take requests. */
+import { CircleCheck, UserX } from "lucide-react";
+import type { ReactNode } from "react";
+import { isOpen, useHeldRequests } from "../../api/approvals.ts";
+import { Command } from "../../components/copy.tsx";
+import { Card, Page } from "../../components/layout.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import { useSession } from "../../session/store.ts";
+import type { SectionProps } from "../section-props.ts";
+import { Memberships } from "./memberships.tsx";
+import { RequestPage } from "./request.tsx";
+import { RequestList } from "./request-list.tsx";
+
+export default function ApprovalsPage({ path }: SectionProps): ReactNode {
+  if (!useSession()?.entityId) {
+    return (
+      <Page title="Approvals">
+        <Empty icon={UserX} title="This token belongs to no person">
+          It can neither ask for an approval nor give one. Log in with a password, LDAP or OIDC.
+        </Empty>
+      </Page>
+    );
+  }
+  return path === "" ? <Overview /> : <RequestPage key={path} id={path} />;
+}
+
+function Overview(): ReactNode {
+  return (
+    <Page title="Approvals" lead="A policy can hold a request until other people approve it.">
+      <Card flush title="Waiting for your approval">
+        <Loaded query={useHeldRequests("waiting")}>
+          {({ requests, next }) =>
+            requests.length === 0 ? (
+              <Empty icon={CircleCheck} tone="good" title="Nothing waits for you" />
+            ) : (
+              <>
+                <RequestList label="Waiting for your approval" requests={requests} />
+                {next !== "" && <p className="muted padded">These are the oldest. More appear as they are decided.</p>}
+              </>
+            )
+          }
+        </Loaded>
+      </Card>
+      <Card flush title="Your requests">
+        <Loaded query={useHeldRequests("own")}>
+          {({ requests }) =>
+            requests.length === 0 ? (
+              <p className="muted padded">You have none. A page offers to ask when it needs an approval.</p>
+            ) : (
+              <RequestList
+                label="Your requests"
+                requests={requests.toSorted(
+                  (a, b) =>
+                    Number(isOpen(b)) - Number(isOpen(a)) || Date.parse(b.creation_time) - Date.parse(a.creation_time),
+                )}
+              />
+            )
+          }
+        </Loaded>
+      </Card>
+      <Memberships />
+      <Command words={["approvals", "list"]} />
+    </Page>
+  );
+}

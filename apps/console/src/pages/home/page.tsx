@@ -1,0 +1,135 @@
+/** The start page. All that it offers follows from the token's own rules. */
+import { Archive, FileKey, Folder, KeySquare, Network, WandSparkles } from "lucide-react";
+import type { ReactNode } from "react";
+import { type HeldRequest, isOpen, useHeldRequests } from "../../api/approvals.ts";
+import { useNamespace } from "../../api/location.ts";
+import { type Mount, useMounts } from "../../api/node.ts";
+import { encodePath } from "../../api/paths.ts";
+import { useRead } from "../../api/queries.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
+import { Card, Page, Tile } from "../../components/layout.tsx";
+import { LinkList, type LinkRow } from "../../components/link-list.tsx";
+import { Failure, Loaded, Loading } from "../../components/states.tsx";
+import { findEngineRoles } from "../../search/roles.ts";
+import { namedPlaces } from "../../search/secrets.ts";
+import { useSurvey } from "../../search/survey.ts";
+import { useSession } from "../../session/store.ts";
+import { useUsableSections } from "../../shell/sections.ts";
+import { RequestList } from "../approvals/request-list.tsx";
+import { healthOf, type Overview } from "../cluster/overview.ts";
+
+export default function HomePage(): ReactNode {
+  const rules = useRules();
+  const mounts = useMounts();
+  const sections = useUsableSections()?.map(({ name }) => name);
+  const [waiting, own] = [useHeldRequests("waiting"), useHeldRequests("own")];
+  const name = useSession()?.name;
+  const namespace = useNamespace();
+  const lead = `What ${name} can do${namespace && ` in the namespace ${namespace}`}.`;
+  return (
+    <Page title="Start" lead={lead}>
+      {sections === undefined ? (
+        <Loading />
+      ) : (
+        <>
+          <Failure error={waiting.error ?? own.error} />
+          <Requests title="Waiting for your approval" requests={waiting.data?.requests} />
+          <Requests title="Your open requests" requests={own.data?.requests.filter(isOpen)} />
+          {(sections.includes("cluster") || sections.includes("setup")) && (
+            <div className="columns">
+              {sections.includes("cluster") && <ClusterTile />}
+              {sections.includes("setup") && (
+                <Tile
+                  href="/setup"
+                  icon={WandSparkles}
+                  text="Set up something new"
+                  detail="A CA, a database, a login or backups"
+                />
+              )}
+            </div>
+          )}
+          <div className="columns">
+            <Card flush title="Your folders">
+              <Loaded query={mounts}>{({ stores }) => <Folders stores={stores} rules={rules} />}</Loaded>
+            </Card>
+            <Card flush title="Credentials you can get">
+              <Credentials />
+            </Card>
+          </div>
+        </>
+      )}
+    </Page>
+  );
+}
+
+function Requests({
+  title,
+  requests = [],
+}: {
+  title: string;
+  requests: readonly HeldRequest[] | undefined;
+}): ReactNode {
+  if (requests.length === 0) return null;
+  return (
+    <Card flush title={title}>
+      <RequestList label={title} requests={requests} />
+    </Card>
+  );
+}
+
+function ClusterTile(): ReactNode {
+  const { data, isError } = useRead<Overview>("sys/overview", { everyMs: 15_000 });
+  const health = data && !isError ? healthOf(data.nodes) : undefined;
+  return (
+    <Tile
+      href="/cluster"
+      icon={Network}
+      tone={isError ? "bad" : health === undefined ? "neutral" : health.isWhole ? "good" : "warn"}
+      text={health ? `The cluster is ${health.isWhole ? "healthy" : "degraded"}` : "The cluster"}
+      detail={health?.detail ?? (isError ? "Its state could not be read" : "Loading…")}
+    />
+  );
+}
+
+function Folders({ stores, rules }: { readonly stores: readonly Mount[]; readonly rules: Rules }): ReactNode {
+  const isPrivate = ({ type }: Mount): boolean => type.endsWith("cubbyhole");
+  const rows = stores
+    .toSorted((a, b) => Number(isPrivate(a)) - Number(isPrivate(b)))
+    .flatMap((mount) =>
+      namedPlaces(mount, rules).map(
+        (path): LinkRow => ({
+          href: `/secrets/${encodePath(path)}`,
+          text: path,
+          icon: isPrivate(mount) ? Archive : path.endsWith("/") ? Folder : FileKey,
+          detail: isPrivate(mount)
+            ? "Private to this token, and deleted with it"
+            : path === mount.path && mount.description,
+        }),
+      ),
+    );
+  if (rows.length === 0) return <p className="muted padded">Your policies name no secret.</p>;
+  return <LinkList label="Your folders" rows={rows} />;
+}
+
+function Credentials(): ReactNode {
+  return (
+    <Loaded query={useSurvey("credentials", findEngineRoles)}>
+      {({ found, isComplete }) => {
+        const rows = found.flatMap(({ mount, name, use }) =>
+          use === undefined || mount.type === "transit"
+            ? []
+            : { href: use.href, icon: KeySquare, text: name || "Any role", detail: `${use.title} from ${mount.path}` },
+        );
+        return (
+          <>
+            {rows.length > 0 && <LinkList label="Credentials you can get" rows={rows} />}
+            {!isComplete && <p className="muted padded">Not all roles could be listed.</p>}
+            {isComplete && rows.length === 0 && (
+              <p className="muted padded">No role issues a database user, a certificate or a cloud key to you.</p>
+            )}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

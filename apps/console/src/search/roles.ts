@@ -1,0 +1,86 @@
+/** Finds the roles of engines and logins that a token can use or read. */
+import type { Mount } from "../api/node.ts";
+import { encodePath, queryString } from "../api/paths.ts";
+import type { Rules } from "../api/rules.ts";
+import { TASKS, type Task } from "../pages/engines/tasks.ts";
+import type { Listings } from "./listings.ts";
+import type { Finder } from "./survey.ts";
+
+export interface Role {
+  readonly mount: Mount;
+  /** Empty if the token may use any role, but cannot learn their names. */
+  readonly name: string;
+  /** The first everyday task that the token may run with the role. */
+  readonly use: { readonly title: string; readonly href: string } | undefined;
+  /** The role's own page, if the token may read it. */
+  readonly href: string | undefined;
+}
+
+/** The list of roles of each auth method that does not call it `role`. Null if it has none. */
+const LOGIN_ROLES: Readonly<Record<string, string | null>> = {
+  cert: "certs",
+  github: null,
+  kerberos: "groups",
+  ldap: "groups",
+  ns_token: "roles",
+  okta: "groups",
+  radius: "users",
+  token: "roles",
+  userpass: "users",
+};
+
+export const findEngineRoles: Finder<Role> = async ({ engines }, rules, listings) => {
+  const lists = engines.flatMap((mount) =>
+    [...new Set(TASKS[mount.type]?.map(({ names }) => names))].map((list) => rolesIn(mount, list, rules, listings)),
+  );
+  return (await Promise.all(lists)).flat();
+};
+
+export const findRoles: Finder<Role> = async (mounts, rules, listings) => {
+  const lists = mounts.logins.flatMap((mount) => {
+    const { [mount.type]: list = "role" } = LOGIN_ROLES;
+    return list === null ? [] : [rolesIn(mount, list, rules, listings)];
+  });
+  return (await Promise.all([findEngineRoles(mounts, rules, listings), ...lists])).flat().filter(({ name }) => name);
+};
+
+async function rolesIn(mount: Mount, list: string, rules: Rules, listings: Listings): Promise<Role[]> {
+  const { may, namesBelow } = rules;
+  const tasks = (TASKS[mount.type] ?? []).filter(({ names }) => names === list);
+  const folder = `${mount.path}${list}/`;
+  const mayList = may(folder, "list");
+  const folders = [folder, ...tasks.map(({ pattern }) => mount.path + pattern.slice(0, pattern.indexOf("{")))];
+  const named = mayList ? await listings.keys(folder) : folders.flatMap((each) => namesBelow(each));
+  const names = [...new Set(named.map((name) => name.replace(/\/$/, "")))];
+  const roles = names.map((name) => ({
+    mount,
+    name,
+    use: linkTo(
+      mount,
+      name,
+      tasks.find((task) => may(pathOf(mount, task, name), task.operation)),
+    ),
+    href: may(folder + name, "read") ? pageOf(folder + name) : undefined,
+  }));
+  const forAny = mayList ? undefined : tasks.find((task) => may(pathOf(mount, task, "*"), task.operation));
+  const unnamed = forAny ? [{ mount, name: "", use: linkTo(mount, "", forAny), href: undefined }] : [];
+  return [...roles.filter(({ use, href }) => use ?? href), ...unnamed];
+}
+
+function pathOf(mount: Mount, { pattern }: Task, name: string): string {
+  return mount.path + pattern.replace(/\{\w+\}/, () => name);
+}
+
+function linkTo(mount: Mount, name: string, task: Task | undefined): Role["use"] {
+  if (task === undefined) return undefined;
+  return {
+    title: task.title,
+    href: pageOf(mount.path) + queryString({ run: `${task.operation} ${task.pattern}`, name }),
+  };
+}
+
+function pageOf(path: string): string {
+  return path.startsWith("auth/")
+    ? `/logins/${encodePath(path.slice("auth/".length))}`
+    : `/engines/${encodePath(path)}`;
+}

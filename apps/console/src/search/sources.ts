@@ -1,0 +1,79 @@
+/** What the search box looks through. Each source is read when the box opens, and answers as soon as it has arrived. */
+import { Blocks, FileKey, FileText, Folder, type LucideIcon, User, Users } from "lucide-react";
+import { useMemo } from "react";
+import { encodePath } from "../api/paths.ts";
+import { groupHref, personHref, useGroups, usePeople } from "../api/people.ts";
+import { useList } from "../api/queries.ts";
+import { useRules } from "../api/rules.ts";
+import { policyHref } from "../components/references.tsx";
+import { useUsableSections } from "../shell/sections.ts";
+import type { Findable } from "./ranking.ts";
+import { findRoles } from "./roles.ts";
+import { findSecrets } from "./secrets.ts";
+import { useSurvey } from "./survey.ts";
+
+export interface Hit extends Findable {
+  readonly text: string;
+  readonly detail: string;
+  readonly icon: LucideIcon;
+  /** Returns the address of its page. It runs only for the hits that are shown. */
+  readonly href: () => string;
+}
+
+export interface Source {
+  readonly title: string;
+  readonly hits: readonly Hit[];
+  readonly isLoading: boolean;
+  readonly isComplete: boolean;
+}
+
+export function useSources(): readonly Source[] {
+  const { may } = useRules();
+  const sections = useUsableSections() ?? [];
+  const secrets = useSurvey("secrets", findSecrets);
+  const roles = useSurvey("roles", findRoles);
+  const [people, groups] = [usePeople(), useGroups()];
+  const policies = useList("sys/policies/acl", { enabled: may("sys/policies/acl/", "list") });
+  const pages = sections.map(({ name, title, icon }) => hit(icon, title, "", () => `/${name}`));
+  return [
+    useSource("Secrets", secrets, secrets.data?.isComplete, ({ found }) =>
+      found.map((path) => hit(path.endsWith("/") ? Folder : FileKey, path, "", () => `/secrets/${encodePath(path)}`)),
+    ),
+    useSource("Roles", roles, roles.data?.isComplete, ({ found }) =>
+      found.map(({ mount, name, use, href }) => hit(Blocks, name, mount.path, () => href ?? use?.href ?? "")),
+    ),
+    useSource("People", people, true, (all) =>
+      all
+        .filter(({ id }) => may(`identity/entity/id/${id}`, "read"))
+        .map(({ id, name, logins }) =>
+          hit(User, name, logins.filter((login) => login !== name).join(", "), () => personHref(id)),
+        ),
+    ),
+    useSource("Groups", groups, true, (all) =>
+      all
+        .filter(({ id }) => may(`identity/group/id/${id}`, "read"))
+        .map(({ id, name }) => hit(Users, name, "", () => groupHref(id))),
+    ),
+    useSource("Policies", policies, true, ({ keys }) =>
+      keys
+        .filter((name) => name !== "root" && may(`sys/policies/acl/${name}`, "read"))
+        .map((name) => hit(FileText, name, "", () => policyHref(name))),
+    ),
+    { title: "Pages", hits: pages, isLoading: false, isComplete: true },
+  ];
+}
+
+function useSource<T>(
+  title: string,
+  { data, isLoading, isError }: { data: T | undefined; isLoading: boolean; isError: boolean },
+  isComplete: boolean | undefined,
+  hitsOf: (data: T) => readonly Hit[],
+): Source {
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the hits are built once for each result, not for each key press.
+  const hits = useMemo(() => (data === undefined ? [] : hitsOf(data)), [data]);
+  return { title, hits, isLoading, isComplete: !isError && isComplete !== false };
+}
+
+function hit(icon: LucideIcon, text: string, detail: string, href: () => string): Hit {
+  return { icon, text, detail, href, haystack: (detail === "" ? text : `${detail}/${text}`).toLowerCase() };
+}
