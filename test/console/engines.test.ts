@@ -156,33 +156,9 @@ describe("a generated form changes one field and no other", () => {
   });
 });
 
-describe("identities and namespaces", () => {
-  it("are created, changed and deleted", async () => {
-    const page = await open("access/groups");
-    await field(page, "Name").pressSequentially("on call\n");
-    await field(page, "policies").fill("app");
-    await field(page, "metadata").fill('{"team": "ops"}');
-    await save(page);
-    expect((await api("GET", "identity/group/name/on call")).data).toMatchObject({
-      policies: ["app"],
-      metadata: { team: "ops" },
-    });
-    await inspect(page, "group");
-    await button(page, "Delete").click();
-    await page.getByLabel("Type on call to confirm").fill("on call");
-    await confirm(page, "Delete");
-
-    await api("POST", "identity/entity/name/ann", { metadata: { desk: "4" } });
-    await link(page, "Entities").click();
-    await link(page, "ann").click();
-    await field(page, "disabled").check();
-    await save(page);
-    expect((await api("GET", "identity/entity/name/ann")).data).toMatchObject({
-      disabled: true,
-      metadata: { desk: "4" },
-    });
-
-    await page.goto(nodes.url("access/namespaces"));
+describe("namespaces", () => {
+  it("are created and entered", async () => {
+    const page = await open("access/namespaces");
     await button(page, "Create").click();
     await field(page, "Name").fill("shop");
     await confirm(page, "Create");

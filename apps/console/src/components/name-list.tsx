@@ -7,7 +7,8 @@ import "./name-list.css";
 interface NameListProps {
   readonly label: string;
   readonly names: readonly string[];
-  readonly hrefOf: (name: string) => string;
+  /** Returns undefined for a name that the token may not open. */
+  readonly hrefOf: (name: string) => string | undefined;
   readonly iconOf: (name: string) => LucideIcon;
   /** Renders a row whose name is an ID. */
   readonly contentOf?: (name: string) => ReactNode;
@@ -29,13 +30,16 @@ export function NameList({ label, names, hrefOf, iconOf, contentOf }: NameListPr
       <ul aria-label={label} style={{ height: rows.getTotalSize() }}>
         {rows.getVirtualItems().map(({ index, start }) => {
           const name = names[index] ?? "";
-          const Icon = iconOf(name);
+          const [Icon, href] = [iconOf(name), hrefOf(name)];
+          const content = (
+            <>
+              <Icon />
+              {contentOf?.(name) ?? <span className="clipped">{name}</span>}
+            </>
+          );
           return (
             <li key={name} style={{ top: start, height: ROW_PX }} aria-posinset={index + 1} aria-setsize={names.length}>
-              <Link href={hrefOf(name)}>
-                <Icon />
-                {contentOf?.(name) ?? <span className="clipped">{name}</span>}
-              </Link>
+              {href === undefined ? <div>{content}</div> : <Link href={href}>{content}</Link>}
             </li>
           );
         })}

@@ -1,5 +1,5 @@
 /** People, groups, policies and logins that other objects refer to. Each is shown by name, and chosen from a list. */
-import type { ReactNode } from "react";
+import { Fragment, type ReactNode } from "react";
 import { Link } from "wouter";
 import { useMounts } from "../api/node.ts";
 import { encodePath, queryString } from "../api/paths.ts";
@@ -68,8 +68,31 @@ export function PolicyLink({ name, line = 0, namespace, below = "" }: PolicyLink
 /** Names an auth method by its accessor. */
 export function LoginMountLink({ accessor, path }: { readonly accessor: string; readonly path?: string }): ReactNode {
   const mount = useMounts().data?.logins.find((each) => each.accessor === accessor);
-  if (mount === undefined) return <span>{path || accessor}</span>;
+  const { mayBelow } = useRules();
+  if (mount === undefined || !mayBelow(mount.path)) return <span>{mount?.path ?? (path || accessor)}</span>;
   return <Link href={`/logins/${encodePath(mount.path.slice("auth/".length))}`}>{mount.path}</Link>;
+}
+
+interface ReferencesProps {
+  readonly kind: ReferenceKind;
+  /** What the API stores: names of policies, IDs or accessors. */
+  readonly values: readonly string[];
+  /** The text for an empty list. */
+  readonly none?: string;
+}
+
+export function References({ kind, values, none }: ReferencesProps): ReactNode {
+  if (values.length === 0) return <span className="muted">{none}</span>;
+  return (
+    <span>
+      {values.map((value, index) => (
+        <Fragment key={value}>
+          {index > 0 && ", "}
+          <Reference kind={kind} value={value} />
+        </Fragment>
+      ))}
+    </span>
+  );
 }
 
 /** Shows a reference of any kind. `value` is what the API stores: a policy's name, an ID or an accessor. */

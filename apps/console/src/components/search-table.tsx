@@ -2,6 +2,7 @@ import { type ComponentProps, type ReactNode, useState } from "react";
 import { VERBATIM } from "./form.tsx";
 import { matcher } from "./name-list.tsx";
 import { Table } from "./table.tsx";
+import "./search-table.css";
 
 type SearchTableProps<Row> = ComponentProps<typeof Table<Row>> & {
   /** The text in which a row is found. */
@@ -18,7 +19,7 @@ export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTab
   const matches = matcher(filter);
   const found = filter === "" ? rows : rows.filter((row) => matches(textOf(row)));
   return (
-    <>
+    <div className="flowing">
       {(rows.length > SHORT || filter !== "") && (
         <div className="row padded">
           <input
@@ -34,12 +35,11 @@ export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTab
             }}
           />
           <span role="status" className="muted small">
-            {filter !== "" && `${found.length} of `}
-            {rows.length}
+            {filter === "" ? `${rows.length} in all` : `${found.length} of ${rows.length}`}
           </span>
         </div>
       )}
       <Table key={filter} rowsAtOnce={50} {...table} rows={found} />
-    </>
+    </div>
   );
 }

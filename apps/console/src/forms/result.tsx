@@ -3,6 +3,7 @@ import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, textOf } from "../api/json.ts";
 import { Value } from "../components/copy.tsx";
 import { Facts } from "../components/layout.tsx";
+import { readable } from "./readable.tsx";
 
 /** Shows the members of a response. Those whose names suggest a secret are masked, at any depth. */
 export function Result({ data }: { readonly data: Json }): ReactNode {
@@ -10,7 +11,9 @@ export function Result({ data }: { readonly data: Json }): ReactNode {
   const given = members.filter(([, value]) => value !== null && !["", "[]", "{}"].includes(textOf(value)));
   const facts = given.map(([name, value]) => [
     name,
-    <Value key={name} name={name} text={textOf(value)} masked={holdsSecret(name, value)} />,
+    (isObject(data) && !holdsSecret(name, value) && readable(name, value, data)) || (
+      <Value key={name} name={name} text={textOf(value)} masked={holdsSecret(name, value)} />
+    ),
   ]);
   return <Facts facts={Object.fromEntries(facts)} />;
 }

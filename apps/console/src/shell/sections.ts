@@ -8,8 +8,10 @@ import {
   Network,
   ScrollText,
   ShieldCheck,
+  Siren,
   Stamp,
   Ticket,
+  UserRound,
   Users,
 } from "lucide-react";
 import { type ComponentType, createElement } from "react";
@@ -88,6 +90,15 @@ export const SECTIONS: readonly Section[] = [
     View: lazy(() => import("../pages/access/page.tsx")),
     isOffered: ({ may }) => may("sys/policies/explain", "update") || may("sys/policies/acl/", "list"),
   },
+  {
+    name: "people",
+    title: "People",
+    icon: UserRound,
+    View: lazy(() => import("../pages/people/page.tsx")),
+    isOffered: ({ may }) =>
+      ["entity/id", "group/id", "mfa/method", "mfa/login-enforcement"].some((list) => may(`identity/${list}/`, "list")),
+  },
+  { name: "incident", title: "Incident", icon: Siren, View: lazy(() => import("../pages/incident/page.tsx")) },
   {
     name: "audit",
     title: "Audit",

@@ -237,3 +237,18 @@ describe("readsOf", () => {
     });
   });
 });
+
+describe("a search for readers", () => {
+  it("lists the last read of each token, and says when they do not fit the page", async () => {
+    const { search, read, mia, time } = await world();
+    const all = await search({ path: DB, operations: "read" });
+    time.advance(5);
+    await read(mia.token);
+    const { requests, complete } = await search({ path: DB, readers: "true" });
+    expect(requests.map(({ token }) => token).sort()).toEqual(all.requests.map(({ token }) => token).sort());
+    expect([requests.at(-1)?.client, complete]).toEqual(["userpass-mia", true]);
+    const cut = await search({ path: DB, readers: "true", limit: "2" });
+    expect(cut).toMatchObject({ next: "", complete: false, gaps: [{ kind: "cut" }] });
+    await expect(search({ readers: "true", errors: "true" })).rejects.toThrow("cannot be combined");
+  });
+});

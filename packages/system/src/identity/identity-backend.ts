@@ -9,6 +9,7 @@ import { importIdentityPaths } from "./import-identity.ts";
 import { lookupPaths } from "./lookup.ts";
 import { membershipPath } from "./membership.ts";
 import { mfaEnforcementPaths } from "./mfa-enforcement.ts";
+import { mfaEnrolmentPath } from "./mfa-enrolment.ts";
 import { mfaMethodPaths } from "./mfa-method.ts";
 import { mfaProviderPaths } from "./mfa-providers.ts";
 import { mfaTotpPaths } from "./mfa-totp.ts";
@@ -42,6 +43,7 @@ export function identityPaths(
     mfaTotpPaths,
     mfaProviderPaths,
     mfaEnforcementPaths,
+    mfaEnrolmentPath,
     lookupPaths,
     tokenSettingsPaths,
     identityTokenPaths,

@@ -1,7 +1,7 @@
 /** Policies, the tools that show what they grant, and the identities and namespaces that they apply to. */
 import type { ReactNode } from "react";
 import { Redirect } from "wouter";
-import { useMay } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
@@ -33,16 +33,17 @@ const VIEWS = [
 ] as const;
 
 export default function AccessPage({ path }: SectionProps): ReactNode {
-  const may = useMay(VIEWS.map(({ needs }) => needs[0]));
-  const tabs = VIEWS.filter(({ needs }) => may(needs[0], needs[1])).map(({ name, text }) => ({
+  const { isKnown, may } = useRules();
+  // A token that may list entities or groups by ID has them in the section of people.
+  const isElsewhere = (list: string): boolean => list.endsWith("/name/") && may(list.replace("/name/", "/id/"), "list");
+  const tabs = VIEWS.filter(({ needs }) => may(needs[0], needs[1]) && !isElsewhere(needs[0])).map(({ name, text }) => ({
     text,
     href: `/access/${name}`,
   }));
   const [first, ...below] = path.split("/");
   const item = below.join("/");
   const view = VIEWS.find(({ name }) => name === first);
-  if (view === undefined)
-    return may.isKnown ? <Redirect to={tabs[0]?.href ?? "/access/explain"} replace /> : <Loading />;
+  if (view === undefined) return isKnown ? <Redirect to={tabs[0]?.href ?? "/access/explain"} replace /> : <Loading />;
   const href = `/access/${view.name}`;
   if (view.name === "policies" && item !== "") return <PolicyPage key={item} name={item} />;
   if ((view.name === "entities" || view.name === "groups") && item !== "") {

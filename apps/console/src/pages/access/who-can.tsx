@@ -1,22 +1,15 @@
 import { Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useNamespace } from "../../api/location.ts";
-import { useLoad } from "../../api/queries.ts";
-import { type Envelope, request } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { PolicyLink } from "../../components/references.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
-import { Table } from "../../components/table.tsx";
-import { HolderName, type NamedHolder } from "./holder-name.tsx";
+import { HolderName, holderName } from "./holder-name.tsx";
+import { type Holder, useHolders } from "./holders.ts";
 import { type Question, QuestionForm } from "./question.tsx";
-
-interface Holder extends NamedHolder {
-  readonly reaches?: readonly string[];
-  readonly except?: readonly string[];
-  readonly rules: readonly { policy: string; path: string; line: number; from: string }[];
-  readonly conditions: readonly string[];
-}
+import { Revocation } from "./revocation.tsx";
 
 export function WhoCan(): ReactNode {
   const [question, setQuestion] = useState<Question>();
@@ -44,59 +37,93 @@ function partsOf({ reaches = [], except = [] }: Holder): ReactNode {
   );
 }
 
-/** The holders of an operation on a path, each with the rules that grant it. */
-export function Holders({ path, operation }: Question): ReactNode {
+export function GrantingRules({
+  rules,
+  conditions,
+  namespace,
+}: Pick<Holder, "rules" | "conditions" | "namespace">): ReactNode {
   const here = useNamespace();
-  const call = { operation: "update", path: "sys/policies/who-can", body: { path, operation } } as const;
-  const query = useLoad(["who-can", call.body], (signal) =>
-    request<Envelope<{ holders: Holder[] }>>({ ...call, signal }),
-  );
-  const rulesOf = ({ rules, conditions, namespace }: Holder): ReactNode => (
+  return (
     <>
-      {rules.map(({ policy, line, path: pattern, from }) => (
+      {rules.map(({ policy, line, path, from }) => (
         <div key={`${policy} ${line}`}>
-          <PolicyLink name={policy} line={line} namespace={namespace && `${here}/${namespace}`} />:{" "}
-          <code>{pattern}</code>
-          {from && <span className="muted"> from {from}</span>}
+          <PolicyLink name={policy} line={line} namespace={namespace && `${here}/${namespace}`} below={namespace} />
+          {path && (
+            <>
+              : <code>{path}</code>
+            </>
+          )}
+          {from && (
+            <span className="muted"> from {from.startsWith("entity ") ? "the person's own policies" : from}</span>
+          )}
         </div>
       ))}
       <div className="muted small">{conditions.join("; ")}</div>
     </>
   );
+}
+
+/** Shows what a response says it could not see. */
+export function Warnings({ warnings }: { readonly warnings: readonly string[] | null | undefined }): ReactNode {
+  return warnings?.map((warning) => (
+    <Notice key={warning} tone="warn">
+      {warning}
+    </Notice>
+  ));
+}
+
+/** The holders of an operation on a path, each with the rules that grant it and a way to end it. */
+export function Holders({ path, operation, title }: Question & { readonly title?: string }): ReactNode {
+  const query = useHolders({ path, operation });
   return (
-    <Loaded query={query}>
-      {({ data: { holders }, warnings }) => (
-        <>
-          {warnings?.map((warning) => (
-            <Notice key={warning} tone="warn">
-              {warning}
-            </Notice>
-          ))}
-          <Card flush>
-            {holders.length === 0 ? (
+    <>
+      <Warnings warnings={query.data?.warnings} />
+      <Card flush {...(title && { title })}>
+        <Loaded query={query}>
+          {({ data: { holders } }) =>
+            holders.length === 0 ? (
               <Empty icon={Users} title="No policy grants this" />
             ) : (
-              <Table
+              <SearchTable
                 label="Holders"
-                rows={holders}
+                rows={sorted(holders)}
                 keyOf={({ kind, namespace, id }) => `${kind} ${namespace} ${id}`}
+                textOf={textOf}
                 columns={{
-                  Holder: (holder) => (
-                    <>
-                      <HolderName holder={holder} />
-                      <code className="muted">{holder.id}</code>
-                    </>
-                  ),
-                  Kind: ({ kind }) => <Badge>{kind}</Badge>,
+                  Holder: (holder) => <HolderName holder={holder} />,
+                  Kind: ({ kind }) => <Badge>{kind === "entity" ? "person" : kind}</Badge>,
                   ...(holders[0]?.reaches && { Reaches: partsOf }),
-                  "Granted by": rulesOf,
+                  "Granted by": (holder) => <GrantingRules {...holder} />,
+                  Actions: (holder) => <Revocation holder={holder} path={path} />,
                 }}
               />
-            )}
-          </Card>
-          <Command words={["policy", "who-can", operation, path]} />
-        </>
-      )}
-    </Loaded>
+            )
+          }
+        </Loaded>
+      </Card>
+      <Command words={["policy", "who-can", operation, path]} />
+    </>
   );
+}
+
+/** Tokens come last: there are many, and most belong to a person or a role above. */
+function sorted(holders: readonly Holder[]): Holder[] {
+  const keyOf = (holder: Holder): string => `${Number(holder.kind === "token")} ${holder.kind} ${holderName(holder)}`;
+  return holders.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+}
+
+function textOf(holder: Holder): string {
+  const { kind, id, logins = [], token, role, destination, rules, reaches = [] } = holder;
+  const granting = rules.flatMap(({ policy, from }) => [policy, from]);
+  return [
+    holderName(holder),
+    kind === "entity" ? "person" : kind,
+    id,
+    ...logins,
+    token,
+    role,
+    destination,
+    ...granting,
+    ...reaches,
+  ].join(" ");
 }

@@ -1,5 +1,6 @@
 /** The period of a search, and the parts of it that the search could not see. */
 import type { ReactNode } from "react";
+import { queryString } from "../../api/paths.ts";
 import { Notice } from "../../components/states.tsx";
 import type { Gap } from "./trail.ts";
 
@@ -10,6 +11,11 @@ const PERIODS = {
   "720h": "Last 30 days",
   "": "All records",
 };
+
+/** Returns the address of the search for a client's requests. That page takes an empty `since` for one hour. */
+export function searchHref(client: string, since: string): string {
+  return `/audit/search${queryString({ client, since: since || "1970-01-01" })}`;
+}
 
 /** `since` is a duration before now, or empty for all records. */
 export function PeriodSelect(props: { readonly since: string; readonly onChange: (since: string) => void }): ReactNode {

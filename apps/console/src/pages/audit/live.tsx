@@ -17,7 +17,7 @@ interface AuditRecord {
   readonly error?: string;
   /** The code of the error. Releases before 0.4.0 record none. */
   readonly status?: string;
-  readonly auth?: { readonly display_name?: string };
+  readonly auth?: { readonly display_name?: string; readonly entity_id?: string };
   readonly request?: {
     readonly id?: string;
     readonly operation?: string;
@@ -85,7 +85,7 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
             </Notice>
           ),
       )}
-      <Card flush title="The newest requests" actions={controls}>
+      <Card flush title={`The newest ${KEPT} requests`} actions={controls}>
         {requests.length === 0 ? <Empty icon={Radio} title="Waiting for requests" /> : <Requests requests={requests} />}
       </Card>
       <Command words={["audit", "tail", "-follow", "-cluster", ...flagsOf(filter)]} />
@@ -119,6 +119,8 @@ function requestOf({ node, record }: Extract<Message, { type: "record" }>): Audi
     error,
     result,
     client,
+    person: client,
+    person_id: auth?.entity_id ?? "",
     address,
     operation,
     request_id: id,

@@ -1,32 +1,57 @@
 import type { ReactNode } from "react";
 import { Badge, type Tone } from "../../components/layout.tsx";
-import { Table } from "../../components/table.tsx";
+import { PersonLink } from "../../components/references.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
 import { Moment } from "../../components/time.tsx";
 import type { AuditedRequest } from "./trail.ts";
 
 const TONES: Readonly<Record<string, Tone>> = { ok: "good", wrapped: "info", denied: "bad", error: "warn" };
 
-function Client({ client, token, parent, role, person }: AuditedRequest): ReactNode {
+function Client({ client, token, parent, role, person, person_id: id }: AuditedRequest): ReactNode {
   if (!client && !token) return <span className="muted">no token</span>;
   const details = [
-    person !== client && person !== role && person,
+    id ? client !== person && client : person !== client && person !== role && person,
     role,
     token && `token ${token}`,
     parent && `created by ${parent}`,
   ];
   return (
     <>
-      <div>{client}</div>
+      <div>{id ? <PersonLink id={id} name={person || client} /> : client}</div>
       <div className="muted small">{details.filter(Boolean).join(" · ")}</div>
     </>
   );
 }
 
-export function Requests({ requests }: { readonly requests: readonly AuditedRequest[] }): ReactNode {
+interface RequestsProps {
+  readonly requests: readonly AuditedRequest[];
+  readonly onSearch?: (filter: string) => void;
+}
+
+function textOf({
+  client,
+  person,
+  role,
+  token,
+  operation,
+  path,
+  via,
+  result,
+  address,
+  node,
+  error,
+  request_id,
+}: AuditedRequest): string {
+  return [client, person, role, token, operation, path, via, result, address, node, error, request_id].join(" ");
+}
+
+export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
   return (
-    <Table
+    <SearchTable
       label="Requests"
-      rowsAtOnce={Infinity}
+      rowsAtOnce={200}
+      textOf={textOf}
+      {...(onSearch && { onSearch })}
       rows={requests}
       keyOf={({ node, time, request_id: id }, index) => `${node} ${time} ${id || index}`}
       columns={{

@@ -1,29 +1,23 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { SearchX } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ReactNode, useEffect, useState } from "react";
 import { useNamespace } from "../../api/location.ts";
-import { read } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
+import { Gaps } from "./coverage.tsx";
 import { Requests } from "./requests.tsx";
-import type { AuditedRequest } from "./trail.ts";
+import { searchTrail } from "./trail.ts";
 
 /** Named like the flags of `audit search` and `audit tail`. An empty value selects everything. */
 export type Filter = Partial<
   Record<"path" | "client" | "source" | "operation" | "request-id" | "since" | "until" | "errors", string>
 >;
 
-interface ResultPage {
-  readonly requests: readonly AuditedRequest[];
-  readonly next: string;
-  readonly until: string;
-  readonly client_kind?: string;
-  readonly gaps: readonly { readonly node: string; readonly message: string }[];
-}
-
-const PAGE_SIZE = 200;
+const PAGE_SIZE = 2000;
+/** The search in the results loads this many requests by itself. */
+const SEARCHED_MAX = 50_000;
 
 export function flagsOf(filter: Filter): string[] {
   return Object.entries(filter).flatMap(([name, value]) => (value ? [`-${name}=${value}`] : []));
@@ -37,23 +31,25 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
     initialPageParam: {},
     queryFn: ({ pageParam, signal }) => {
       const query = { ...same, address, operations, request_id: id, limit: PAGE_SIZE, ...pageParam };
-      return read<ResultPage>("sys/audit-search", { query, signal });
+      return searchTrail(query, signal);
     },
     getNextPageParam: ({ next, until }) => (next === "" ? undefined : { after: next, until }),
   });
   const pages = search.data?.pages ?? [];
-  const gaps = new Set(
-    pages.flatMap((page) => page.gaps.map(({ node, message }) => (node ? `${node}: ${message}` : message))),
-  );
   const requests = pages.flatMap((page) => page.requests);
+  const [text, setText] = useState("");
+  const { hasNextPage, isFetching, isError, fetchNextPage } = search;
+  const needsMore = text !== "" && hasNextPage && !isFetching && !isError && requests.length < SEARCHED_MAX;
+  useEffect(() => {
+    if (needsMore) void fetchNextPage();
+  });
   return (
     <>
-      {gaps.size > 0 && (
-        <Notice tone="warn">
-          <strong>The result is incomplete.</strong>
-          {[...gaps].map((gap) => (
-            <p key={gap}>{gap}</p>
-          ))}
+      <Gaps gaps={pages.flatMap((page) => page.gaps)} />
+      {hasNextPage && (
+        <Notice>
+          These are the oldest {requests.length} requests of the period. Narrow the filter, or load the later ones
+          below.
         </Notice>
       )}
       <Card flush>
@@ -68,7 +64,7 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
                 {filter.since && `The search covers the time since ${filter.since}.`}
               </Empty>
             ) : (
-              <Requests requests={requests} />
+              <Requests requests={requests} onSearch={setText} />
             )
           }
         </Loaded>
@@ -76,7 +72,7 @@ export function SearchResults({ filter }: { readonly filter: Filter }): ReactNod
       {search.hasNextPage && (
         <div>
           <Button busy={search.isFetchingNextPage} onClick={() => void search.fetchNextPage()}>
-            Show later requests
+            Load later requests
           </Button>
         </div>
       )}

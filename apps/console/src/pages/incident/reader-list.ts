@@ -33,7 +33,7 @@ export function readersOf(reads: readonly AuditedRequest[]): Reader[] {
     reader.paths.add(read.path);
     if (read.token) reader.tokens.add(read.token);
     if (read.address) reader.addresses.add(read.address);
-    for (const name of [read.person, read.client, read.role]) if (name) reader.names.add(name);
+    for (const name of [read.person_id && read.person, read.client, read.role]) if (name) reader.names.add(name);
   }
   return [...readers.values()];
 }

@@ -1,16 +1,16 @@
 import { EyeOff, SearchX } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { queryString } from "../../api/paths.ts";
+import { usePeople, withId } from "../../api/people.ts";
 import { useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { Card } from "../../components/layout.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
 import { PersonLink } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
-import { Gaps, PeriodSelect } from "../audit/coverage.tsx";
+import { Gaps, PeriodSelect, searchHref } from "../audit/coverage.tsx";
 import { newestFirst } from "../audit/newest-first.ts";
 import { type Gap, maySearchTrail, searchTrail } from "../audit/trail.ts";
 import { OffboardLink } from "./links.tsx";
@@ -52,7 +52,7 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
           <Link
             className="button quiet"
             aria-label={`Requests of ${nameOf(reader)}`}
-            href={`/audit/search${queryString({ client: reader.client, since: since || "1970-01-01" })}`}
+            href={searchHref(reader.client, since)}
           >
             Requests
           </Link>
@@ -100,11 +100,15 @@ async function load(path: string, since: string, signal: AbortSignal): Promise<{
 }
 
 function nameOf({ client, last }: Reader): string {
-  return client === last.role ? client : last.person || last.client || "no token";
+  // Without an entity, `person` is only the token's first ancestor, which is often the root token.
+  return (
+    (last.person_id && last.person) || (client !== "" && client === last.role ? client : last.client) || "no token"
+  );
 }
 
 function Client(reader: Reader): ReactNode {
   const { last, names, tokens } = reader;
+  const { data: people } = usePeople();
   const name = nameOf(reader);
   const details = [
     some([...names].filter((each) => each !== name)),
@@ -112,7 +116,8 @@ function Client(reader: Reader): ReactNode {
   ];
   return (
     <>
-      {last.person_id ? <PersonLink id={last.person_id} name={name} /> : name}
+      {last.person_id ? <PersonLink id={last.person_id} name={name} /> : name}{" "}
+      {withId(people, reader.client)?.isDisabled && <Badge tone="warn">disabled</Badge>}
       <div className="muted small">{details.filter(Boolean).join(" · ")}</div>
     </>
   );

@@ -1,0 +1,128 @@
+/** The plan or the result of an offboarding. */
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { Badge, Card, type Tone } from "../../components/layout.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
+import { Moment } from "../../components/time.tsx";
+import { incidentHref } from "./links.tsx";
+
+type Items<T> = readonly Readonly<T & { state: string }>[];
+
+/** The response of `sys/offboard`. */
+export interface Report {
+  readonly client: { readonly name: string };
+  /** Missing in a plan. */
+  readonly clean?: boolean;
+  readonly logins: Items<{ kind: string; name: string }>;
+  readonly tokens: Items<{
+    display_name: string;
+    origin: string;
+    path: string;
+    type: string;
+    expire_time: string | null;
+  }>;
+  readonly leases: Items<{ id: string; error: string }>;
+  readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
+  readonly secrets: Items<{ path: string; keys: string[]; certain: boolean; can_rotate: boolean; detail: string }>;
+  readonly problems: readonly string[];
+}
+
+interface Held {
+  readonly kind: string;
+  readonly name: string;
+  readonly state: string;
+  readonly detail?: string;
+  readonly until?: string | null;
+}
+
+const ENDED = ["disabled", "deleted", "revoked", "stopped", "rotated"];
+
+export function ReportTables({ report }: { readonly report: Report }): ReactNode {
+  const held = heldIn(report);
+  const isPlan = report.clean === undefined;
+  const state = (row: { readonly state: string }): ReactNode => {
+    const tone: Tone = ENDED.includes(row.state) ? "good" : isPlan && row.state !== "due" ? "neutral" : "warn";
+    return <Badge tone={tone}>{row.state}</Badge>;
+  };
+  return (
+    <>
+      <Card flush title={isPlan ? "Access that ends" : "Access"}>
+        {held.length === 0 ? (
+          <p className="padded muted">The client holds no login, token, lease, link or webhook.</p>
+        ) : (
+          <SearchTable
+            label="Access"
+            rows={held}
+            keyOf={(_row, index) => String(index)}
+            textOf={(row) => Object.values(row).join(" ")}
+            columns={{
+              Name: ({ name, detail, until }) => (
+                <>
+                  {name}
+                  <div className="muted small">
+                    {detail}
+                    {until && (
+                      <>
+                        {" "}
+                        · expires <Moment time={until} />
+                      </>
+                    )}
+                  </div>
+                </>
+              ),
+              Kind: ({ kind }) => kind,
+              State: state,
+            }}
+          />
+        )}
+      </Card>
+      <Card flush title="Secrets that the client knows">
+        {report.secrets.length === 0 ? (
+          <p className="padded muted">The records that were searched show no read of a current value.</p>
+        ) : (
+          <SearchTable
+            label="Secrets"
+            rows={report.secrets}
+            keyOf={({ path }) => path}
+            textOf={({ path, keys, state: text }) => [path, ...keys, text].join(" ")}
+            columns={{
+              Secret: (secret) => (
+                <>
+                  <Link href={incidentHref(secret.path)}>{secret.path}</Link>
+                  <div className="muted small">{knowledgeOf(secret)}</div>
+                </>
+              ),
+              State: state,
+            }}
+          />
+        )}
+      </Card>
+    </>
+  );
+}
+
+function heldIn({ logins, tokens, leases, standing }: Report): Held[] {
+  return [
+    ...logins.map(({ kind, name, state }) => ({ kind: kind === "entity" ? "person" : kind, name, state })),
+    ...tokens.map(({ type, display_name: name, state, origin, path, expire_time: until }) => ({
+      kind: type === "batch" ? "batch tokens" : "token",
+      name,
+      state,
+      detail: `${origin}, from ${path}`,
+      until: state === "live" ? until : null,
+    })),
+    ...leases.map(({ id, state, error }) => ({ kind: "lease", name: id, state, detail: error })),
+    ...standing.map(({ kind, path, state, destination, has_owner: hasOwner }) => ({
+      kind,
+      name: path,
+      state,
+      detail: `to ${destination}${hasOwner ? "" : ", no owner"}`,
+    })),
+  ];
+}
+
+function knowledgeOf({ state, keys, certain, can_rotate: canRotate, detail }: Report["secrets"][number]): string {
+  if (state === "rotated") return "";
+  const known = `${certain ? "knows" : "may know"} ${keys.join(", ")}`;
+  return [known, detail || (canRotate ? "can rotate" : "")].filter(Boolean).join("; ");
+}

@@ -1,0 +1,105 @@
+/** What an entity can do, through its own policies, its groups, its logins and its live tokens. */
+import { ShieldOff } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Command } from "../../components/copy.tsx";
+import { Card } from "../../components/layout.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
+import { Empty, Loaded } from "../../components/states.tsx";
+import { type Holder, useHolders } from "../access/holders.ts";
+import { GrantingRules, Warnings } from "../access/who-can.tsx";
+
+const OPERATIONS = ["read", "list", "create", "update", "patch", "delete"];
+
+const ALWAYS = "every login";
+
+interface Reach extends Pick<Holder, "namespace" | "rules" | "conditions"> {
+  readonly path: string;
+  readonly except: readonly string[];
+  readonly through: Set<string>;
+}
+
+export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
+  const [operation, setOperation] = useState("read");
+  const query = useHolders({ path: "*", operation, client: id });
+  return (
+    <>
+      <Warnings warnings={query.data?.warnings} />
+      <Card
+        flush
+        title="Effective access"
+        actions={
+          <div>
+            <select aria-label="Operation" value={operation} onChange={({ target }) => setOperation(target.value)}>
+              {OPERATIONS.map((each) => (
+                <option key={each}>{each}</option>
+              ))}
+            </select>
+          </div>
+        }
+      >
+        <Loaded query={query}>
+          {({ data: { holders } }) =>
+            holders.length === 0 ? (
+              <Empty icon={ShieldOff} title="No policy grants this" />
+            ) : (
+              <SearchTable
+                label="Paths"
+                rows={reachesOf(holders)}
+                keyOf={(_reach, index) => String(index)}
+                textOf={({ path, rules }) => [path, ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")}
+                columns={{
+                  Path: ({ path, except }) => (
+                    <>
+                      <code>{path}</code>
+                      {except.length > 0 && <div className="muted small">except {except.join(", ")}</div>}
+                    </>
+                  ),
+                  "Granted by": (reach) => (
+                    <GrantingRules {...reach} rules={reach.rules.map((rule) => ({ ...rule, path: "" }))} />
+                  ),
+                  Through: ({ through }) => (
+                    <span className="muted">{through.has(ALWAYS) ? ALWAYS : [...through].join(", ")}</span>
+                  ),
+                }}
+              />
+            )
+          }
+        </Loaded>
+      </Card>
+      <Command words={["policy", "who-can", `-client=${id}`, operation, "*"]} />
+    </>
+  );
+}
+
+/** Lists each path once for all holders that reach it in the same way. The paths of the default policy come last. */
+function reachesOf(holders: readonly Holder[]): Reach[] {
+  const reaches = new Map<string, Reach>();
+  for (const holder of holders) {
+    const { namespace, conditions } = holder;
+    for (const path of holder.reaches ?? []) {
+      const [start = ""] = path.split(/[+*]/);
+      const except = start === path ? [] : (holder.except ?? []).filter((each) => mayOverlap(each, start));
+      const own = holder.rules.filter((rule) => namespace + rule.path === path);
+      const templated = holder.rules.filter((rule) => !holder.reaches?.includes(namespace + rule.path));
+      const rules = own.length > 0 ? own : templated;
+      const key = JSON.stringify([path, except, rules, conditions]);
+      const reach = reaches.get(key) ?? { path, except, rules, namespace, conditions, through: new Set() };
+      reaches.set(key, reach);
+      reach.through.add(wayOf(holder));
+    }
+  }
+  const orderOf = ({ path, rules }: Reach): string =>
+    `${Number(rules.some(({ policy }) => policy === "default"))}${path}`;
+  return [...reaches.values()].sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1));
+}
+
+function mayOverlap(pattern: string, start: string): boolean {
+  const [own = ""] = pattern.split(/[+*]/);
+  return own.startsWith(start) || start.startsWith(own);
+}
+
+function wayOf({ kind, name }: Holder): string {
+  if (kind === "entity") return ALWAYS;
+  if (kind === "token" || kind === "batch") return "live tokens";
+  return kind === "role" ? name : `${kind} ${name}`;
+}

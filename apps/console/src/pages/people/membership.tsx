@@ -1,0 +1,118 @@
+/** Dialogs that add people to a group and remove them, from the page of either. */
+import { type ReactNode, useState } from "react";
+import { useGroups } from "../../api/people.ts";
+import { useRead } from "../../api/queries.ts";
+import { remove, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
+import { ActionDialog } from "../../components/dialog.tsx";
+import { Segments, TextField } from "../../components/form.tsx";
+import { ReferencePicker } from "../../components/references.tsx";
+import { ChangeDialog, type Closable, Opener } from "./dialogs.tsx";
+import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
+
+const DURATIONS = { lasting: "Until removed", limited: "For a limited time" };
+
+/** The user chooses the one of group and person that is not given. */
+export function AddMemberDialog(
+  props: Closable & { readonly groupId?: string; readonly personId?: string },
+): ReactNode {
+  const { groupId, personId, onClose } = props;
+  const { may } = useRules();
+  const [groupIds, setGroupIds] = useState<readonly string[]>(groupId ? [groupId] : []);
+  const [people, setPeople] = useState<readonly string[]>(personId ? [personId] : []);
+  const [duration, setDuration] = useState<keyof typeof DURATIONS>("lasting");
+  const [ttl, setTtl] = useState("8h");
+  const path = groupPath(groupIds[0] ?? "");
+  const { data: group } = useRead<Group>(path, { enabled: groupIds.length > 0 && may(path, "read") });
+  const closed = useGroups().data?.filter(({ id, alias }) => alias !== undefined || !may(groupPath(id), "update"));
+  const membership = `identity/membership/${groupIds[0] ?? "new"}/${people[0] ?? "new"}`;
+  const isLimited = duration === "limited";
+  const edit = (now: Group) => ({ member_entity_ids: merged(now.member_entity_ids, { shown: [], wanted: people }) });
+  const command = (): string[] => {
+    if (group === undefined || people.length === 0) return [];
+    return isLimited ? ["write", membership, `ttl=${ttl}`] : changeCommand(path, group, edit);
+  };
+  return (
+    <ActionDialog
+      verb="Add"
+      title={groupId ? "Add members" : "Add to a group"}
+      command={command()}
+      run={() => (isLimited ? write(membership, { ttl }) : change(path, edit))}
+      onClose={onClose}
+    >
+      <p>
+        Members get the policies of the group and of the groups above it at once
+        {group?.policies.length ? `, such as ${group.policies.join(", ")}` : ""}.
+      </p>
+      {groupId === undefined && (
+        <ReferencePicker
+          single
+          required
+          kind="group"
+          label="Group"
+          except={closed?.map(({ id }) => id) ?? []}
+          values={groupIds}
+          onChange={setGroupIds}
+        />
+      )}
+      {personId === undefined && (
+        <ReferencePicker
+          required
+          single={isLimited}
+          kind="entity"
+          label="People"
+          except={group?.member_entity_ids ?? []}
+          values={people}
+          onChange={setPeople}
+        />
+      )}
+      {people.length <= 1 && may(membership, "update") && (
+        <Segments label="Duration" value={duration} options={DURATIONS} onChange={setDuration} />
+      )}
+      {isLimited && (
+        <TextField
+          required
+          label="Ends after"
+          hint="A duration such as 8h or 720h. The leases that the membership allowed end with it."
+          value={ttl}
+          onChange={setTtl}
+        />
+      )}
+    </ActionDialog>
+  );
+}
+
+interface RemoveMemberProps {
+  readonly group: Group;
+  readonly personId: string;
+  /** The name of the person or group in the button's row. */
+  readonly name: string;
+}
+
+export function RemoveMember({ group, personId, name }: RemoveMemberProps): ReactNode {
+  const { may } = useRules();
+  const path = groupPath(group.id);
+  const membership = `identity/membership/${group.id}/${personId}`;
+  const isLimited = group.temporary_members?.[personId] !== undefined;
+  if (group.type === "external" || !may(path, "update") || (isLimited && !may(membership, "delete"))) return null;
+  const edit = (now: Group) => ({
+    member_entity_ids: merged(now.member_entity_ids, { shown: [personId], wanted: [] }),
+  });
+  const dialog = {
+    dangerous: true,
+    verb: "Remove",
+    title: `Remove ${name}?`,
+    children: <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>,
+  };
+  return (
+    <Opener text="Remove" label={`Remove ${name}`} look="quiet">
+      {(onClose) =>
+        isLimited ? (
+          <ActionDialog {...dialog} command={["delete", membership]} run={() => remove(membership)} onClose={onClose} />
+        ) : (
+          <ChangeDialog {...dialog} path={path} shown={group} edit={edit} onClose={onClose} />
+        )
+      }
+    </Opener>
+  );
+}

@@ -1,0 +1,103 @@
+/** Entities and groups as the API returns them, and changes that keep what other clients have changed meanwhile. */
+import { fieldWords } from "../../api/command-line.ts";
+import type { JsonObject } from "../../api/json.ts";
+import { ApiError, hasStatus, read, write } from "../../api/request.ts";
+
+export interface Alias {
+  readonly id: string;
+  readonly name: string;
+  readonly mount_accessor: string;
+  /** Empty if the auth method is disabled. */
+  readonly mount_path: string;
+  readonly mount_type: string;
+  readonly creation_time: string;
+  readonly metadata: Readonly<Record<string, string>> | null;
+}
+
+export interface Identity {
+  readonly id: string;
+  readonly name: string;
+  readonly policies: readonly string[];
+  readonly metadata: Readonly<Record<string, string>> | null;
+  readonly creation_time: string;
+}
+
+export interface Entity extends Identity {
+  readonly disabled: boolean;
+  readonly aliases: readonly Alias[];
+  readonly direct_group_ids: readonly string[];
+  readonly group_ids: readonly string[];
+}
+
+export interface Group extends Identity {
+  readonly type: "internal" | "external";
+  /** Empty if the group has no alias. */
+  readonly alias: Partial<Alias>;
+  readonly member_entity_ids: readonly string[] | null;
+  /** The end of each membership that has one, by the ID of the entity. */
+  readonly temporary_members?: Readonly<Record<string, string>>;
+  readonly member_group_ids: readonly string[] | null;
+  readonly parent_group_ids: readonly string[] | null;
+  readonly approver_group_ids?: readonly string[];
+  readonly required_approvals?: number;
+  readonly max_access_ttl?: number;
+}
+
+/** Returns the fields to write, given the object as it is now. */
+export type Edit<T> = (now: T) => JsonObject;
+
+const ATTEMPTS = 5;
+/** A longer command would fill the dialog with the IDs of members. */
+const WORDS_MAX = 40;
+
+export function entityPath(id: string): string {
+  return `identity/entity/id/${id}`;
+}
+
+export function groupPath(id: string): string {
+  return `identity/group/id/${id}`;
+}
+
+/** Names an alias as `sys/audit-search` does. The alias of an AppRole is its role ID, which is a credential. */
+export function loginName({ name, mount_path: path, mount_type: type, metadata }: Alias): string | undefined {
+  if (path === "") return undefined;
+  if (type !== "approle") return `${path.slice("auth/".length).replaceAll("/", "-")}${name}`;
+  return metadata?.["role_name"] && `${path}role/${metadata["role_name"]}`;
+}
+
+/** Applies the user's additions and removals to a list that may have changed since it was `shown`. */
+export function merged(
+  now: readonly string[] | null | undefined,
+  { shown, wanted }: { readonly shown: readonly string[]; readonly wanted: readonly string[] },
+): string[] {
+  const kept = (now ?? []).filter((each) => wanted.includes(each) || !shown.includes(each));
+  return [...new Set([...kept, ...wanted.filter((each) => !shown.includes(each))])];
+}
+
+/**
+ * Reads an object again and writes the edit. A group is written with check-and-set, and read again if another write came
+ * first. Other objects have no version, so there a write between the two requests is lost.
+ */
+export async function change<T extends object>(path: string, edit: Edit<T>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const now = await read<T>(path);
+    try {
+      return await write(path, { ...edit(now), ...casOf(now) });
+    } catch (error) {
+      // A policy with `allowed_parameters` may allow the edit, and not `cas`.
+      if (hasStatus(error, 403) && "cas" in casOf(now)) return await write(path, edit(await read<T>(path)));
+      if (!(error instanceof ApiError) || error.code !== "check_and_set_mismatch" || attempt === ATTEMPTS) throw error;
+    }
+  }
+}
+
+/** Returns the command that makes the edit to the object as it is shown. */
+export function changeCommand<T extends object>(path: string, shown: T, edit: Edit<T>): string[] {
+  const body = edit(shown);
+  const words = fieldWords({ ...body, ...casOf(shown) });
+  return Object.keys(body).length === 0 || words.length > WORDS_MAX ? [] : ["write", path, ...words];
+}
+
+function casOf(stored: object): JsonObject {
+  return "modify_index" in stored ? { cas: Number(stored.modify_index) } : {};
+}

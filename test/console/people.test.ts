@@ -1,0 +1,260 @@
+import type { Locator, Page } from "playwright-core";
+import { describe, expect, it } from "vitest";
+import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
+import { consoleCluster } from "./console-cluster.ts";
+
+const SHOP = 'path "secret/data/shop/*" { capabilities = ["read"] }';
+const GENERATED = /entity_[0-9a-f]{8}|[0-9a-f]{8}-[0-9a-f]{4}-/;
+
+const newPage = browsers();
+const nodes = consoleCluster(async () => {
+  await api("POST", "sys/policies/acl/shop", { policy: SHOP });
+  await api("POST", "sys/auth/userpass", { type: "userpass" });
+  for (const name of ["db", "vendor"]) await api("POST", `secret/data/shop/${name}`, { data: { password: "first" } });
+  await api("POST", "secret/rotation/shop/db", { period: "720h", key: "password" });
+});
+const { api, url, tokenWith } = nodes;
+
+async function user(name: string, policies: string[] = [], namespace = "") {
+  await api("POST", `${namespace}auth/userpass/users/${name}`, { password: "pw", token_policies: policies });
+  return (await api("POST", `${namespace}auth/userpass/login/${name}`, { password: "pw" })).auth;
+}
+
+async function stored(path: string): Promise<Record<string, unknown>> {
+  return (await api("GET", path)).data;
+}
+
+/** Logs in at the start page and follows the menu. */
+async function open(section: string, token = nodes.cluster.rootToken, query = ""): Promise<Page> {
+  const page = await newPage();
+  await logIn(page, url(query), token);
+  await link(page.getByRole("navigation", { name: "Sections" }), section).click();
+  return page;
+}
+
+/** Chooses a reference by keyboard. */
+async function pick(page: Page, label: string, text: string): Promise<void> {
+  await page.getByRole("combobox", { name: label, exact: true }).fill(text);
+  await page.getByRole("option").first().waitFor();
+  await page.keyboard.press("Enter");
+}
+
+function row(within: Page | Locator, name: RegExp): Locator {
+  return within.getByRole("row", { name });
+}
+
+describe("people and groups", () => {
+  it("are found and joined by name, and two administrators do not undo each other", async () => {
+    const [mia, tom, eve] = [await user("mia"), await user("tom"), await user("eve")];
+    await api("POST", `identity/entity/id/${eve.entity_id}`, { name: "<b>Eve</b>" });
+    const page = await open("People");
+    await link(page, "userpass-mia").waitFor();
+    await sees(page, "<b>Eve</b>");
+    await inspect(page, "people");
+
+    await link(page, "Groups").click();
+    await button(page, "New group").press("Enter");
+    await page.getByLabel("Name", { exact: true }).fill("<i>on call");
+    await pick(page, "Policies", "shop");
+    await confirm(page, "Create");
+    await button(page, "Add members").press("Enter");
+    await page.getByRole("combobox", { name: "People" }).fill("mi");
+    await page.getByRole("option", { name: "userpass-mia" }).waitFor();
+    await inspect(page, "picker");
+    for (const key of ["Escape", "ArrowDown", "Enter"]) await page.keyboard.press(key);
+    // The other administrator writes after this page has read the group for its own write.
+    const group = "identity/group/name/<i>on call";
+    let isFirst = true;
+    await page.route("**/v1/identity/group/id/*", async (route) => {
+      if (route.request().method() === "POST" && isFirst) {
+        isFirst = false;
+        await api("POST", group, { member_entity_ids: [tom.entity_id] });
+      }
+      await route.continue();
+    });
+    await confirm(page, "Add");
+    expect(await stored(group)).toMatchObject({
+      policies: ["shop"],
+      member_entity_ids: [mia.entity_id, tom.entity_id].sort(),
+    });
+
+    await button(page, "Add members").click();
+    await pick(page, "People", "userpass-eve");
+    await button(page, "For a limited time").click();
+    await confirm(page, "Add");
+    await row(page, /<b>Eve<\/b> until/).waitFor();
+    await inspect(page, "group");
+    expect(await page.getByRole("table", { name: "Members" }).innerText()).not.toMatch(GENERATED);
+    for (const name of ["<b>Eve</b>", "userpass-tom"]) {
+      await button(page, `Remove ${name}`).click();
+      await confirm(page, "Remove");
+    }
+    expect(await stored(group)).not.toHaveProperty("temporary_members");
+    expect(await stored(group)).toMatchObject({ member_entity_ids: [mia.entity_id] });
+
+    await api("GET", "secret/data/shop/vendor", undefined, mia.client_token);
+    await link(page, "userpass-mia").click();
+    await row(page, /<i>on call shop/).waitFor();
+    await row(page, /mia auth\/userpass\//).waitFor();
+    await button(page, "Edit details").click();
+    await button(page, "Add metadata").click();
+    await page.getByLabel("Key 1", { exact: true }).fill("desk");
+    await page.getByLabel("Value 1").fill("4");
+    await api("POST", `identity/entity/id/${mia.entity_id}`, { metadata: { floor: "2" } });
+    await confirm(page, "Save");
+    expect((await stored(`identity/entity/id/${mia.entity_id}`))["metadata"]).toEqual({ desk: "4", floor: "2" });
+    await inspect(page, "person");
+    await link(page.getByRole("main"), "Access").click();
+    await row(page, /secret\/data\/shop\/\* shop, line 1.*from group <i>on call/).waitFor();
+    await inspect(page, "person-access");
+    await link(page, "Activity").click();
+    await row(page, /userpass-mia.* read secret\/data\/shop\/vendor/).waitFor();
+
+    await page.goto(url("access/groups/%3Ci%3Eon%20call"));
+    await button(page, "Delete").click();
+    await page.getByLabel("Type <i>on call to confirm").fill("<i>on call");
+    await confirm(page, "Delete");
+    await sees(page, "There are none yet");
+  });
+
+  it("get a directory group and a second factor in a namespace", async () => {
+    await api("POST", "sys/namespaces/team");
+    await api("POST", "team/sys/auth/userpass", { type: "userpass" });
+    await api("POST", "team/sys/auth/corp", { type: "ldap" });
+    const ann = await user("ann", [], "team/");
+    const page = await open("People", nodes.cluster.rootToken, "?namespace=team");
+    await link(page, "Groups").click();
+    await button(page, "New group").click();
+    await page.getByLabel("Name", { exact: true }).fill("staff");
+    await button(page, "From a directory").click();
+    await confirm(page, "Create");
+    await button(page, "Map a directory group").click();
+    await pick(page, "Login method", "corp");
+    await page.getByLabel("Name in the directory").fill("engineers");
+    await confirm(page, "Add");
+    expect((await stored("team/identity/group/name/staff"))["alias"]).toMatchObject({
+      name: "engineers",
+      mount_path: "auth/corp/",
+    });
+
+    await link(page, "Groups").click();
+    await link(page, "MFA").click();
+    await button(page, "Add method").click();
+    await page.getByLabel(/^issuer/i).fill("Shop");
+    await inspect(page, "mfa-method");
+    await confirm(page, "Save");
+    await button(page, "Add enforcement").click();
+    await page.getByLabel("Name", { exact: true }).fill("everyone");
+    await pick(page, "Methods", "Shop");
+    await pick(page, "Logins", "userpass");
+    await pick(page, "People", "ann");
+    await confirm(page, "Save");
+    await row(page, /everyone.*auth\/userpass\/.*userpass-ann Shop/).waitFor();
+    await inspect(page, "mfa");
+    await link(page, "userpass-ann").click();
+    await sees(page, "enforced, not enrolled");
+    await button(page, "Enrol").click();
+    await button(page.getByRole("dialog"), "Enrol").click();
+    await page.getByRole("img", { name: "QR code" }).waitFor();
+    await button(page, "Done").click();
+    await sees(page, /^enrolled$/);
+    expect(await stored(`team/identity/mfa/enrolment/${ann.entity_id}`)).toMatchObject({
+      methods: [{ enrolled: true }],
+    });
+  });
+
+  it("are offered to the owner of one group only as far as its rules go", async () => {
+    const lou = await user("lou");
+    const { id } = (await api("POST", "identity/group", { name: "guests" })).data as unknown as { id: string };
+    await api("POST", "identity/group", { name: "admins" });
+    const owner = await tokenWith(
+      "owner",
+      `path "identity/+/id" { capabilities = ["list"] }
+      path "identity/group/id/${id}" {
+        capabilities = ["read", "update"]
+        allowed_parameters = { member_entity_ids = [] }
+      }`,
+    );
+    const page = await open("People", owner);
+    await sees(page, "userpass-lou");
+    await link(page, "Groups").click();
+    await sees(page, "admins");
+    const offered = page.getByRole("main").locator("a, button:not(.quiet)");
+    expect(await offered.allInnerTexts()).toEqual(["Guide", "People", "Groups", expect.stringMatching(/^guests/)]);
+    await page.getByRole("searchbox", { name: "Search groups" }).pressSequentially("gue\n");
+    await button(page, "Add members").click();
+    await pick(page, "People", "lou");
+    await confirm(page, "Add");
+    await row(page, /userpass-lou/).waitFor();
+    expect(await link(page, "userpass-lou").count()).toBe(0);
+    expect((await stored("identity/group/name/guests"))["member_entity_ids"]).toEqual([lou.entity_id]);
+  });
+});
+
+describe("an incident", () => {
+  it("leads from a secret to its readers, to revocation, offboarding and a new value", async () => {
+    const read = (token: string, name = "db") => api("GET", `secret/data/shop/${name}`, undefined, token);
+    const tokens = [];
+    for (const name of ["a", "b", "c", "d", "e"]) tokens.push(await tokenWith(`app-${name}`, SHOP));
+    const [busy = ""] = tokens;
+    for (const token of tokens) await read(token);
+    await Promise.all(Array.from({ length: 220 }, () => read(busy)));
+    const ada = await user("ada", ["shop"]);
+    for (const { client_token: token } of [ada, await user("ada", ["shop"])]) await read(token);
+    await read(ada.client_token, "vendor");
+
+    const page = await open("Secrets");
+    await page
+      .getByRole("main")
+      .getByRole("link", { name: /^secret\// })
+      .first()
+      .click();
+    for (const name of [/^shop\/$/, /^db$/, /^Report a leak$/]) await page.getByRole("link", { name }).last().click();
+    const readers = page.getByRole("table", { name: "Readers" });
+    await row(readers, /token-app-a/).waitFor();
+    const lines = await readers.getByRole("row").allInnerTexts();
+    expect(lines).toHaveLength(7);
+    expect(lines[1]).toMatch(/^userpass-ada.*2 tokens/s);
+    expect(lines[2]).toMatch(/^token-app-a/);
+    const holders = page.getByRole("table", { name: "Holders" });
+    await row(holders, /token-app-a/).waitFor();
+    await inspect(page, "incident");
+
+    await page.getByRole("searchbox", { name: "Search holders" }).fill("app-a");
+    await button(row(holders, /token-app-a/), "Revoke").press("Enter");
+    await confirm(page, "Revoke");
+    await expect(read(busy)).rejects.toThrow("403");
+
+    await page.getByRole("searchbox", { name: "Search readers" }).fill("ada");
+    await sees(page, /^1 of \d$/);
+    await link(readers, "Offboard userpass-ada").press("Enter");
+    await row(page, /secret\/data\/shop\/db knows password; can rotate current/).waitFor();
+    await inspect(page, "offboard-plan");
+    await read(ada.client_token);
+    await button(page, "Offboard now").press("Enter");
+    await confirm(page, "Offboard");
+    await sees(page, "Clean: userpass-ada has no access left.");
+    await sees(page, "2 secrets need new values");
+    await inspect(page, "offboard-result");
+    await expect(read(ada.client_token)).rejects.toThrow("403");
+
+    await link(page, "Continue").press("Enter");
+    await row(readers, /userpass-ada disabled/).waitFor();
+    await button(page, "Rotate now").press("Enter");
+    await confirm(page, "Rotate");
+    await sees(page, "The key password has a new value.");
+    expect((await stored("secret/data/shop/db"))["data"]).not.toEqual({ password: "first" });
+  });
+
+  it("names a node whose records could not be searched, and what a narrow token cannot see", async () => {
+    const auditor = await tokenWith("auditor", 'path "sys/audit-tail" { capabilities = ["read", "sudo"] }');
+    const page = await newPage();
+    await logIn(page, url(""), auditor);
+    await nodes.cluster.kill(1);
+    await page.goto(url("incident/secret/data/shop/unread"));
+    await sees(page, "The result is incomplete.");
+    await sees(page, "No reader in the records that were searched");
+    await sees(page, "your token needs update and sudo on sys/policies/who-can");
+    await inspect(page, "incident-incomplete");
+  });
+});
