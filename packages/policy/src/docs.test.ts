@@ -1,6 +1,5 @@
-/** Checks the examples of docs/guides/access/policies.md: each policy parses, and each request is decided as documented. */
+/** Checks the examples of the guide to policies and of its rules: each policy parses, and each request is decided as documented. */
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { parseJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
@@ -11,7 +10,9 @@ import { parsePasswordPolicy } from "./password-policy.ts";
 import { CAPABILITIES } from "./policy.ts";
 import { NO_IDENTITY, type TemplateContext } from "./template-context.ts";
 
-const page = readFileSync(fileURLToPath(new URL("../../../docs/guides/access/policies.md", import.meta.url)), "utf8");
+const page = ["guides", "reference/rules"]
+  .map((part) => readFileSync(new URL(`../../../docs/${part}/access/policies.md`, import.meta.url), "utf8"))
+  .join("\n");
 const blocks = [...page.matchAll(/^```(hcl|hcl password|decisions)\n(.*?)^```$/gms)].map(
   ([, kind = "", text = ""]) => ({ kind, text }),
 );
@@ -48,7 +49,7 @@ function read(line: string): { query: AclQuery; expected: readonly string[]; ide
   };
 }
 
-describe("docs/guides/access/policies.md", () => {
+describe("the manual of policies", () => {
   it("has examples, and a valid password policy", () => {
     expect(examples.length).toBeGreaterThan(25);
     const [password] = blocks.filter(({ kind }) => kind === "hcl password");

@@ -21,7 +21,11 @@ export const pathConfigIdentity: PathDefinition = definePath({
       choices: IAM_ALIASES,
       description: "The source of the alias's name: role_id (default), unique_id, canonical_arn or full_arn.",
     },
-    iam_metadata: { type: "comma-string-slice", description: "The facts about a caller to record, or default." },
+    iam_metadata: {
+      type: "comma-string-slice",
+      description:
+        "The facts about a caller to record: account_id, auth_type, canonical_arn, client_arn or client_user_id. default stands for the first two.",
+    },
     ec2_alias: {
       type: "string",
       description: "This setting has no effect. It is stored for tools that always send it.",

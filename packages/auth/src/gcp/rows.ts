@@ -19,13 +19,13 @@ export const IDENTITY_FIELDS = {
     choices: ["role_id", "unique_id"],
     description: "The alias of a login with an iam role: role_id (default) or unique_id.",
   },
-  iam_metadata: { type: "comma-string-slice", description: "The facts to record for an iam role, or default." },
+  iam_metadata: { type: "comma-string-slice", description: "The facts to record for an iam role, or default for all." },
   gce_alias: {
     type: "string",
     choices: ["role_id", "instance_id"],
     description: "The alias of a login with a gce role: role_id (default) or instance_id.",
   },
-  gce_metadata: { type: "comma-string-slice", description: "The facts to record for a gce role, or default." },
+  gce_metadata: { type: "comma-string-slice", description: "The facts to record for a gce role, or default for all." },
 } as const;
 
 export type GcpConfig = GoogleAccess & SettingsOf<typeof IDENTITY_FIELDS>;

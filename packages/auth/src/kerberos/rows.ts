@@ -6,7 +6,12 @@ import { groupMappings } from "../ldap/rows.ts";
 import type { LdapConfig } from "../ldap/settings.ts";
 
 export const KERBEROS_FIELDS = {
-  keytab: { type: "string", size: "large", default: "", description: "The keytab of the service in base64." },
+  keytab: {
+    type: "string",
+    size: "large",
+    default: "",
+    description: "The keytab of the service in base64. It is never shown.",
+  },
   service_account: { type: "string", default: "", description: "The principal in the keytab, such as HTTP/HOST." },
   remove_instance_name: { type: "bool", default: false, description: "Look up NAME/INSTANCE as NAME." },
   add_group_aliases: { type: "bool", default: false, description: "Make users members of external identity groups." },

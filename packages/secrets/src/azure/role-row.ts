@@ -22,7 +22,7 @@ export const ROLE_SETTINGS = {
   max_ttl: { type: "duration", description: "The lifetime of a lease with all renewals; 0 for the mount's." },
   explicit_max_ttl: {
     type: "duration",
-    description: "The time after which Azure itself ends a password (default 10 years).",
+    description: "The time after which Azure itself ends a password, and the lease ends too (default 10 years).",
   },
 } as const;
 

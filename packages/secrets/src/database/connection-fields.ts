@@ -26,7 +26,10 @@ const COMMON = {
     type: "bool",
     description: "Whether new static roles begin without a rotation.",
   },
-  username_template: { type: "string", description: "The template for the names of new users." },
+  username_template: {
+    type: "string",
+    description: "The template for the names of new users, such as {{.RoleName}}-{{random 8}}.",
+  },
   tls_ca: {
     type: "string",
     size: "large",
@@ -49,7 +52,7 @@ const COMMON = {
     type: "string",
     size: "large",
     pem: ["certificate", "private key"],
-    description: "The client certificate and its key, in one PEM text.",
+    description: "For MySQL and MongoDB: the client certificate and its key, in one PEM text.",
   },
   tls_server_name: {
     type: "string",

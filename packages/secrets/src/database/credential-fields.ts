@@ -15,7 +15,7 @@ export const CREDENTIAL_CONFIG = {
   type: "kv-pairs",
   size: "large",
   description:
-    "Settings of the kind. password: password_policy. rsa_private_key: key_bits. client_certificate: ca_cert, ca_private_key, key_type, key_bits, signature_bits, common_name_template.",
+    "Settings of the kind. password: password_policy. rsa_private_key: key_bits. client_certificate: ca_cert, ca_private_key, key_type (rsa, ec or ed25519), key_bits, signature_bits, common_name_template.",
 } as const;
 
 interface CredentialFields extends FieldSchemas {

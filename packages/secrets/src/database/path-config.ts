@@ -55,7 +55,7 @@ const FIELDS = {
   password_policy: {
     type: "string",
     meaning: "trimmed-lower-case",
-    description: "The password policy for new passwords.",
+    description: "The password policy for new passwords (default: 20 letters, digits and hyphens).",
   },
   password: { type: "string", size: "medium", description: "The password of username. It is never shown." },
 } as const satisfies FieldSchemas;

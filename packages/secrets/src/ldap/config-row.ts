@@ -9,7 +9,7 @@ const ENGINE_FIELDS = {
   userattr: {
     type: "string",
     default: "",
-    description: "The attribute with an account's name; by default the schema's.",
+    description: "The attribute with an account's name (default: cn, or userPrincipalName for the schema ad).",
   },
   schema: {
     type: "string",
@@ -23,7 +23,11 @@ const ENGINE_FIELDS = {
     default: "",
     description: "The policy for new passwords.",
   },
-  length: { type: "int", default: 0, description: "The length of new passwords without a policy (0: 64)." },
+  length: {
+    type: "int",
+    default: 0,
+    description: "The length of new passwords without a policy, which have letters and digits (0: 64).",
+  },
   skip_static_role_import_rotation: {
     type: "bool",
     default: false,

@@ -30,10 +30,14 @@ const FIELDS = {
   password_policy: {
     type: "string",
     meaning: "trimmed-lower-case",
-    description: "The password policy for new users.",
+    description: "The password policy for new users (default: 36 letters and digits).",
     default: "",
   },
-  username_template: { type: "string", description: "The template for the names of new users.", default: "" },
+  username_template: {
+    type: "string",
+    description: "The template for the names of new users, such as {{.RoleName}}-{{random 8}}.",
+    default: "",
+  },
   tls_ca: {
     type: "string",
     size: "large",

@@ -53,7 +53,7 @@ const OWN_FIELDS = {
   key_type: {
     type: "string",
     choices: [...KEY_TYPES, "any"] as readonly string[],
-    description: "The type of the key: rsa, ec, ed25519 or any.",
+    description: "The type of the key: rsa, ec, ed25519, or any to let the client choose.",
     default: "rsa",
   },
   key_bits: { type: "int", description: "The size of new keys, and the minimum for CSRs; 0 for the default." },

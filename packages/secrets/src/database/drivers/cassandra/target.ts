@@ -18,14 +18,18 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
     description: "The nodes of Cassandra, separated by commas. Each may have a port.",
   },
   local_datacenter: { type: "string", description: "The data centre whose hosts are preferred, for Cassandra." },
-  consistency: { type: "string", description: "The consistency level of Cassandra's statements (default QUORUM)." },
+  consistency: {
+    type: "string",
+    description:
+      "The consistency level of Cassandra's statements on tables (default QUORUM). The server chooses it for roles and permissions.",
+  },
   connect_timeout: { type: "duration", description: "The wait for one host of Cassandra (default 5s)." },
   pem_bundle: {
     type: "string",
     size: "large",
     pem: ["certificate", "private key"],
     description:
-      "For Cassandra, in PEM: the authorities' certificates, and optionally a client certificate with its key.",
+      "For Cassandra, in PEM: the authorities' certificates, and optionally a client certificate with its key. It is not shown if it has a key.",
   },
   pem_json: {
     type: "string",

@@ -17,7 +17,7 @@ export const postgresqlDriver: DatabaseDriver = {
     password_authentication: {
       type: "string",
       choices: AUTHENTICATION,
-      description: "scram-sha-256: PostgreSQL gets only a hash of new passwords.",
+      description: "scram-sha-256: PostgreSQL gets only a hash of new passwords, so that its logs cannot contain them.",
     },
   },
   check(settings): void {
