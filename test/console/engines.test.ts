@@ -56,7 +56,7 @@ describe("an engine's tasks", () => {
       await tokenWith("app", 'path "database/creds/reader" { capabilities = ["read"] }'),
     );
     await page.getByRole("link", { name: /^database\// }).click();
-    await field(page, "Name").fill("reader");
+    await sees(page, "strongroom read database/creds/reader");
     const menu = page.getByRole("navigation", { name: "Pages of the mount" });
     expect(await menu.getByRole("link").allInnerTexts()).toEqual(["Get a database user", "All operations"]);
     expect(await users()).toEqual([]);

@@ -83,6 +83,20 @@ export class RuleSet {
   readonly mayBelow = (folder: string, ...capabilities: readonly string[]): boolean =>
     this.#isRoot || this.#tails(folder, capabilities).length > 0;
 
+  /** True if the token has one of the capabilities on some path of a pattern such as `database/creds/{name}`. */
+  readonly maySome = (pattern: string, ...capabilities: readonly string[]): boolean => {
+    if (this.#isRoot || !pattern.includes("{")) return this.may(pattern, ...capabilities);
+    const skipped = this.#prefix.split("/").length - 1;
+    return this.#granting.some(({ segments, isGlob }) => {
+      const names = pattern.split("/").map((segment, index) => {
+        if (!segment.startsWith("{")) return segment;
+        const named = segments[skipped + index] ?? "+";
+        return named === "+" ? UNNAMED : named + (isGlob && skipped + index === segments.length - 1 ? UNNAMED : "");
+      });
+      return this.may(names.join("/"), ...capabilities);
+    });
+  };
+
   /** Takes from each rule one path below the folder, and keeps it unless another rule overrules it. */
   #tails(folder: string, capabilities: readonly string[]): { tail: string; rule: Rule }[] {
     const above = (this.#prefix + folder).split("/").slice(0, -1);

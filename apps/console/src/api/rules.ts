@@ -6,7 +6,7 @@ import { queries, useLoad } from "./queries.ts";
 import { hasStatus, read } from "./request.ts";
 import { type ResultantAcl, RuleSet } from "./rule-set.ts";
 
-export interface Rules extends Pick<RuleSet, "may" | "mayBelow" | "namesBelow" | "pathsBelow"> {
+export interface Rules extends Pick<RuleSet, "may" | "maySome" | "mayBelow" | "namesBelow" | "pathsBelow"> {
   /** False until the node has answered. Meanwhile nothing is allowed. */
   readonly isKnown: boolean;
   /** True if the token may not read its rules. It is then offered everything, and the node decides. */
@@ -31,8 +31,8 @@ export function useRules(inside?: string): Rules {
     // Rules begin at the token's namespace, and grant nothing outside it.
     const [from, to] = [home ? `${home}/` : "", namespace ? `${namespace}/` : ""];
     const acl = isBlind ? EVERYTHING : to.startsWith(from) ? (data ?? NOTHING) : NOTHING;
-    const { may, mayBelow, namesBelow, pathsBelow } = new RuleSet(acl, to.slice(from.length));
-    return { isKnown: isBlind || data !== undefined, isBlind, acl, may, mayBelow, namesBelow, pathsBelow };
+    const { may, maySome, mayBelow, namesBelow, pathsBelow } = new RuleSet(acl, to.slice(from.length));
+    return { isKnown: isBlind || data !== undefined, isBlind, acl, may, maySome, mayBelow, namesBelow, pathsBelow };
   }, [data, isBlind, home, namespace]);
 }
 

@@ -18,6 +18,7 @@ export const GUIDES_OF_PAGES: Readonly<Record<string, string>> = {
   logins: "guides/logins/README",
   people: "guides/access/identity",
   secrets: "guides/engines/kv",
+  setup: "guides/console/setup",
   "setup/approle": "guides/logins/approle",
   "setup/backup": "guides/operate/backups",
   "setup/ca": "guides/engines/pki",

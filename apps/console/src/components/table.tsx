@@ -8,14 +8,16 @@ interface TableProps<Row> {
   /** Renders the cell under each heading. The heading `Actions` is for screen readers only. */
   readonly columns: Readonly<Record<string, (row: Row) => ReactNode>>;
   readonly rowsAtOnce?: number;
+  /** Lets the cells of a row wrap on a phone, without their headings. */
+  readonly wraps?: boolean;
 }
 
 /** A table that shows a long list in steps. */
-export function Table<Row>({ label, rows, keyOf, columns, rowsAtOnce = 200 }: TableProps<Row>): ReactNode {
+export function Table<Row>({ label, rows, keyOf, columns, rowsAtOnce = 200, wraps }: TableProps<Row>): ReactNode {
   const [shown, setShown] = useState(rowsAtOnce);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll a wide table.
-    <section className="table" aria-label={label} tabIndex={0}>
+    <section className={wraps ? "table wraps" : "table"} aria-label={label} tabIndex={0}>
       <table aria-label={label}>
         <thead>
           <tr>

@@ -26,6 +26,7 @@ export function CollectionList({ collection: { prefix, listPath, endpoint }, hre
         key={prefix}
         label={endpoint.description}
         listPath={listPath}
+        prefix={prefix}
         icon={Box}
         mayCreate={mayCreate}
         hrefOf={hrefOf}

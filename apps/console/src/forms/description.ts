@@ -14,6 +14,7 @@ interface PathItem extends Partial<Record<"get" | "post" | "patch" | "delete", V
   readonly description: string;
   readonly parameters?: readonly { readonly name: string; readonly description: string }[];
   readonly "x-vault-unauthenticated"?: boolean;
+  readonly "x-vault-sudo"?: boolean;
   readonly "x-strongroom-rewrite"?: "whole" | "never";
 }
 
@@ -28,6 +29,7 @@ export interface Endpoint {
   /** What a write does to an object that exists: it changes the given fields, replaces all, or is no edit at all. */
   readonly rewrite: "given" | "whole" | "never";
   readonly isPublic: boolean;
+  readonly needsSudo: boolean;
 }
 
 /** Named objects of one kind, such as roles. */
@@ -94,6 +96,7 @@ function endpointOf(pattern: string, item: PathItem): Endpoint {
     fields: body ?? Object.fromEntries(query.flatMap(({ name, schema }) => (name === "list" ? [] : [[name, schema]]))),
     rewrite: item["x-strongroom-rewrite"] ?? (patch ? "whole" : "given"),
     isPublic: item["x-vault-unauthenticated"] === true,
+    needsSudo: item["x-vault-sudo"] === true,
   };
 }
 

@@ -13,6 +13,7 @@ import {
   Ticket,
   UserRound,
   Users,
+  WandSparkles,
 } from "lucide-react";
 import { type ComponentType, createElement } from "react";
 import { useNamespace } from "../api/location.ts";
@@ -21,10 +22,11 @@ import { type Rules, useRules } from "../api/rules.ts";
 import { lazy as lazyWith } from "../components/lazy.tsx";
 import { Loading } from "../components/states.tsx";
 import type { SectionProps } from "../pages/section-props.ts";
+import { offersSetup } from "../pages/setup/catalog.ts";
 import { useSession } from "../session/store.ts";
 
 /** What decides whether the menu offers a section. */
-interface Standing extends Pick<Rules, "may" | "mayBelow"> {
+interface Standing extends Pick<Rules, "may" | "maySome" | "mayBelow"> {
   readonly mounts: Mounts;
   /** True in the root namespace. */
   readonly isRoot: boolean;
@@ -84,6 +86,13 @@ export const SECTIONS: readonly Section[] = [
       mounts.logins.some(({ path }) => path !== "auth/token/" && mayBelow(path)) || may("sys/auth/new", "sudo"),
   },
   {
+    name: "setup",
+    title: "Set up",
+    icon: WandSparkles,
+    View: lazy(() => import("../pages/setup/page.tsx")),
+    isOffered: offersSetup,
+  },
+  {
     name: "access",
     title: "Access",
     icon: ShieldCheck,
@@ -104,7 +113,7 @@ export const SECTIONS: readonly Section[] = [
     title: "Audit",
     icon: ScrollText,
     View: lazy(() => import("../pages/audit/page.tsx")),
-    isOffered: ({ may }) => may("sys/audit-tail", "sudo"),
+    isOffered: ({ may }) => may("sys/audit-tail", "sudo") || may("sys/audit", "sudo"),
   },
   {
     name: "ceremony",
@@ -128,5 +137,8 @@ export function useUsableSections(): readonly Section[] | undefined {
   if (!rules.isKnown || isPending) return undefined;
   // A token that may not read its rules is offered only what its mounts show.
   const may: Rules["may"] = rules.isBlind ? () => false : rules.may;
-  return SECTIONS.filter(({ isOffered }) => isOffered?.({ may, mayBelow: rules.mayBelow, mounts, isRoot, isPerson }));
+  const maySome: Rules["maySome"] = rules.isBlind ? () => false : rules.maySome;
+  return SECTIONS.filter(({ isOffered }) =>
+    isOffered?.({ may, maySome, mayBelow: rules.mayBelow, mounts, isRoot, isPerson }),
+  );
 }

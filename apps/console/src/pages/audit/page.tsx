@@ -1,13 +1,16 @@
 /** The audit trail of the whole cluster. The filter is in the address, so a search can be passed on as a link. */
 import { type ReactNode, useState } from "react";
 import { useSearch } from "wouter";
-import { goTo } from "../../api/location.ts";
+import { goTo, useNamespace } from "../../api/location.ts";
 import { queryString } from "../../api/paths.ts";
 import { queries } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Checkbox, Form, SelectField, TextField } from "../../components/form.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
+import { Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
+import { Devices, mayListDevices } from "./devices.tsx";
 import { LiveRequests } from "./live.tsx";
 import { type Filter, SearchResults } from "./search.tsx";
 
@@ -15,6 +18,7 @@ const TABS = [
   { text: "Live", href: "/audit" },
   { text: "Search", href: "/audit/search" },
 ];
+const DEVICES = { text: "Devices", href: "/audit/devices" };
 const OPERATIONS = {
   "": "any",
   read: "read",
@@ -28,6 +32,27 @@ const LIVE_FILTERS = ["path", "client", "operation", "errors"] as const;
 const SEARCH_FILTERS = [...LIVE_FILTERS, "source", "request-id", "since", "until"] as const;
 
 export default function AuditPage({ path }: SectionProps): ReactNode {
+  const rules = useRules();
+  const isRoot = useNamespace() === "";
+  if (!rules.isKnown) return <Loading />;
+  const mayRead = rules.may("sys/audit-tail", "sudo");
+  const hasDevices = isRoot && mayListDevices(rules);
+  const tabs = [...(mayRead ? TABS : []), ...(hasDevices ? [DEVICES] : [])];
+  return (
+    <Page title="Audit" lead="Every request that any node has answered. Values are never recorded.">
+      {path === "devices" || (hasDevices && !mayRead) ? (
+        <>
+          <Tabs tabs={tabs} current={DEVICES.href} />
+          <Devices />
+        </>
+      ) : (
+        <Trail path={path} tabs={tabs} />
+      )}
+    </Page>
+  );
+}
+
+function Trail({ path, tabs }: SectionProps & { readonly tabs: typeof TABS }): ReactNode {
   useSearch();
   const isSearch = path === "search";
   const given = new URLSearchParams(location.search);
@@ -41,11 +66,11 @@ export default function AuditPage({ path }: SectionProps): ReactNode {
     if (JSON.stringify(next) === key) void queries.invalidateQueries({ queryKey: ["audit-search"] });
   };
   return (
-    <Page title="Audit" lead="Every request that any node has answered. Values are never recorded.">
-      <Tabs tabs={TABS} current={page} />
+    <>
+      <Tabs tabs={tabs} current={page} />
       <FilterForm key={`form ${key}`} initial={filter} isSearch={isSearch} onSubmit={apply} />
       {isSearch ? <SearchResults filter={filter} /> : <LiveRequests key={key} filter={filter} />}
-    </Page>
+    </>
   );
 }
 

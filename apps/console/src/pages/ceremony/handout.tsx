@@ -4,6 +4,7 @@ import { useSealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { Button } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
+import { download } from "../../components/download.tsx";
 import { Checkbox, Form } from "../../components/form.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
@@ -94,10 +95,4 @@ export function RootToken({ token, children }: { readonly token: string; readonl
       {children}
     </Card>
   );
-}
-
-function download(name: string, text: string): void {
-  const href = URL.createObjectURL(new Blob([`${text}\n`], { type: "text/plain" }));
-  Object.assign(document.createElement("a"), { href, download: name }).click();
-  URL.revokeObjectURL(href);
 }

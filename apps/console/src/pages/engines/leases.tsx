@@ -2,8 +2,9 @@
 import { Folder, Timer, Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { encodePath } from "../../api/paths.ts";
-import { useList, useLoad, useMay } from "../../api/queries.ts";
+import { useList, useLoad } from "../../api/queries.ts";
 import { hasStatus, write } from "../../api/request.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts, Page } from "../../components/layout.tsx";
@@ -18,6 +19,10 @@ export function leasesHref(prefix: string): string {
   return `/engines/${LEASES}${encodePath(prefix)}`;
 }
 
+export function mayListLeases({ may }: Pick<Rules, "may">, prefix: string): boolean {
+  return ["list", "sudo"].every((capability) => may(`sys/leases/lookup/${prefix}`, capability));
+}
+
 interface Lease {
   readonly issue_time: string;
   readonly expire_time: string | null;
@@ -28,16 +33,19 @@ interface Lease {
 
 /** `path` is a lease's ID, or a prefix that ends in a slash. */
 export function LeasesPage({ path }: { readonly path: string }): ReactNode {
+  const rules = useRules();
   const steps = path.match(/[^/]+\/?/g) ?? [];
+  const levels = ["Leases", ...steps].map((step, index) => ({
+    text: step.replace("/", ""),
+    prefix: steps.slice(0, index).join(""),
+  }));
+  const title = levels.pop()?.text ?? "";
   const crumbs = [
     { text: "Engines", href: "/engines" },
-    { text: "Leases", href: leasesHref("") },
-    ...steps.map((step, index) => ({
-      text: step.replace("/", ""),
-      href: leasesHref(steps.slice(0, index + 1).join("")),
-    })),
+    ...levels
+      .filter(({ prefix }) => mayListLeases(rules, prefix))
+      .map(({ text, prefix }) => ({ text, href: leasesHref(prefix) })),
   ];
-  const title = crumbs.pop()?.text ?? "";
   const isPrefix = path === "" || path.endsWith("/");
   const action = isPrefix ? path !== "" && <RevokePrefix prefix={path} /> : <RevokeLease key={path} id={path} />;
   return (
@@ -48,20 +56,23 @@ export function LeasesPage({ path }: { readonly path: string }): ReactNode {
 }
 
 function LeaseList({ prefix }: { readonly prefix: string }): ReactNode {
+  const rules = useRules();
   const path = `sys/leases/lookup/${prefix}`;
+  const opens = (name: string): boolean =>
+    name.endsWith("/") ? mayListLeases(rules, prefix + name) : rules.may("sys/leases/lookup", "update");
   return (
     <>
       <Card flush>
         <Loaded query={useList(path)}>
           {({ keys }) =>
-            keys.length === 0 ? (
-              <Empty icon={Timer} title="No leases">
+            !keys.some(opens) ? (
+              <Empty icon={Timer} title={keys.length === 0 ? "No leases" : "No lease that your token may open"}>
                 A lease begins when an engine issues a credential, or a client logs in.
               </Empty>
             ) : (
               <NameList
                 label="Leases"
-                names={keys}
+                names={keys.filter(opens)}
                 hrefOf={(name) => leasesHref(prefix + name)}
                 iconOf={(name) => (name.endsWith("/") ? Folder : Timer)}
               />
@@ -103,7 +114,7 @@ function LeaseFacts({ id }: { readonly id: string }): ReactNode {
 export function RevokeLease({ id }: { readonly id: string }): ReactNode {
   const [isRevoked, setRevoked] = useState(false);
   const [general, own] = ["sys/leases/revoke", `sys/leases/revoke/${id}`];
-  const may = useMay([general, own]);
+  const { may } = useRules();
   if (isRevoked) return <Badge>revoked</Badge>;
   if (!may(general, "update") && !may(own, "update")) return null;
   return (
@@ -123,7 +134,8 @@ export function RevokeLease({ id }: { readonly id: string }): ReactNode {
 
 function RevokePrefix({ prefix }: { readonly prefix: string }): ReactNode {
   const path = `sys/leases/revoke-prefix/${prefix}`;
-  if (!useMay([path])(path, "sudo")) return null;
+  const { may } = useRules();
+  if (!may(path, "sudo") || !may(path, "update")) return null;
   return (
     <ActionButton
       dangerous

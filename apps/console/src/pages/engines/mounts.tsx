@@ -17,13 +17,13 @@ import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { useMay } from "../../api/queries.ts";
 import { remove, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { ActionButton } from "../../components/dialog.tsx";
 import { SelectField, TextField } from "../../components/form.tsx";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { Empty } from "../../components/states.tsx";
-import { leasesHref } from "./leases.tsx";
+import { leasesHref, mayListLeases } from "./leases.tsx";
 
 /** What differs between engines and auth methods. */
 export interface MountKind {
@@ -110,27 +110,30 @@ export function MountList({
   readonly kind: MountKind;
   readonly mounts: readonly Mount[];
 }): ReactNode {
-  const may = useMay([`${kind.table}new`, "sys/leases/lookup/"]);
+  const rules = useRules();
+  const mayEnable = ["update", kind.capability].every((each) => rules.maySome(`${kind.table}{path}`, each));
+  // A public auth method is listed for every token.
+  const usable = mounts.filter(({ path }) => rules.mayBelow(path));
   const actions = (
     <>
-      {kind === ENGINES && may("sys/leases/lookup/", "sudo") && (
+      {kind === ENGINES && mayListLeases(rules, "") && (
         <Link className="button" href={leasesHref("")}>
           <Timer />
           Leases
         </Link>
       )}
-      {may(`${kind.table}new`, kind.capability) && <EnableMount kind={kind} />}
+      {mayEnable && <EnableMount kind={kind} />}
     </>
   );
   return (
     <Page title={kind.title} lead={kind.lead} actions={actions}>
-      {mounts.length === 0 && (
+      {rules.isKnown && usable.length === 0 && (
         <Card>
           <Empty icon={Blocks} title="None is enabled that your token can use" />
         </Card>
       )}
       <div className="tiles">
-        {mounts.map(({ path, type, description }) => {
+        {usable.map(({ path, type, description }) => {
           const name = path.slice(kind.prefix.length);
           const detail = description || (kind.types[type] ?? type);
           return (
@@ -171,7 +174,8 @@ function EnableMount({ kind }: { readonly kind: MountKind }): ReactNode {
 export function DisableMount({ kind, mount }: { readonly kind: MountKind; readonly mount: Mount }): ReactNode {
   const name = mount.path.slice(kind.prefix.length, -1);
   const path = kind.table + name;
-  if (!useMay([path])(path, "delete") || mount.path === "auth/token/") return null;
+  const { may } = useRules();
+  if (!may(path, "delete") || (kind === LOGINS && !may(path, "sudo")) || mount.path === "auth/token/") return null;
   return (
     <ActionButton
       dangerous

@@ -1,22 +1,22 @@
 /** Runs one operation of a mount. Nothing is sent when the page opens, because a read may issue a credential. */
 import { useMutation } from "@tanstack/react-query";
-import { type ReactNode, useId, useState } from "react";
+import { type ReactNode, useState } from "react";
 import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
 import type { Query } from "../../api/paths.ts";
-import { useList } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
-import { Checkbox, Form, TextField } from "../../components/form.tsx";
+import { Checkbox, Form } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
-import { type Endpoint, filled, titleOf } from "../../forms/description.ts";
+import { type Endpoint, filled } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
 import { Result } from "../../forms/result.tsx";
 import { argumentsOf, bodyOf, durationText, type Edits } from "../../forms/values.ts";
 import { RevokeLease } from "./leases.tsx";
+import { NameField } from "./name-field.tsx";
 import type { Runnable } from "./places.ts";
 import type { Task } from "./tasks.ts";
 
@@ -35,8 +35,6 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
   const [edits, setEdits] = useState<Edits>({});
   const [isText, setText] = useState(true);
   const [isConfirming, setConfirming] = useState(false);
-  const suggestions = useId();
-  const known = useList(mountPath + task?.names, { enabled: task !== undefined }).data?.keys ?? [];
   const path = filled(endpoint.pattern, (name) => names[name] || name.toUpperCase());
   const isWrite = operation === "update" || operation === "delete";
   // The description gives a read the fields of the write beside it.
@@ -65,22 +63,17 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
   return (
     <>
       <Form className="card stack padded" onSubmit={() => (isWrite && !task ? setConfirming(true) : run.mutate())}>
-        {endpoint.parameters.map(({ name, description }) => (
-          <TextField
-            key={name}
-            required
-            label={titleOf(name)}
-            hint={description}
-            list={suggestions}
-            value={names[name] ?? ""}
-            onChange={(value) => setNames({ ...names, [name]: value })}
+        {endpoint.parameters.map((parameter) => (
+          <NameField
+            key={parameter.name}
+            endpoint={endpoint}
+            operation={operation}
+            parameter={parameter}
+            listPath={task && mountPath + task.names}
+            value={names[parameter.name] ?? ""}
+            onChange={(value) => setNames({ ...names, [parameter.name]: value })}
           />
         ))}
-        <datalist id={suggestions}>
-          {known.map((name) => (
-            <option key={name} value={name} />
-          ))}
-        </datalist>
         <Inputs fields={fields} edits={edits} onChange={setEdits} first={task?.first} />
         {takesText && (
           <Checkbox label="The plaintext is text: convert it to and from base64" checked={isText} onChange={setText} />

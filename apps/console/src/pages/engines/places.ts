@@ -1,13 +1,22 @@
 /** The names and addresses of a mount's pages. An object's page has its API path. */
 import type { Mount } from "../../api/node.ts";
 import { encodePath, queryString } from "../../api/paths.ts";
+import type { Rules } from "../../api/rules.ts";
 import type { Place } from "../../components/layout.tsx";
-import { type Collection, type Endpoint, type MountDescription, titleOf } from "../../forms/description.ts";
+import { type Collection, type Endpoint, filled, type MountDescription, titleOf } from "../../forms/description.ts";
 import type { MountKind } from "./mounts.tsx";
 import { TASKS, type Task } from "./tasks.ts";
 
 export const RUNNABLE = ["read", "list", "update", "delete"] as const;
 export type Runnable = (typeof RUNNABLE)[number];
+
+/** Each operation needs one of these capabilities. */
+export const CAPABILITIES = {
+  read: ["read"],
+  list: ["list"],
+  update: ["create", "update"],
+  delete: ["delete"],
+} as const;
 
 /** The operations on one object that its page links to. The others are under "All operations". */
 const USUAL_PARTS = ["config", "rotate", "password"];
@@ -60,14 +69,26 @@ export class MountPlaces {
     };
   }
 
-  /** Lists what can be done with one object. */
-  forItem({ listPath, endpoint }: Collection, name: string): Place[] {
+  /** Returns a page that has the path of an endpoint below the mount. */
+  at(text: string, pattern: string): Place {
+    return { text, href: this.#hrefOf(this.#path + pattern) };
+  }
+
+  /** Lists what the token can do with one object. */
+  forItem({ listPath, endpoint }: Collection, name: string, { may }: Pick<Rules, "may">): Place[] {
+    const allows = ({ pattern }: Endpoint, operation: Runnable): boolean =>
+      may(
+        filled(pattern, () => name),
+        ...CAPABILITIES[operation],
+      );
     const uses = this.tasks
-      .filter((task) => this.#path + task.names === listPath)
+      .filter((task) => this.#path + task.names === listPath && allows(task.endpoint, task.operation))
       .map((task) => this.ofTask(task, name));
     const parts = USUAL_PARTS.flatMap((part) => {
       const found = this.endpointAt(`${this.#below(endpoint.pattern)}/${part}`);
-      return found ? [{ ...this.ofOperation("update", found, name), text: titleOf(part) }] : [];
+      return found && allows(found, "update")
+        ? [{ ...this.ofOperation("update", found, name), text: titleOf(part) }]
+        : [];
     });
     return [...uses, ...parts];
   }

@@ -62,16 +62,22 @@ export function giveSecondFactors(requestId: string, codes: ReadonlyMap<string, 
 }
 
 /** Returns the address to which the provider sends the browser back. It is the one that Vault's console uses. */
-function redirectUriOf(mount: string): string {
+export function redirectUriOf(mount: string): string {
   return `${location.origin}${BASE}/vault/auth/${mount}/oidc/callback`;
 }
 
-/** Sends this tab to the provider. A popup could be blocked, or lose its opener. */
-export async function startOidc(mount: string, role: string): Promise<void> {
+/** Begins a login. Returns the provider's address, and the nonce with which its answer is redeemed. */
+export async function oidcAddress(mount: string, role: string): Promise<{ address: string; nonce: string }> {
   const nonce = crypto.getRandomValues(new Uint32Array(5)).join("-");
   const body = { role, redirect_uri: redirectUriOf(mount), client_nonce: nonce };
   const { auth_url: address } = await write<{ auth_url: string }>(`auth/${mount}/oidc/auth_url`, body, { token: "" });
   if (!/^https?:/.test(address)) throw new Error(`The role must allow the redirect URI ${body.redirect_uri}.`);
+  return { address, nonce };
+}
+
+/** Sends this tab to the provider. A popup could be blocked, or lose its opener. */
+export async function startOidc(mount: string, role: string): Promise<void> {
+  const { address, nonce } = await oidcAddress(mount, role);
   const page = location.pathname.slice(BASE.length) + location.search;
   sessionStorage.setItem(OIDC_KEY, JSON.stringify({ mount, namespace: currentNamespace(), nonce, page }));
   location.assign(address);
@@ -85,7 +91,10 @@ export function takeOidcLogin(): OidcLogin | undefined {
 }
 
 /** Redeems the provider's answer. The nonce ties it to this tab, so the link of another login is refused. */
-export async function finishOidc({ mount, namespace, nonce }: OidcLogin, answer: URLSearchParams): Promise<Auth> {
+export async function finishOidc(
+  { mount, namespace, nonce }: Omit<OidcLogin, "page">,
+  answer: URLSearchParams,
+): Promise<Auth> {
   const [state = "", code = "", error = ""] = ["state", "code", "error"].map((name) => answer.get(name) ?? "");
   const call = { path: `auth/${mount}/oidc/callback`, query: { state, code, error, client_nonce: nonce }, namespace };
   return (await request<{ auth: Auth }>({ operation: "read", token: "", ...call })).auth;

@@ -8,6 +8,7 @@ import { Failure, Loading, Notice } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
 import { sessions } from "../../session/store.ts";
+import { offerAnswer } from "../setup/oidc-answer.ts";
 import { Credentials } from "./credentials.tsx";
 import { type Auth, finishOidc, type MfaRequirement, takeOidcLogin, type Wrapping } from "./methods.ts";
 import { SecondFactors } from "./second-factors.tsx";
@@ -33,7 +34,10 @@ export function LoginPage(): ReactNode {
     mutationFn: async () => {
       const [answer, login] = [new URLSearchParams(location.search), takeOidcLogin()];
       goTo(login?.page ?? "/login", { replace: true });
-      if (login === undefined) throw new Error("This tab has not started that login. Log in again.");
+      if (login === undefined) {
+        offerAnswer(answer);
+        throw new Error("This tab has not started that login. Log in again.");
+      }
       await accept(await finishOidc(login, answer));
     },
   });

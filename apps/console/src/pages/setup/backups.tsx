@@ -1,0 +1,95 @@
+/** The backup schedules, each with the outcome of its last run. */
+import { Archive, Trash2 } from "lucide-react";
+import type { ReactNode } from "react";
+import { useList, useRead } from "../../api/queries.ts";
+import { remove } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
+import { Command } from "../../components/copy.tsx";
+import { ActionButton } from "../../components/dialog.tsx";
+import { Badge, Card, Facts } from "../../components/layout.tsx";
+import { Empty, Failure, Loaded, Notice } from "../../components/states.tsx";
+import { Ago } from "../../components/time.tsx";
+import { durationText } from "../../forms/values.ts";
+import { sizeText } from "../cluster/size.ts";
+import { SCHEDULES } from "./catalog.ts";
+import { SetupLink } from "./setup-link.tsx";
+
+export interface ScheduleStatus {
+  readonly consecutive_errors: number;
+  readonly last_removal_error: string;
+  readonly last_snapshot_error: string;
+  readonly last_snapshot_url: string;
+  readonly last_success_bytes: number;
+  readonly last_success_start: string;
+  readonly next_snapshot_start: string;
+  readonly shares_data_disk: boolean;
+}
+
+export const SHARED_DISK = "The backups are on the same disk as a node's data, so one failure would destroy both.";
+const REFRESH_MS = 10_000;
+
+export function Backups(): ReactNode {
+  return (
+    <>
+      <Loaded query={useList(`${SCHEDULES}config`)}>
+        {({ keys }) =>
+          keys.length === 0 ? (
+            <Card>
+              <Empty icon={Archive} tone="warn" title="No backup is scheduled" action={<SetupLink name="backup" />} />
+            </Card>
+          ) : (
+            keys.map((name) => <Schedule key={name} name={name} />)
+          )
+        }
+      </Loaded>
+      <Command words={["list", `${SCHEDULES}config`]} />
+    </>
+  );
+}
+
+function Schedule({ name }: { readonly name: string }): ReactNode {
+  const { may } = useRules();
+  const [path, statusPath] = [`${SCHEDULES}config/${name}`, `${SCHEDULES}status/${name}`];
+  const allows = (at: string, capability: string): boolean => may(at, capability) && may(at, "sudo");
+  const settings = useRead<{ interval: number; retain: number }>(path, { enabled: allows(path, "read") }).data;
+  const status = useRead<ScheduleStatus>(statusPath, { enabled: allows(statusPath, "read"), everyMs: REFRESH_MS });
+  const actions = allows(path, "delete") && (
+    <ActionButton
+      dangerous
+      verb="Delete"
+      icon={Trash2}
+      title={`Delete the schedule ${name}?`}
+      typed={name}
+      command={["delete", path]}
+      run={() => remove(path)}
+    >
+      <p>It takes no more backups. Its files stay.</p>
+    </ActionButton>
+  );
+  const problem = status.data?.last_snapshot_error || status.data?.last_removal_error;
+  return (
+    <Card title={name} actions={actions}>
+      <Failure error={status.error} />
+      {problem && <Notice tone="bad">{problem}</Notice>}
+      {status.data?.shares_data_disk && <Notice tone="warn">{SHARED_DISK}</Notice>}
+      <Facts
+        facts={{
+          ...(status.data && scheduleFacts(status.data)),
+          Schedule: settings && `every ${durationText(settings.interval)}, keeps ${settings.retain}`,
+        }}
+      />
+    </Card>
+  );
+}
+
+export function scheduleFacts(status: ScheduleStatus): Record<string, ReactNode> {
+  const { consecutive_errors: errors, last_success_start: last, next_snapshot_start: next } = status;
+  const state = last ? <Badge tone="good">working</Badge> : <Badge>no backup yet</Badge>;
+  return {
+    State: errors > 0 ? <Badge tone="bad">failing</Badge> : state,
+    "Last backup": last && <Ago time={last} />,
+    File: last && <code>{status.last_snapshot_url}</code>,
+    Size: last && sizeText(status.last_success_bytes),
+    "Next run": next && <Ago time={next} />,
+  };
+}

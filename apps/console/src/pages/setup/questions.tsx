@@ -1,0 +1,84 @@
+/** The inputs of a recipe. */
+import type { ReactNode } from "react";
+import { Field, TextField, VERBATIM } from "../../components/form.tsx";
+import { ReferencePicker } from "../../components/references.tsx";
+import type { Answers, Question } from "./recipe.ts";
+
+interface QuestionsProps {
+  readonly questions: readonly Question[];
+  readonly answers: Answers;
+  readonly onChange: (answers: Answers) => void;
+}
+
+export function Questions({ questions, answers, onChange }: QuestionsProps): ReactNode {
+  const input = (question: Question): ReactNode => (
+    <Input
+      key={question.name}
+      question={question}
+      value={answers[question.name] ?? ""}
+      onChange={(value) => onChange({ ...answers, [question.name]: value })}
+    />
+  );
+  return (
+    <>
+      {questions.filter(({ isFolded }) => !isFolded).map(input)}
+      {/* The browser cannot point at an invalid input that is folded away. */}
+      <details className="more" onInvalid={({ currentTarget }) => currentTarget.setAttribute("open", "")}>
+        <summary>More options</summary>
+        <div className="stack">{questions.filter(({ isFolded }) => isFolded).map(input)}</div>
+      </details>
+    </>
+  );
+}
+
+function Input(props: { question: Question; value: string; onChange: (value: string) => void }): ReactNode {
+  const { question, value, onChange } = props;
+  const { label, hint, placeholder, kind, options, format, isOptional = false } = question;
+  if (kind === "policies") {
+    return (
+      <ReferencePicker
+        kind="policy"
+        label={label}
+        hint={hint}
+        required={!isOptional}
+        values={value.split(",").filter(Boolean)}
+        onChange={(names) => onChange(names.join(","))}
+      />
+    );
+  }
+  const common = { value, placeholder, required: !isOptional };
+  const change = ({ target }: { target: { value: string } }): void => onChange(target.value);
+  if (options !== undefined) {
+    return (
+      <Field label={label} hint={hint}>
+        {(tied) => (
+          <select {...tied} value={value} onChange={change}>
+            {Object.entries(options).map(([option, text]) => (
+              <option key={option} value={option}>
+                {text}
+              </option>
+            ))}
+          </select>
+        )}
+      </Field>
+    );
+  }
+  if (kind === "lines" || kind === "secret-lines") {
+    const className = kind === "secret-lines" && value !== "" ? "masked" : "mono";
+    return (
+      <Field label={label} hint={hint}>
+        {(tied) => <textarea {...VERBATIM} {...tied} {...common} className={className} onChange={change} />}
+      </Field>
+    );
+  }
+  return (
+    <TextField
+      {...common}
+      {...format}
+      type={kind === "secret" ? "password" : "text"}
+      label={label}
+      hint={hint}
+      onChange={onChange}
+    />
+  );
+}
