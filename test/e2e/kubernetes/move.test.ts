@@ -168,7 +168,7 @@ describe("the move from Sealed Secrets", () => {
     await world.shell(`openssl req -x509 -nodes -newkey rsa:2048 -subj /O=old -keyout ${old}.key -out ${old}.crt
       kubectl create secret tls old -n kube-system --key=${old}.key --cert=${old}.crt
       kubectl label secret old -n kube-system sealedsecrets.bitnami.com/sealed-secrets-key=active
-      ${blocksOf("sealed-secrets.md", { language: "" })[0]?.replace("rsa-4096", "rsa-2048")}`);
+      ${blocksOf("sealed-secrets.md")[0]?.replace("rsa-4096", "rsa-2048")}`);
     const seal = async (namespace: string) => {
       const secret = {
         apiVersion: "v1",
