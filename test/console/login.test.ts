@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { connect } from "node:tls";
+import { PLAIN_HOST } from "@strongroom/bench/chromium";
 import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { PASSWORD, Slapd } from "../engines/directory/slapd.ts";
 import { startProvider } from "../logins/oidc-provider.ts";
 import { browsers, button, confirm, inspect, link, logIn, logInAs, sees } from "./browser.ts";
-import { PLAIN_HOST } from "./chromium.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const MINUTE = 60_000;
@@ -55,6 +55,18 @@ describe("the first page", () => {
     expect(bytes).toBeLessThan(200_000);
     await button(page, "Password").click();
     await inspect(page, "login");
+
+    // A user who is logged in begins at the start page, in a browser that has nothing cached.
+    const session = await logInAs(page, "ann")
+      .then(() => tokenOf(page))
+      .then(() => page.evaluate("JSON.stringify(sessionStorage)"));
+    const fresh = await newPage();
+    await fresh.addInitScript(`Object.assign(sessionStorage, ${String(session)})`);
+    await fresh.goto(url(""), { waitUntil: "networkidle" });
+    await link(fresh, "secret/app").waitFor();
+    expect(
+      await fresh.evaluate("performance.getEntries().reduce((sum, e) => sum + (e.transferSize ?? 0), 0)"),
+    ).toBeLessThan(200_000);
   });
 });
 

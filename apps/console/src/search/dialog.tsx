@@ -100,6 +100,6 @@ function statusOf(sources: readonly Source[], count: number): string {
   if (sources.some(({ isLoading }) => isLoading)) return "Searching…";
   const partial = sources.filter(({ isComplete }) => !isComplete).map(({ title }) => title.toLowerCase());
   const found = `${count === 0 ? "No" : count.toLocaleString("en")} ${count > 1 ? "matches" : "match"}`;
-  const gaps = partial.length === 0 ? "" : ` Not all ${partial.join(" and ")} could be listed.`;
+  const gaps = partial.length === 0 ? "" : ` Not all ${partial.join(", ")} could be listed.`;
   return `${found} among the names that your token can list or that its rules give.${gaps}`;
 }

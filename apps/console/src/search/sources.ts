@@ -39,7 +39,7 @@ export function useSources(): readonly Source[] {
     useSource("Secrets", secrets, secrets.data?.isComplete, ({ found }) =>
       found.map((path) => hit(path.endsWith("/") ? Folder : FileKey, path, "", () => `/secrets/${encodePath(path)}`)),
     ),
-    useSource("Roles", roles, roles.data?.isComplete, ({ found }) =>
+    useSource("Roles and users", roles, roles.data?.isComplete, ({ found }) =>
       found.map(({ mount, name, use, href }) => hit(Blocks, name, mount.path, () => href ?? use?.href ?? "")),
     ),
     useSource("People", people, true, (all) =>

@@ -11,8 +11,8 @@ import { ActionButton } from "../../components/dialog.tsx";
 import { SelectField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { policyHref } from "../../components/references.tsx";
+import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
-import { Table } from "../../components/table.tsx";
 import { Moment } from "../../components/time.tsx";
 import { Effects, TextChanges } from "./policy-effects.tsx";
 
@@ -62,10 +62,11 @@ export function PolicyHistory({ name, mayWrite }: { readonly name: string; reado
             )}
             <Comparison key={chosen} name={name} history={history} chosen={chosen} mayWrite={mayWrite} />
             <Card flush title="Versions">
-              <Table
+              <SearchTable
                 label="Versions"
                 rows={history.versions.toReversed()}
                 keyOf={({ version }) => String(version)}
+                textOf={({ version, created_by: author }) => `${version} ${author?.actor ?? ""}`}
                 columns={{
                   Version: ({ version }) => (
                     <Link className="nowrap" href={`${policyHref(name)}?view=history&version=${version}`}>

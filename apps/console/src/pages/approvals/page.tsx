@@ -1,5 +1,5 @@
 /** What waits for the user's approval, the user's own requests, and the groups that take requests. */
-import { CircleCheck, UserX } from "lucide-react";
+import { UserX } from "lucide-react";
 import type { ReactNode } from "react";
 import { isOpen, useHeldRequests } from "../../api/approvals.ts";
 import { Command } from "../../components/copy.tsx";
@@ -31,7 +31,7 @@ function Overview(): ReactNode {
         <Loaded query={useHeldRequests("waiting")}>
           {({ requests, next }) =>
             requests.length === 0 ? (
-              <Empty icon={CircleCheck} tone="good" title="Nothing waits for you" />
+              <p className="muted padded">Nothing waits for you.</p>
             ) : (
               <>
                 <RequestList label="Waiting for your approval" requests={requests} />

@@ -5,7 +5,7 @@ import { type Decision, type HeldRequest, isOpen, REASON_LENGTH, requesterOf, su
 import { type Json, textOf } from "../../api/json.ts";
 import { shownName } from "../../api/people.ts";
 import { useAction, useLoad } from "../../api/queries.ts";
-import { request as send, write } from "../../api/request.ts";
+import { hasStatus, request as send, write } from "../../api/request.ts";
 import { refreshRules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
@@ -37,11 +37,12 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
     send<Json>({ operation: "update", path: "sys/approvals/run", body: { accessor: id }, exact: true }),
   );
   const { data } = query;
+  const isOver = hasStatus(query.error, 400, 403) || (data !== undefined && !isOpen(data));
+  const hasJoined = data?.group !== undefined && data.state === "done";
   useEffect(() => {
-    if (data === undefined || isOpen(data)) return;
-    setEnded(true);
-    if (data.group) refreshRules();
-  }, [data]);
+    setEnded(isOver);
+    if (hasJoined) refreshRules();
+  }, [isOver, hasJoined]);
 
   const isRead = data?.request_operation === "read" || data?.request_operation === "list";
   const runButton = (

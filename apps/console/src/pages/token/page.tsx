@@ -20,6 +20,9 @@ import { type Session, sessions, useSession } from "../../session/store.ts";
 
 const [LOOKUP, RENEW, REVOKE] = ["auth/token/lookup-self", "auth/token/renew-self", "auth/token/revoke-self"];
 
+/** The rules for these come last, since most of them are the same for every token. */
+const BUILT_IN = /^(?:auth\/token|cubbyhole|identity|sys)\//;
+
 export default function TokenPage(): ReactNode {
   const session = useSession() as Session;
   const { isKnown, isBlind, may } = useRules(session.namespace);
@@ -44,11 +47,13 @@ function Details({ session }: { readonly session: Session }): ReactNode {
   const isHome = useNamespace() === namespace;
   const renewal = useAction(() => extend(session));
   const policies = (names: readonly string[] = []): ReactNode =>
-    names.length > 0 && (
-      <span className="row">
-        {names.map((name) => (isHome ? <PolicyLink key={name} name={name} /> : <span key={name}>{name}</span>))}
+    names.length > 0 &&
+    names.map((name, index) => (
+      <span key={name}>
+        {index > 0 && ", "}
+        {isHome ? <PolicyLink name={name} /> : name}
       </span>
-    );
+    ));
   const actions = (facts: TokenFacts): ReactNode => (
     <>
       {facts.renewable && may(RENEW, "update") && (
@@ -132,7 +137,9 @@ function Permissions({ namespace }: { readonly namespace: string }): ReactNode {
       ) : (
         <SearchTable
           label="Rules"
-          rows={rulesOf(acl).toSorted(([a], [b]) => (a < b ? -1 : 1))}
+          rows={rulesOf(acl).toSorted(
+            ([a], [b]) => Number(BUILT_IN.test(a)) - Number(BUILT_IN.test(b)) || (a < b ? -1 : 1),
+          )}
           keyOf={([pattern]) => pattern}
           textOf={([pattern, { capabilities }]) => `${pattern} ${capabilities.join(" ")}`}
           columns={{
