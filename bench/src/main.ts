@@ -11,6 +11,7 @@ import { budgetsBench } from "./budgets.ts";
 import { clientBench } from "./client-bench.ts";
 import { clusterBench } from "./cluster.ts";
 import { commandBench } from "./command-bench.ts";
+import { consoleBench } from "./console.ts";
 import { consumersBench } from "./consumers.ts";
 import { cpuBench } from "./cpu.ts";
 import { distanceBench } from "./distance.ts";
@@ -50,6 +51,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   client: clientBench,
   cluster: clusterBench,
   command: commandBench,
+  console: consoleBench,
   consumers: consumersBench,
   cpu: cpuBench,
   distance: distanceBench,
