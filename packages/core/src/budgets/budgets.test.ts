@@ -139,6 +139,24 @@ describe("the turns", () => {
     expect(await stepsInTenTurns(40, { hasCompany: true })).toBe(1);
   });
 
+  it("serve the backlog of a light tenant before the further long steps of a busy one", async () => {
+    const { budgets, time, turn } = ledger();
+    const order: string[] = [];
+    const queue = (account: Account, count: number, stepMs: number): void => {
+      const step = (): void => {
+        order.push(account.client);
+        time.advance(stepMs);
+      };
+      for (let index = 0; index < count; index++) void budgets.turns.wait(account, step);
+    };
+    queue(accountIn(TENANT, "busy"), 10, 40);
+    await turn();
+    await turn();
+    queue(accountIn(ROOT_NAMESPACE, "light"), 15, 1);
+    for (let count = 0; count < 30; count++) await turn().then(() => time.advance(count < 5 ? 0 : 200));
+    expect(order).toEqual([...Array(2).fill("busy"), ...Array(15).fill("light"), ...Array(8).fill("busy")]);
+  });
+
   it("lose no time if the tenant is alone, or its steps are short", async () => {
     expect(await stepsInTenTurns(40, { hasCompany: false })).toBe(10);
     expect(await stepsInTenTurns(5, { hasCompany: true })).toBe(10);

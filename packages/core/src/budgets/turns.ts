@@ -1,6 +1,6 @@
 /**
  * Divides a worker's CPU time. Each tenant may work for a few milliseconds in one turn of the event loop. Its further
- * work waits for a later turn, in which the tenants that wait alternate, and so do the clients of each.
+ * work waits for a later turn, in which the tenant that has worked least goes first, and the clients of each alternate.
  */
 import { asError, type Clock, type Counter, type Metrics, type Timers } from "@strongroom/runtime";
 import { budgetWaits } from "./budget-metrics.ts";
@@ -17,6 +17,10 @@ const LONG_TURN_MS = 3 * TURN_MS;
 const REST_MS_MAX = 150;
 /** The time for which a tenant counts as present after its last work. */
 const PRESENT_MS = 1000;
+/** A tenant's past work counts half once the worker has done this much more. It also counts as this much at most. */
+const HALF_LIFE_MS = 100;
+/** A tenant is light if it has lately worked less than this share of what the busiest one has. */
+const LIGHT_SHARE = 1 / 4;
 
 /** How far the work has come. A client's work that is further goes first, so that few of its results exist at a time. */
 export type Progress = "new" | "handler" | "response";
@@ -31,6 +35,8 @@ export class Turns {
   /** The time that each tenant has worked since the last turn began. */
   readonly #spentMs = new Map<string, number>();
   #totalMs = 0;
+  /** The time that each tenant has worked in earlier turns, which fades. */
+  readonly #pastMs = new Map<string, number>();
   /** The work that waits, by tenant and client. Both maps are in the order of service. */
   readonly #waiting = new Map<string, Queues>();
   #isScheduled = false;
@@ -98,32 +104,60 @@ export class Turns {
     this.#isScheduled = false;
     const startMs = this.#clock.monotonicMs();
     const lastTurnMs = startMs - (this.#servedAtMs ?? startMs);
-    if (this.#hasLightTenant()) this.#lightAtMs = startMs;
-    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs);
+    const lightMs = this.#fade() * LIGHT_SHARE;
+    if (this.#hasLightTenant(lightMs)) this.#lightAtMs = startMs;
+    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs, lightMs);
     this.#spentMs.clear();
     this.#totalMs = 0;
     this.#servedAtMs = undefined;
-    // An entry that is set again moves to the end of its map, and the loop meets it again.
-    for (const [tenant, clients] of this.#waiting) {
-      if (this.#totalMs >= TURN_MS) break;
-      if (this.#resting.has(tenant)) continue;
+    for (let next = this.#next(); next !== undefined && this.#totalMs < TURN_MS; next = this.#next()) {
+      const [tenant, clients] = next;
+      const [beforeMs, ownMs] = [this.#totalMs, this.#spentMs.get(tenant) ?? 0];
       this.#servedAtMs = startMs;
       await this.#slice(clients);
+      this.#spentMs.set(tenant, ownMs + this.#totalMs - beforeMs);
       this.#waiting.delete(tenant);
       if (clients.size > 0) this.#waiting.set(tenant, clients);
     }
     if (this.#servedAtMs !== undefined) this.#schedule();
   }
 
-  #hasLightTenant(): boolean {
-    if (this.#spentMs.size < 2 && this.#waiting.size === 0) return false;
-    return [...this.#spentMs].some(([tenant, ms]) => ms < TURN_MS && !this.#waiting.has(tenant));
+  /** Adds the last turn to the tenants' past work, and returns that of the busiest one. */
+  #fade(): number {
+    const factor = 0.5 ** (this.#totalMs / HALF_LIFE_MS);
+    let mostMs = 0;
+    for (const tenant of this.#spentMs.keys()) if (!this.#pastMs.has(tenant)) this.#pastMs.set(tenant, 0);
+    for (const [tenant, pastMs] of this.#pastMs) {
+      const ms = Math.min(pastMs * factor + (this.#spentMs.get(tenant) ?? 0), HALF_LIFE_MS);
+      mostMs = Math.max(mostMs, ms);
+      if (ms < RESUME_MS) this.#pastMs.delete(tenant);
+      else this.#pastMs.set(tenant, ms);
+    }
+    return mostMs;
   }
 
-  /** Leaves the worker to the tenants that do not wait. Their requests would otherwise meet a long turn at each stage. */
-  #rest(turnMs: number): void {
+  /** Returns the waiting tenant that has worked least. In equal turns, one with long steps would take nearly all the time. */
+  #next(): readonly [string, Queues] | undefined {
+    let [next, leastMs]: [readonly [string, Queues] | undefined, number] = [undefined, Number.POSITIVE_INFINITY];
+    for (const entry of this.#waiting) {
+      const ms = (this.#pastMs.get(entry[0]) ?? 0) + (this.#spentMs.get(entry[0]) ?? 0);
+      if (ms < leastMs && !this.#resting.has(entry[0])) [next, leastMs] = [entry, ms];
+    }
+    return next;
+  }
+
+  #hasLightTenant(lightMs: number): boolean {
+    if (this.#spentMs.size < 2 && this.#waiting.size === 0) return false;
+    return [...this.#spentMs].some(
+      ([tenant, ms]) => (ms < TURN_MS && !this.#waiting.has(tenant)) || (this.#pastMs.get(tenant) ?? 0) < lightMs,
+    );
+  }
+
+  /** Leaves the worker to the light tenants. Their requests would otherwise meet a long turn at each stage. */
+  #rest(turnMs: number, lightMs: number): void {
     const busy = [...this.#spentMs.keys(), ...this.#waiting.keys()].filter(
-      (tenant) => !this.#resting.has(tenant) && this.isBusy({ tenant, client: "" }),
+      (tenant) =>
+        !this.#resting.has(tenant) && this.isBusy({ tenant, client: "" }) && (this.#pastMs.get(tenant) ?? 0) >= lightMs,
     );
     for (const tenant of busy) this.#resting.add(tenant);
     this.#timers.after(Math.min(2 * turnMs, REST_MS_MAX), () => {
