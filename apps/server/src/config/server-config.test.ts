@@ -326,7 +326,7 @@ describe("audit_stream", () => {
       fsync: false,
       segmentBytes: 64 * 1024 * 1024,
       segmentAgeMs: 86_400_000,
-      retentionBytes: 4096 * 1024 * 1024,
+      retentionBytes: undefined,
       retentionAgeMs: 30 * 86_400_000,
       fileDirectories: [],
     });

@@ -31,7 +31,8 @@ interface AuditConfig {
   readonly fsync: boolean;
   readonly segmentBytes: number;
   readonly segmentAgeMs: number;
-  readonly retentionBytes: number;
+  /** Undefined: it follows from the size of the volume. */
+  readonly retentionBytes: number | undefined;
   readonly retentionAgeMs: number;
   /** Directories that audit devices may write to; empty: any except the system's and the node's own. */
   readonly fileDirectories: readonly string[];
@@ -249,7 +250,7 @@ function readAudit(reader: ObjectReader, warnings: string[]): AuditConfig {
     fsync: audit.boolean("fsync") ?? false,
     segmentBytes: audit.integer("segment_size", 64 * 1024, 1024 * MIB) ?? 64 * MIB,
     segmentAgeMs: audit.durationMs("segment_age") ?? 24 * HOUR_MS,
-    retentionBytes: audit.integer("retention_size", MIB, Number.MAX_SAFE_INTEGER) ?? 4096 * MIB,
+    retentionBytes: audit.integer("retention_size", MIB, Number.MAX_SAFE_INTEGER),
     retentionAgeMs: audit.durationMs("retention_age") ?? 30 * 24 * HOUR_MS,
     fileDirectories: audit.strings("file_directories") ?? [],
   };
@@ -259,7 +260,7 @@ function readAudit(reader: ObjectReader, warnings: string[]): AuditConfig {
       throw new ConfigError(`audit_stream names ${JSON.stringify(path)}: its paths must be absolute`, section?.at);
     }
   }
-  if (config.retentionBytes < 2 * config.segmentBytes) {
+  if (config.retentionBytes !== undefined && config.retentionBytes < 2 * config.segmentBytes) {
     throw new ConfigError("retention_size of audit_stream must be at least twice its segment_size", section?.at);
   }
   return config;

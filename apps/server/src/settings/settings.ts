@@ -1,7 +1,6 @@
 /** The settings for a node's threads, resolved once by the main thread: plain data that can be sent to each of them. */
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, hostname } from "node:os";
-import { join, resolve as resolvePath } from "node:path";
 import { type DiskThresholds, NodeIdentity, type Pace } from "@strongroom/cluster/node";
 import type { BudgetLimits, ConfiguredAuditDevice } from "@strongroom/core";
 import type { Clock, Entropy, LogLevel } from "@strongroom/runtime";
@@ -15,6 +14,7 @@ import type {
   ServerConfig,
 } from "../config/index.ts";
 import type { LogFormat } from "../logger.ts";
+import { type AuditStreamSettings, auditSettings } from "./audit-settings.ts";
 import { generatedCaFingerprint, generatedHosts, type TlsSettings, tlsReader } from "./listener-tls.ts";
 import { listenHost, nodeAddresses } from "./node-addresses.ts";
 import { sealSettings } from "./seal-settings.ts";
@@ -23,17 +23,6 @@ import { SettingsError } from "./settings-error.ts";
 export interface ListenerSettings extends Omit<ListenerConfig, "tls" | "clusterAddress"> {
   /** Undefined: plain text. */
   readonly tls: TlsSettings | undefined;
-}
-
-export interface AuditStreamSettings {
-  readonly directory: string;
-  readonly fsync: boolean;
-  readonly segmentBytes: number;
-  readonly segmentAgeMs: number;
-  readonly retentionBytes: number;
-  readonly retentionAgeMs: number;
-  /** Directories that audit devices may write to; empty: any except the system's and the node's own. */
-  readonly fileDirectories: readonly string[];
 }
 
 export interface NodeSettings {
@@ -188,9 +177,4 @@ export function joinTokenIn(file: string | undefined): string | undefined {
 function tokenOfMember({ joinFile, storage }: ServerConfig): string | undefined {
   const token = joinTokenIn(joinFile);
   return token !== undefined && NodeIdentity.open(storage.path).membership !== undefined ? token : undefined;
-}
-
-function auditSettings({ audit, storage }: ServerConfig): AuditStreamSettings {
-  const { path, ...rest } = audit;
-  return { directory: path ?? join(resolvePath(storage.path), "audit"), ...rest };
 }

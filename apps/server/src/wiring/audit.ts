@@ -17,7 +17,8 @@ import { type AuditDevicesView, AuditHeadWriter, type Core } from "@strongroom/c
 import { asError, type Clock, type Entropy, type Logger, type Metrics, type Timers } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import type { ReplicatedStore } from "@strongroom/storage";
-import type { AuditStreamSettings, NodeSettings } from "../settings/settings.ts";
+import type { AuditStreamSettings } from "../settings/audit-settings.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 
 interface WorkerAuditParts {
   readonly settings: NodeSettings;

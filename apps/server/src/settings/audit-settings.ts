@@ -1,0 +1,38 @@
+/** The place and the size of a node's own audit records. */
+import { statfsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { ServerConfig } from "../config/index.ts";
+
+export interface AuditStreamSettings {
+  readonly directory: string;
+  readonly fsync: boolean;
+  readonly segmentBytes: number;
+  readonly segmentAgeMs: number;
+  readonly retentionBytes: number;
+  readonly retentionAgeMs: number;
+  /** Directories that audit devices may write to; empty: any except the system's and the node's own. */
+  readonly fileDirectories: readonly string[];
+}
+
+const RETENTION_BYTES = 4 * 1024 ** 3;
+
+/** By default the records take at most half of their volume, because a node with a full disk refuses every request. */
+export function auditSettings(
+  { audit, storage }: ServerConfig,
+  sizeOf: (directory: string) => number = volumeBytes,
+): AuditStreamSettings {
+  const { path, retentionBytes, ...rest } = audit;
+  const directory = path ?? join(resolve(storage.path), "audit");
+  const fittingBytes = Math.min(RETENTION_BYTES, Math.floor(sizeOf(directory) / 2));
+  return { ...rest, directory, retentionBytes: retentionBytes ?? Math.max(fittingBytes, 2 * rest.segmentBytes) };
+}
+
+/** The directory may not exist yet. A file system that reports no size counts as large. */
+function volumeBytes(directory: string): number {
+  try {
+    const { blocks, bsize } = statfsSync(directory);
+    return blocks * bsize || Number.POSITIVE_INFINITY;
+  } catch {
+    return dirname(directory) === directory ? Number.POSITIVE_INFINITY : volumeBytes(dirname(directory));
+  }
+}
