@@ -449,6 +449,18 @@ describe("offboarding in a namespace", () => {
   });
 });
 
+describe("the name of a link in the audit trail", () => {
+  it("offboards that link, and leaves its owner alone", async () => {
+    await start();
+    const mia = await login("mia");
+    await world.link({ ...vault.fields(), direction: "push", adopt: true }, mia);
+    await world.pass(5);
+    expect((await offboard("link-cloud")).problems).toEqual([]);
+    expect(await world.call("read", "sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
+    expect(await works(mia)).toBe(true);
+  });
+});
+
 describe("a revocation by path", () => {
   it("stops the earlier links of that login, also after its own row is deleted", async () => {
     await start();

@@ -103,6 +103,7 @@ describe("a link and a webhook", () => {
       { ...link, reaches: ["secret/data/app/*"] },
       { ...webhook, reaches: ["secret/data/db"] },
     ]);
+    expect(await reviewed("who-can", { path: "secret/data/", client: "link-cloud" })).toMatchObject([link]);
     expect(await reviewed("who-can", { path: "secret/data/other" })).toEqual([]);
     expect(await reviewed("diff", { name: "link", policy: rule("other", "read") })).toMatchObject([
       { ...link, changes: [{ path: "secret/data/app/*", lost: ["read"] }] },

@@ -47,13 +47,15 @@ export function isTokenOf(services: Pick<CoreServices, "dependencies">, client: 
   });
 }
 
-/** True if the client, or a token that it has created, made the link or the webhook. */
-export function isOwnerOf({ services, tx }: Review, { names }: Client, { owner }: Standing): boolean {
+/** True if the client, or a token that it has created, made the link or the webhook. A link is also a client itself. */
+export function isOwnerOf({ services, tx }: Review, client: Client, standing: Standing): boolean {
+  const { owner } = standing;
+  if (isLink(client, standing)) return true;
   if (owner === undefined) return false;
   const { creator, namespaceId } = owner;
   const home = services.namespaces.tree(tx, "read").ownerOf(ownedBy({ id: namespaceId }));
   const accessors = [...owner.accessors, ...(creator?.accessors ?? [])];
-  return isNamed(names, {
+  return isNamed(client.names, {
     tokens: [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
     entityIds: [owner.entityId, creator?.entityId ?? ""],
     roles: [...owner.roles.map((role) => (home?.path ?? "") + role), ...(creator?.roles ?? [])],
@@ -61,4 +63,10 @@ export function isOwnerOf({ services, tx }: Review, { names }: Client, { owner }
     roleName: "",
     namespaceId,
   });
+}
+
+/** True if the client has the name under which the audit trail records the link. */
+function isLink(client: Client, { kind, name, namespace }: Standing): boolean {
+  const isNamedAlike = kind === "link" && client.name === `link-${name}`;
+  return isNamedAlike && client.kind === "unknown" && client.namespace.id === namespace.id;
 }
