@@ -20,12 +20,15 @@ export class JsonRow<T extends object> {
   readonly #format: RowFormat<T>;
   readonly #member: string;
   readonly #newest: number;
+  /** The start of a row of the newest version. */
+  readonly #head: string;
 
   /** `what` names the row in errors. */
   constructor(what: string, format: RowFormat<T>) {
     this.#what = what;
     this.#format = format;
     [this.#member, this.#newest] = "format" in format ? ["format", format.format] : ["version", format.version];
+    this.#head = `{"${this.#member}":${this.#newest},`;
   }
 
   encode(row: T): Uint8Array {
@@ -33,7 +36,7 @@ export class JsonRow<T extends object> {
   }
 
   readonly decode = (bytes: Uint8Array): T => {
-    const { [this.#member]: version, ...stored } = JSON.parse(fromUtf8(bytes)) as Record<string, unknown>;
+    const { version, stored } = this.#parse(fromUtf8(bytes));
     const { older, defaults } = this.#format;
     const convert = older?.[version as number];
     if (convert !== undefined) return convert(stored);
@@ -57,5 +60,13 @@ export class JsonRow<T extends object> {
 
   write(storage: Pick<LogicalStorage, "put">, path: string, row: T): void {
     storage.put(path, this.encode(row));
+  }
+
+  /** Cuts the version from the text where it can, because copying an object without one member costs more than parsing it. */
+  #parse(text: string): { readonly version: unknown; readonly stored: object } {
+    if (text.startsWith(this.#head))
+      return { version: this.#newest, stored: JSON.parse(`{${text.slice(this.#head.length)}`) as object };
+    const { [this.#member]: version, ...stored } = JSON.parse(text) as Record<string, unknown>;
+    return { version, stored };
   }
 }

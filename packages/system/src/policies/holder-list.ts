@@ -7,7 +7,7 @@ import { utf8 } from "@strongroom/runtime";
 import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
-import { type Holder, holdersOf } from "./holders.ts";
+import { type Holder, visitHolders } from "./holders.ts";
 import { type Review, STEPS_OF_A_ROW } from "./review.ts";
 
 export const CLIENT_FIELD = {
@@ -49,10 +49,10 @@ export class HolderList {
   /** Calls `describe` for each selected holder of a namespace, and lists those for which it returns members. */
   async addHolders(home: Namespace, describe: (holder: Holder) => Promise<object | undefined>): Promise<void> {
     const { services, tx, nowMs } = this.#review;
-    for await (const holder of holdersOf(this.#review, home)) {
+    await visitHolders(this.#review, home, async (holder) => {
       const members = this.#selects(holder, home) ? await describe(holder) : undefined;
-      if (members !== undefined) this.#add({ ...this.#namesOf(holder, home), ...members });
-    }
+      if (members !== undefined) this.#add(Object.assign(this.#namesOf(holder, home), members));
+    });
     const untilMs = inNamespace(tx, home, () => services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs));
     if (untilMs === 0) return;
     const place = this.placeOf(home);
@@ -125,10 +125,10 @@ export class HolderList {
 
   /** One without an owner may be anyone's, so it is listed for every client. */
   #isOwned(standing: Standing): boolean {
-    if (this.#client === undefined || standing.owner === undefined) return true;
+    if (this.#client === undefined) return true;
     const isOwned = isOwnerOf(this.#review, this.#client, standing);
     this.#isClientKnown ||= isOwned;
-    return isOwned;
+    return isOwned || standing.owner === undefined;
   }
 
   /** A tenant learns no more of an owner from an enclosing namespace than the audit trail shows it. */
@@ -166,7 +166,7 @@ export class HolderList {
     const names = { kind, namespace: this.placeOf(home), id, name };
     if (kind === "group" || kind === "role") return names;
     const logins = entity === undefined ? [] : loginNamesOf(this.#mountsOf(home), entity);
-    if (entry === undefined) return { ...names, logins };
+    if (entry === undefined) return Object.assign(names, { logins });
     const { role = "", creator } = entry.lineage ?? {};
     const roles = [role, ...(creator?.roles ?? [])].filter((each) => each !== "" && each.startsWith(this.#within.path));
     return {

@@ -43,30 +43,47 @@ export interface Holder {
 
 const KNOWN_GROUP_SETS = 10_000;
 
-/** Yields the holders, and lets the worker serve other requests in between. Throws at the request's deadline. */
-export async function* holdersOf(review: Review, home: Namespace): AsyncGenerator<Holder> {
+/** Visits the holders, and lets the worker serve other requests in between. Throws at the request's deadline. */
+export async function visitHolders(
+  review: Review,
+  home: Namespace,
+  visit: (holder: Holder) => Promise<void>,
+): Promise<void> {
   for (const kind of [entities, groups, tokens, batchTokens, loginRoles, tokenRoles]) {
-    for await (const holder of kind(review, home)) {
-      yield holder;
-      await review.pacer.step(STEPS_OF_A_ROW);
+    for await (const found of kind(review, home)) {
+      for (const holder of "kind" in found ? [found] : found) {
+        await visit(holder);
+        await review.pacer.step(STEPS_OF_A_ROW);
+      }
     }
   }
 }
 
-async function* entities(review: Review, home: Namespace): AsyncGenerator<Holder> {
+/** Yields a page at a time, since there are more entities than holders of any other kind. */
+async function* entities(review: Review, home: Namespace): AsyncGenerator<readonly Holder[]> {
   const { services, tx, pacer } = review;
-  const own = [DEFAULT_POLICY];
   // Most entities have the same groups as many others.
   const known = new Map<string, readonly Group[]>();
   for await (const page of inNamespace(tx, home, () => services.identities.entities.pages(tx))) {
     await pacer.step(page.length);
-    for (const entity of page.filter(({ disabled }) => !disabled)) {
-      const key = entity.groupIds.join() + (entity.groupEndsMs === undefined ? "" : entity.id);
-      const all = known.get(key) ?? groupsOf(review, home, entity);
-      if (known.size < KNOWN_GROUP_SETS) known.set(key, all);
-      const { id, name } = entity;
-      yield { kind: "entity", id, name, ...withIdentity(review, home, own, identityOf(entity, all), all) };
-    }
+    yield page
+      .filter(({ disabled }) => !disabled)
+      .map((entity): Holder => {
+        const key = entity.groupIds.join() + (entity.groupEndsMs === undefined ? "" : entity.id);
+        const all = known.get(key) ?? groupsOf(review, home, entity);
+        if (known.size < KNOWN_GROUP_SETS) known.set(key, all);
+        const { policies, templates } = identityOf(entity, all);
+        return {
+          kind: "entity",
+          id: entity.id,
+          name: entity.name,
+          entity,
+          policySets: [policies.includes(DEFAULT_POLICY) ? policies : [DEFAULT_POLICY, ...policies].sort()],
+          templates,
+          isShared: false,
+          sourceOf: (policy) => (policy === DEFAULT_POLICY ? "" : sourceIn(entity, () => all, policy)),
+        };
+      });
   }
 }
 
@@ -213,10 +230,9 @@ function withIdentity(
   home: Namespace,
   own: readonly string[],
   identity: Identity,
-  knownGroups?: readonly Group[],
 ): Pick<Holder, "entity" | "policySets" | "templates" | "isShared" | "sourceOf"> {
   const { entity, templates } = identity;
-  let all = knownGroups;
+  let all: readonly Group[] | undefined;
   return {
     entity,
     policySets: [allPolicies(own, identity)],
@@ -224,11 +240,13 @@ function withIdentity(
     isShared: false,
     sourceOf(policy) {
       if (entity === undefined || own.includes(policy)) return "";
-      if (entity.policies.includes(policy)) return `entity ${entity.name}`;
-      all ??= groupsOf(review, home, entity);
-      return groupWith(all, policy);
+      return sourceIn(entity, () => (all ??= groupsOf(review, home, entity)), policy);
     },
   };
+}
+
+function sourceIn(entity: Entity, groups: () => readonly Group[], policy: string): string {
+  return entity.policies.includes(policy) ? `entity ${entity.name}` : groupWith(groups(), policy);
 }
 
 function groupsOf({ services, tx }: Review, home: Namespace, entity: Entity): readonly Group[] {

@@ -16,6 +16,8 @@ export class PathQuestion implements Question {
   /** True once a policy had a rule for paths below this one only, which suggests that a folder was meant. */
   hasRulesBelow = false;
   readonly #query: Query;
+  /** The answers for policies with plain rules only, by the patterns and capabilities that they contain. */
+  readonly #byShape = new Map<string, Access | undefined>();
 
   constructor(query: Query) {
     this.#query = query;
@@ -23,14 +25,16 @@ export class PathQuestion implements Question {
 
   relevantRules(policy: Policy): readonly PathRule[] {
     const { path } = this.#query;
+    const near = policy.rules.filter((rule) => this.#mayMeet(rule));
+    if (near.length === 0) return near;
     const below = parsePattern(`${path}/*`);
-    this.hasRulesBelow ||= policy.rules.some((rule) => {
+    this.hasRulesBelow ||= near.some((rule) => {
       const pattern = widestPattern(rule);
       return !matchesPattern(pattern, path) && commonPath(pattern, below) !== undefined;
     });
-    const plain = compileAcl([policy], NO_IDENTITY).matching(this.#query);
+    const plain = compileAcl([{ ...policy, rules: near }], NO_IDENTITY).matching(this.#query);
     const matching = new Set(plain.flatMap(({ sources }) => sources));
-    return policy.rules.filter((rule) => (isTemplated(rule) ? this.#mayBegin(rule) : matching.has(rule)));
+    return near.filter((rule) => (isTemplated(rule) ? this.#mayBegin(rule) : matching.has(rule)));
   }
 
   rulesOut(policies: readonly Policy[], { templates, isShared }: Pick<Holder, "templates" | "isShared">): boolean {
@@ -45,9 +49,22 @@ export class PathQuestion implements Question {
     policies: readonly Policy[],
     { templates, isShared }: Pick<Holder, "templates" | "isShared">,
   ): Access | undefined {
+    const own = policies.map(shapeOf);
+    if (!own.includes(undefined)) return this.#forShape([...new Set(own)].join(), policies);
     return (
       accessTo(compileAcl(policies, templates), this.#query) ?? (isShared ? this.#forSomeIdentity(policies) : undefined)
     );
+  }
+
+  /** Many policies repeat one rule, such as that for a shared folder. Their holders get one decision, with their own rules. */
+  #forShape(shape: string, policies: readonly Policy[]): Access | undefined {
+    if (!this.#byShape.has(shape)) this.#byShape.set(shape, accessTo(compileAcl(policies, NO_IDENTITY), this.#query));
+    const access = this.#byShape.get(shape);
+    if (access === undefined) return undefined;
+    const deciding: PathRule[] = [];
+    for (const { rules } of policies)
+      for (const rule of rules) if (access.rules.some(({ path }) => path === rule.pattern)) deciding.push(rule);
+    return { rules: granting(deciding, this.#query.operation), conditions: access.conditions };
   }
 
   #forSomeIdentity(policies: readonly Policy[]): Access | undefined {
@@ -60,6 +77,15 @@ export class PathQuestion implements Question {
     return rules.length === 0 ? undefined : { rules, conditions: ["identity"] };
   }
 
+  /** False if the rule leads away from the path and from all that lies below it. Most rules do, and need no compiling. */
+  #mayMeet({ template: [start] }: PathRule): boolean {
+    const { path, canonicalPath = path, spelling } = this.#query;
+    if (spelling !== undefined || canonicalPath !== path || path.startsWith("/") || typeof start !== "string")
+      return true;
+    const own = start.split("/").slice(0, -1);
+    return path.split("/", own.length).every((segment, i) => own[i] === "+" || own[i] === segment);
+  }
+
   /** Compares the whole segments before a rule's first template. Where names have several spellings, only the first. */
   #mayBegin({ template: [start] }: PathRule): boolean {
     const { path, spelling } = this.#query;
@@ -68,4 +94,21 @@ export class PathQuestion implements Question {
     const asked = path.split("/", compared.length);
     return compared.every((segment, i) => segment === "+" || segment === asked[i]);
   }
+}
+
+const shapes = new WeakMap<Policy, string | undefined>();
+
+/** Returns the patterns and capabilities of a policy's rules, or undefined if a decision depends on more than these. */
+function shapeOf(policy: Policy): string | undefined {
+  if (!shapes.has(policy)) {
+    const parts = policy.rules.map(({ pattern, capabilities }) => [pattern, ...capabilities]);
+    shapes.set(policy, policy.rules.every(isPlain) ? JSON.stringify(parts) : undefined);
+  }
+  return shapes.get(policy);
+}
+
+function isPlain(rule: PathRule): boolean {
+  const limits = [rule.allowedParameters, rule.deniedParameters, rule.requiredParameters[0], rule.gate];
+  const isWrapped = rule.minWrappingTtlSeconds + rule.maxWrappingTtlSeconds > 0;
+  return !isTemplated(rule) && !isWrapped && limits.every((limit) => limit === undefined);
 }

@@ -57,6 +57,21 @@ beforeEach(async () => {
   await write("sys/policies/acl/app", { policy: rule("kv/app/*", "read") + rule("auth/token/create*", "update") });
 });
 
+describe("who-can with policies that repeat a rule", () => {
+  it("gives each holder its own rules and conditions", async () => {
+    await entityWith("first", rule("kv/shared/*", "read"));
+    await entityWith("second", rule("kv/other", "read") + rule("kv/shared/*", "read"));
+    await entityWith("narrower", rule("kv/shared/*", "read") + rule("kv/shared/db", "list"));
+    await entityWith("wrapped", 'path "kv/shared/*" { capabilities = ["read"]\nmin_wrapping_ttl = "1m" }');
+    const { holders } = await review("who-can", { path: "kv/shared/db" });
+    expect(holders.toSorted((a, b) => a.name.localeCompare(b.name))).toMatchObject([
+      { name: "first", rules: [{ policy: "first", line: 1 }], conditions: [] },
+      { name: "second", rules: [{ policy: "second", line: 2 }], conditions: [] },
+      { name: "wrapped", rules: [{ policy: "wrapped" }], conditions: ["wrapping"] },
+    ]);
+  });
+});
+
 describe("who-can with a pattern", () => {
   it("lists the part that each holder reaches, also for a folder", async () => {
     await entityWith("ana", rule("kv/home/{{identity.entity.name}}/*", "read"));

@@ -102,22 +102,23 @@ async function addHome(
     : new PathQuestion({ ...resolve(path), operation });
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
-  const expiries = new Map<string, object>();
-  const expiryOf = (policy: string): object => {
-    const known = expiries.get(policy);
-    if (known !== undefined) return known;
+  const expiries = new Map<string, string | undefined>();
+  const expiryOf = (policy: string): string | undefined => {
+    if (expiries.has(policy)) return expiries.get(policy);
     const expiresMs = inNamespace(tx, namespace, () => services.policies.stored(tx, policy))?.expiresMs;
-    const expiry = expiresMs === undefined ? {} : { expiration: formatTimestamp(expiresMs) };
+    const expiry = expiresMs === undefined ? undefined : formatTimestamp(expiresMs);
     expiries.set(policy, expiry);
     return expiry;
   };
   await list.addHolders(namespace, async (holder) => {
     const found = await access.of(holder);
     if (found === undefined) return undefined;
-    const rules = found.rules.map((rule) => ({
-      ...rule,
-      from: holder.sourceOf(rule.policy),
-      ...expiryOf(rule.policy),
+    const rules = found.rules.map(({ policy, path: pattern, line }) => ({
+      policy,
+      path: pattern,
+      line,
+      from: holder.sourceOf(policy),
+      expiration: expiryOf(policy),
     }));
     const { conditions, parts: { reaches, except } = { reaches: [path], except: [] } } = found;
     if (!asked.isPattern) return { rules, conditions };

@@ -52,11 +52,11 @@ const selectors = new WeakMap<Policy, readonly TemplateSelector[]>();
 
 /** Returns a text that is equal if the policies compile to equal ACLs. */
 export function aclKeyOf(policies: readonly Policy[], templates: TemplateContext): string {
-  return JSON.stringify(
-    policies.map((policy) => {
-      const own = selectors.get(policy) ?? selectorsOf([policy]);
-      selectors.set(policy, own);
-      return [policy.name, ...own.map((selector) => selector.resolve(templates) ?? null)];
-    }),
-  );
+  const parts: (string | null)[] = [];
+  for (const policy of policies) {
+    if (!selectors.has(policy)) selectors.set(policy, selectorsOf([policy]));
+    parts.push(policy.name);
+    for (const selector of selectors.get(policy) ?? []) parts.push(selector.resolve(templates) ?? null);
+  }
+  return JSON.stringify(parts);
 }
