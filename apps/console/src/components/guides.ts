@@ -17,7 +17,7 @@ export const GUIDES_OF_PAGES: Readonly<Record<string, string>> = {
   incident: "guides/operate/secret-leaked",
   logins: "guides/logins/README",
   people: "guides/access/identity",
-  secrets: "guides/engines/kv",
+  secrets: "guides/console/secrets",
   setup: "guides/console/setup",
   "setup/approle": "guides/logins/approle",
   "setup/backup": "guides/operate/backups",

@@ -7,13 +7,13 @@ import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
-import { MAX_WRITES, type PlannedWrite, readSecrets, writeAll } from "./batch.ts";
+import { MAX_WRITES, type PlannedWrite, readPaths, readSecrets, writeAll } from "./batch.ts";
 import { Changes } from "./changes.tsx";
 import { type Change, changesOf } from "./fields.ts";
 import { report } from "./report.tsx";
 import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
-import { dataIn, type Entry, entryAt } from "./store.ts";
-import { readStored } from "./write-effects.tsx";
+import { apiPath, dataIn, type Entry, entryAt } from "./store.ts";
+import { readConfig, type Stored } from "./write-effects.tsx";
 
 interface BatchReviewProps {
   readonly folder: Entry;
@@ -44,6 +44,7 @@ export function BatchReview({ folder, values, onSaved, onClose }: BatchReviewPro
     },
   );
   const writes = query.data?.writes ?? [];
+  const unchanged = Object.keys(values).length - writes.length;
   return (
     <Dialog title={`Save in ${folder.path}?`} onClose={onClose}>
       {conflicts > 0 && (
@@ -55,8 +56,8 @@ export function BatchReview({ folder, values, onSaved, onClose }: BatchReviewPro
         {({ changes, losses }) => (
           <>
             <p>
-              This writes {counted(writes.length, "secret")}, all or none. Unchanged:{" "}
-              {Object.keys(values).length - writes.length}.
+              This writes {counted(writes.length, "secret")}, all or none.
+              {unchanged > 0 && ` It leaves out ${counted(unchanged, "secret")} with the same value.`}
             </p>
             <Changes changes={changes} />
             {losses.map((text) => (
@@ -101,28 +102,33 @@ async function planOf(folder: Entry, values: JsonObject, rules: Rules): Promise<
     before: dataIn(snapshot)["value"],
     after: data.value,
   }));
-  const each = await Promise.all(
-    writes.map(async (write) => (await lossesOf(write, rules)).map((text) => ({ text, name: nameOf(write.entry) }))),
-  );
-  const losses = [...Map.groupBy(each.flat(), ({ text }) => text)].map(
-    ([text, secrets]) => `${text}: ${secrets.map(({ name }) => name).join(", ")}`,
+  const config = await readConfig(folder, rules);
+  const paths = folder.hasVersions ? writes.map(({ entry }) => apiPath(entry, "metadata")) : [];
+  const stored = await readPaths(paths, rules);
+  const each = writes.flatMap((write) => {
+    const metadata = stored.get(apiPath(write.entry, "metadata")) as Stored["metadata"];
+    return lossesOf(write, { metadata, config }).map((text) => ({ text, name: nameOf(write.entry) }));
+  });
+  const losses = [...Map.groupBy(each, ({ text }) => text)].map(
+    ([text, secrets]) => `${text} (${secrets.map(({ name }) => name).join(", ")}).`,
   );
   return { writes, changes, losses };
 }
 
-async function lossesOf({ entry, snapshot }: PlannedWrite, rules: Rules): Promise<string[]> {
+function lossesOf({ entry, snapshot }: PlannedWrite, { metadata, config }: Stored): string[] {
   const isNew = snapshot.state === "missing" || snapshot.version === 0;
   const replaced =
     snapshot.state === "unreadable" && !isNew && "Your token may not read these, so all their keys are replaced";
   if (!entry.hasVersions) return [replaced, !isNew && "The old value is erased"].filter((text) => text !== false);
-  const { metadata, config } = await readStored(entry, rules);
   const kept = versionsKept(metadata ?? undefined, config);
   const erased = metadata && kept ? erasedByWrite(metadata, kept) : [];
   const seconds = lifetimeSeconds(metadata ?? undefined, config);
   return [
     replaced,
     erased.length > 0 && `This erases ${versionsText(erased)} for good`,
-    !isNew && kept === undefined && "Your token may not read how many versions are kept, so this may erase the oldest",
+    !isNew &&
+      kept === undefined &&
+      "Your token may not read how many versions are kept, so this may erase the oldest one",
     seconds > 0 && `The new version is deleted automatically after ${durationText(seconds)}`,
   ].filter((text) => text !== false);
 }

@@ -11,25 +11,24 @@ import type { Cell, Row } from "./comparison.ts";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
+/** A key can be missing in one folder and differ between two others. */
+const TESTS: Readonly<Record<keyof typeof FILTERS, (row: Row) => boolean>> = {
+  all: () => true,
+  missing: ({ verdict }) => verdict === "missing",
+  differs: ({ cells }) => cells.some((cell) => cell.state === "value" && cell.letter !== "A"),
+  equal: ({ key, verdict }) => key !== undefined && verdict === "equal",
+};
 
 export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; rows: readonly Row[] }): ReactNode {
   const [filter, setFilter] = useState("");
   const [wanted, setWanted] = useState<keyof typeof FILTERS>("all");
   const matches = matcher(useDeferredValue(filter));
-  const hits = new Set(
-    rows.filter(
-      ({ name, key, verdict }) =>
-        (wanted === "all" || (verdict === wanted && (key !== undefined || wanted === "missing"))) &&
-        matches(`${name} ${key ?? ""}`),
-    ),
-  );
+  const hits = new Set(rows.filter((row) => TESTS[wanted](row) && matches(`${row.name} ${row.key ?? ""}`)));
   const secrets = new Set([...hits].map(({ name }) => name));
   const shown = rows.filter((row) => (row.key === undefined ? secrets.has(row.name) : hits.has(row)));
-  const keys = Object.groupBy(
-    rows.filter(({ key }) => key !== undefined),
-    ({ verdict }) => verdict,
-  );
-  const count = (verdict: Row["verdict"]): number => keys[verdict]?.length ?? 0;
+  const keys = rows.filter(({ key }) => key !== undefined);
+  const count = (test: keyof typeof FILTERS): number => keys.filter(TESTS[test]).length;
+  const unknown = keys.filter(({ verdict }) => verdict === "unknown").length;
 
   const parents = new Set(columns.map((column) => column.name && folderOf(column).path));
   const prefix = parents.size === 1 ? ([...parents][0] ?? "") : "";
@@ -53,7 +52,7 @@ export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; 
       </search>
       <p className="tally muted small" role="status">
         Keys: {count("missing")} missing somewhere, {count("differs")} different, {count("equal")} equal
-        {count("unknown") > 0 && `, ${count("unknown")} not readable everywhere`}.
+        {unknown > 0 && `, ${unknown} not readable everywhere`}.
       </p>
       {shown.length === 0 ? (
         <Empty title={rows.length === 0 ? "No secret was found" : "No row matches the filter"} />
@@ -87,18 +86,18 @@ function headingOf({ name, key }: Row): ReactNode {
   );
 }
 
-function cellOf({ verdict }: Row, cell: Cell | undefined, entry: Entry): ReactNode {
+function cellOf(row: Row, cell: Cell | undefined, entry: Entry): ReactNode {
   switch (cell?.state) {
     case "present":
       return (
         <MayLink path={apiPath(entry, "data")} needs="read" href={hrefOf(entry.path)}>
-          open<span className="unseen"> {entry.path}</span>
+          exists<span className="unseen"> {entry.path}</span>
         </MayLink>
       );
     case "value":
       return (
-        <Badge tone={verdict === "equal" ? "good" : verdict === "differs" ? "info" : "neutral"}>
-          {verdict === "equal" ? "equal" : `value ${cell.letter}`}
+        <Badge tone={TESTS.equal(row) ? "good" : TESTS.differs(row) ? "info" : "neutral"}>
+          {TESTS.equal(row) ? "equal" : `value ${cell.letter}`}
           {cell.isEmpty && ", empty"}
         </Badge>
       );

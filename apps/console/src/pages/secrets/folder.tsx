@@ -65,6 +65,22 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
   const hasWildcard = pathsBelow(apiPath(entry, "data")).includes("");
   const list = [...commandFor(entry, "list"), entry.path];
   const scan = may("metadata", "scan") ? ["scan", apiPath(entry, "metadata")] : [];
+  const open = !isListed && hasWildcard && <OpenPath below={entry.path} />;
+  const whyUnlisted = (
+    <p className="muted">
+      Your token may not list {isDeep ? "all subfolders" : "this folder"}. That needs <code>list</code> on{" "}
+      <code>{apiPath(entry, "metadata") + (isDeep ? "*" : "")}</code>.{" "}
+      {query.data?.names.length !== 0 && "The page shows the names in your policies."}
+    </p>
+  );
+  if (!isListed && !isDeep && query.data?.names.length === 0) {
+    return (
+      <Card>
+        {whyUnlisted}
+        {open}
+      </Card>
+    );
+  }
   return (
     <div className="stack">
       <Card flush>
@@ -106,24 +122,8 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
           }}
         </Loaded>
       </Card>
-      {isListed ? (
-        <Command words={isDeep ? scan : list} />
-      ) : (
-        <p className="muted small">
-          Your token may not list {isDeep ? "all subfolders" : "this folder"}, so the page shows the names in your
-          policies. That needs <code>list</code> on{" "}
-          <code>
-            {apiPath(entry, "metadata")}
-            {isDeep && "*"}
-          </code>
-          .
-        </p>
-      )}
-      {!isListed && hasWildcard && (
-        <Card>
-          <OpenPath below={entry.path} />
-        </Card>
-      )}
+      {isListed ? <Command words={isDeep ? scan : list} /> : whyUnlisted}
+      {open && <Card>{open}</Card>}
     </div>
   );
 }

@@ -13,7 +13,7 @@ export function OpenPath({ below }: { readonly below: string }): ReactNode {
         grow
         required
         label={below === "" ? "Open a path" : `Open a path below ${below}`}
-        placeholder={`${below === "" ? "secret/" : ""}app/database`}
+        placeholder={below === "" ? "secret/app/database" : "database"}
         value={path}
         onChange={setPath}
       />

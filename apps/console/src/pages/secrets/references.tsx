@@ -34,7 +34,7 @@ export function References({ entry }: { readonly entry: Entry }): ReactNode {
   const stop = (key: string): ReactNode => (
     <ActionButton
       look="quiet"
-      verb="Stop following"
+      verb="Stop"
       title={`End the reference of ${key}?`}
       command={["kv", "reference", "delete", entry.path, key]}
       run={() => write(path, { keys: { [key]: null } })}

@@ -59,7 +59,7 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
     <Page {...headingOf(entry)} actions={incident}>
       <InvisibleNote label="The name" text={entry.name} />
       <Tabs tabs={views.map(({ name, text }) => ({ text, href: href(name) }))} current={href(shown?.name)} />
-      <Report entry={entry} />
+      <Report key={view} entry={entry} />
       {shown?.content}
     </Page>
   );

@@ -97,14 +97,24 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
             </MayLink>
           ),
           State: (row) => (
-            <div className="row">
-              {stateOf(row, current)}
-              {next.includes(row.number) && <Badge tone="warn">erased by the next write</Badge>}
-            </div>
+            <>
+              <div className="row">
+                {stateOf(row, current)}
+                {next.includes(row.number) && <Badge tone="warn">erased by the next write</Badge>}
+              </div>
+              {row.deletion_time !== "" && !row.destroyed && (
+                <div className="muted small">
+                  {row.isLive ? "until" : "since"} <Moment time={row.deletion_time} />
+                </div>
+              )}
+            </>
           ),
-          Written: (row) => <Ago time={row.created_time} />,
-          Deletion: ({ deletion_time: time, destroyed }) => time !== "" && !destroyed && <Moment time={time} />,
-          By: ({ created_by: by }) => by && `${by.actor} (${by.operation})`,
+          Written: ({ created_time: time, created_by: by }) => (
+            <>
+              <Ago time={time} />
+              {by && <div className="muted small">{`by ${by.actor} (${by.operation})`}</div>}
+            </>
+          ),
           Actions: (row) => (
             <>
               {row.isLive && row.number !== current && may(at("data"), "read") && older(row, current)}

@@ -23,9 +23,13 @@ export async function readStored(entry: Entry, rules: Rules): Promise<Stored> {
   if (!entry.hasVersions) return { metadata: undefined, config: undefined };
   const [metadata, config] = await Promise.all([
     ifAllowed<Metadata>(apiPath(entry, "metadata"), rules),
-    ifAllowed<Settings>(`${entry.mount.path}config`, rules),
+    readConfig(entry, rules),
   ]);
-  return { metadata, config: config ?? undefined };
+  return { metadata, config };
+}
+
+export async function readConfig({ mount, hasVersions }: Entry, rules: Rules): Promise<Stored["config"]> {
+  return hasVersions ? ((await ifAllowed<Settings>(`${mount.path}config`, rules)) ?? undefined) : undefined;
 }
 
 export function WriteEffects({ entry, isNew = false }: { readonly entry: Entry; readonly isNew?: boolean }): ReactNode {
