@@ -1,6 +1,6 @@
 import { FileKey } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
-import { Segments, VERBATIM } from "../../components/form.tsx";
+import { Segments } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
@@ -8,6 +8,7 @@ import { matcher } from "../../components/name-list.tsx";
 import { Empty } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import type { Cell, Row } from "./comparison.ts";
+import { FilterInput } from "./filter-input.tsx";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };
@@ -39,15 +40,7 @@ export function ComparisonTable({ columns, rows }: { columns: readonly Entry[]; 
   return (
     <Card flush>
       <search className="row padded">
-        <input
-          {...VERBATIM}
-          className="grow"
-          type="search"
-          aria-label="Filter by secret or key"
-          placeholder="Filter by secret or key"
-          value={filter}
-          onChange={({ target }) => setFilter(target.value)}
-        />
+        <FilterInput label="Filter by secret or key" value={filter} onChange={setFilter} />
         <Segments label="Show" value={wanted} options={FILTERS} onChange={setWanted} />
       </search>
       <p className="tally muted small" role="status">

@@ -3,12 +3,13 @@ import { type ReactNode, useDeferredValue, useState } from "react";
 import { Link } from "wouter";
 import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { Checkbox, VERBATIM } from "../../components/form.tsx";
+import { Checkbox } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { matching, NameList } from "../../components/name-list.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { headingOf } from "./crumbs.ts";
+import { FilterInput } from "./filter-input.tsx";
 import { useNames } from "./names.ts";
 import { OpenPath } from "./open-path.tsx";
 import { Report } from "./report.tsx";
@@ -85,15 +86,7 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
     <div className="stack">
       <Card flush>
         <search className="row padded">
-          <input
-            {...VERBATIM}
-            className="grow"
-            type="search"
-            aria-label="Filter by name"
-            placeholder="Filter by name"
-            value={filter}
-            onChange={({ target }) => setFilter(target.value)}
-          />
+          <FilterInput label="Filter by name" value={filter} onChange={setFilter} />
           <Checkbox label="Search subfolders" checked={isDeep} onChange={setDeep} />
           <span className="badge neutral" role="status">
             {query.data && `${shown.length.toLocaleString("en")} ${shown.length === 1 ? "entry" : "entries"}`}
