@@ -39,29 +39,29 @@ type Token Source
 
 // AppRole logs in with a role ID and, unless SecretID is nil, a secret ID.
 type AppRole struct {
-	RoleID   string
-	SecretID Source
-	Mount    string
+	RoleID   string // Selects the role.
+	SecretID Source // Each login reads it again.
+	Mount    string // The method's path below auth/. The default is its type.
 }
 
 // Kubernetes logs in as a service account, by default that of the pod.
 type Kubernetes struct {
-	Role  string
-	JWT   Source
-	Mount string
+	Role  string // The role to log in with.
+	JWT   Source // The service account's token. The default is the pod's.
+	Mount string // The method's path below auth/. The default is its type.
 }
 
 // JWT logs in with a JSON Web Token.
 type JWT struct {
-	Role  string
-	JWT   Source
-	Mount string
+	Role  string // The role to log in with.
+	JWT   Source // The token. Each login reads it again.
+	Mount string // The method's path below auth/. The default is its type.
 }
 
 // Cert logs in with the client certificate of the TLS configuration. Name optionally selects a certificate role.
 type Cert struct {
-	Name  string
-	Mount string
+	Name  string // The certificate role. By default the server chooses one that matches.
+	Mount string // The method's path below auth/. The default is its type.
 }
 
 // Login returns the path and the body of any login request, such as "auth/userpass/login/ada".

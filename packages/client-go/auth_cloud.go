@@ -16,19 +16,19 @@ import (
 // GCP logs in as the service account of a machine in Google Cloud. GCE_METADATA_HOST names another metadata server.
 // To log in with your own proof, use [JWT] with this method's mount.
 type GCP struct {
-	Role           string
+	Role           string // The role to log in with.
 	ServiceAccount string // If set, IAM signs a token for this account, in place of the machine's identity token.
 	IAMEndpoint    string // The default is Google's.
-	Mount          string
+	Mount          string // The method's path below auth/. The default is its type.
 }
 
 // Azure logs in with the managed identity of a machine. AZURE_POD_IDENTITY_AUTHORITY_HOST names another metadata
 // server. To log in with your own access token, use [JWT] with this method's mount.
 type Azure struct {
-	Role     string
+	Role     string // The role to log in with.
 	Resource string // The audience of the access token. The default is Azure's resource manager.
 	ClientID string // Selects one of several identities.
-	Mount    string
+	Mount    string // The method's path below auth/. The default is its type.
 }
 
 func (a GCP) logIn(ctx context.Context, c *Client) (grant[token], error) {

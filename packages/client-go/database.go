@@ -20,8 +20,8 @@ type Database struct {
 // A Credential is the login of a database user. The role's credential type determines which fields are set. Values
 // from one [Rotating] are equal exactly if no rotation lies between them.
 type Credential struct {
-	Username    string
-	Password    Sensitive
+	Username    string    // The name of the database user.
+	Password    Sensitive // The user's password.
 	PrivateKey  Sensitive // In PEM.
 	Certificate string    // In PEM.
 	Lease       Lease     // As it was issued. A static role has none.

@@ -27,9 +27,9 @@ func (c Code) Error() string { return string(c) }
 
 // An Error describes a failed call. If the context ended the call, the error also matches the context's error.
 type Error struct {
-	Code      Code
+	Code      Code   // The stable name of the cause.
 	Subcode   string // Tells apart errors with one code, such as "invalid_token".
-	Message   string
+	Message   string // The cause in words.
 	Address   string // The node of the last attempt.
 	RequestID string // The request's ID in the audit trail, if a node responded.
 

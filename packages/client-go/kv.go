@@ -23,9 +23,9 @@ type KV struct {
 
 // A Secret is one version of a secret.
 type Secret struct {
-	Data    Data
-	Version Version
-	Stale   bool // The cache has served it while the cluster was unavailable.
+	Data    Data    // The secret's keys and values.
+	Version Version // The number, times and state of this version.
+	Stale   bool    // The cache has served it while the cluster was unavailable.
 }
 
 // LogValue implements [slog.LogValuer].
@@ -33,24 +33,24 @@ func (s Secret) LogValue() slog.Value { return printed(s) }
 
 // A Version describes one version of a secret.
 type Version struct {
-	Number    uint64
-	Created   time.Time
+	Number    uint64    // Counts from 1.
+	Created   time.Time // When it was written.
 	Deleted   time.Time // When it was or will be deleted; zero for never.
-	Destroyed bool
+	Destroyed bool      // Its data was removed permanently.
 }
 
 // Metadata describes a secret without its data.
 type Metadata struct {
-	CurrentVersion uint64
-	Versions       []Version // In ascending order.
-	Custom         map[string]string
+	CurrentVersion uint64            // The number of the newest version.
+	Versions       []Version         // In ascending order.
+	Custom         map[string]string // The texts that users have attached to the secret.
 }
 
 // A Result is what [KV.GetMany] has found at one path.
 type Result struct {
-	Path   string
-	Secret Secret
-	Err    error
+	Path   string // The path as it was requested.
+	Secret Secret // The newest version, unless Err is set.
+	Err    error  // The error that [KV.Get] would have returned.
 }
 
 // LogValue implements [slog.LogValuer].
@@ -58,8 +58,8 @@ func (r Result) LogValue() slog.Value { return printed(r) }
 
 // A Write is one secret of [KV.PutMany].
 type Write struct {
-	Path string
-	Data any
+	Path string  // The secret's path below the mount.
+	Data any     // The new contents, as for [KV.Put].
 	CAS  *uint64 // If set, as the version of [KV.CheckAndSet].
 }
 

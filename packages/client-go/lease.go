@@ -10,9 +10,9 @@ import (
 
 // A Lease is the lifetime of a dynamic secret.
 type Lease struct {
-	ID        string
+	ID        string        // Names the lease in renewals and revocations.
 	TTL       time.Duration // The time that was left when the server responded.
-	Renewable bool
+	Renewable bool          // A renewal can extend the lease.
 }
 
 // LookupLease returns the remaining lifetime of a lease.

@@ -19,8 +19,8 @@ type Response struct {
 	WrapInfo Data      // The token of a wrapped response.
 	Body     Sensitive // The body as it was sent, which need not be JSON.
 	Lease    Lease     // Has no ID unless the response is a dynamic secret.
-	Warnings []string
-	Status   int // The HTTP status. It is 400 or more only for a response with data, such as a failed batch.
+	Warnings []string  // The server's warnings, such as of an unknown field.
+	Status   int       // The HTTP status. It is 400 or more only for a response with data, such as a failed batch.
 }
 
 // LogValue implements [slog.LogValuer].

@@ -25,11 +25,11 @@ const (
 
 // An Event is one message of a watch.
 type Event struct {
-	Type     EventType
-	Revision string
-	Path     string
-	Version  uint64 // The secret's current version after the change.
-	Data     Data   // Empty without Values, and if the version can no longer be read.
+	Type     EventType // What the event means for a read.
+	Revision string    // The position in the stream, for [After].
+	Path     string    // The secret's path below the mount.
+	Version  uint64    // The secret's current version after the change.
+	Data     Data      // Empty without Values, and if the version can no longer be read.
 }
 
 // LogValue implements [slog.LogValuer].

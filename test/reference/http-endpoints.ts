@@ -11,6 +11,14 @@ export interface Endpoint {
   readonly notes: readonly string[];
 }
 
+type Hints = PathDefinition["form"];
+
+interface Place {
+  readonly path: string;
+  readonly form: Hints;
+  readonly descriptions: Descriptions;
+}
+
 const METHODS: Readonly<Record<Operation, string>> = {
   read: "GET",
   list: "LIST",
@@ -49,7 +57,7 @@ export function endpointSections(endpoints: readonly Endpoint[], descriptions: D
   const sections = endpoints.flatMap(({ path, definition, notes }) => {
     const rows = Object.entries(definition.fields).map(([name, field]) => ({
       isInPath: path.includes(`{${name}}`),
-      cells: fieldRows(name, field, { path, descriptions }),
+      cells: fieldRows(name, field, { path, form: definition.form, descriptions }),
     }));
     const inPath = rows.filter(({ isInPath }) => isInPath).flatMap(({ cells }) => cells);
     const others = rows.filter(({ isInPath }) => !isInPath).flatMap(({ cells }) => cells);
@@ -77,17 +85,27 @@ function operationRows({ path, definition }: Omit<Endpoint, "notes">, descriptio
 }
 
 /** Returns the row of a field, followed by those of its members. */
-function fieldRows(name: string, field: FieldSchema, place: { path: string; descriptions: Descriptions }): string[][] {
+function fieldRows(name: string, field: FieldSchema, place: Place): string[][] {
   const row = [
     code(name),
     place.path.includes(`{${name}}`) ? "in the path" : TYPES[field.type][0] + SIZES[field.size ?? "small"],
     field.default === undefined || field.default === "" ? "" : code(String(field.default)),
-    [place.descriptions.line(`${name} of ${place.path}`, field.description), ...hintsOf(field)].join(" "),
+    [place.descriptions.line(`${name} of ${place.path}`, field.description), ...hintsOf(name, field, place.form)].join(
+      " ",
+    ),
   ];
   const members = Object.entries(field.members ?? {});
   return [row, ...members.flatMap(([member, schema]) => fieldRows(`${name}.${member}`, schema, place))];
 }
 
-function hintsOf(_field: FieldSchema): string[] {
-  return [];
+function hintsOf(name: string, { choices }: FieldSchema, { required = [], conditions = [] }: Hints = {}): string[] {
+  const listed = (values: readonly unknown[]): string =>
+    values.map((value) => code(value === "" ? '""' : String(value))).join(", ");
+  return [
+    ...(choices === undefined ? [] : [`Values: ${listed(choices)}.`]),
+    ...conditions
+      .filter(({ fields }) => fields.includes(name))
+      .map(({ when, is }) => `Only if ${code(when)} is ${is.length > 1 ? "one of " : ""}${listed(is)}.`),
+    ...(required.includes(name) ? ["**Required.**"] : []),
+  ];
 }

@@ -195,8 +195,8 @@ curl -H "X-Vault-Token: $VAULT_TOKEN" -d '{"data": {"password": "s3cret"}}' "$VA
 | \`PATCH\` | a JSON object, sent as \`application/merge-patch+json\` | \`strongroom patch PATH FIELD=VALUE\` |
 | \`DELETE\` | the query | \`strongroom delete PATH\` |
 
-Where \`POST\` has two rows, it needs \`create\` for a new object and \`update\` for one that exists. Most responses are a JSON
-object with the result in \`data\`, or in \`auth\` for a login. A failure has an [error code](../errors.md).
+Where \`POST\` has two rows, it needs \`create\` for a new object and \`update\` for one that exists. A required field may be left out of a
+change to an object that has it. Most responses are a JSON object with the result in \`data\`, or in \`auth\` for a login. A failure has an [error code](../errors.md).
 
 A running server describes its own mounts: \`strongroom path-help PATH\` prints the help of a path, and
 \`sys/internal/specs/openapi\` returns an OpenAPI document.`;

@@ -71,7 +71,7 @@ export function linkTo(heading: string, file = ""): string {
 }
 
 function continuesItem(run: { readonly isCode: boolean; readonly lines: readonly string[] } | undefined): boolean {
-  return run?.isCode === false && run.lines.findLast((line) => !/^\s/.test(line))?.startsWith("- ") === true;
+  return run?.isCode === false && run.lines.findLast((line) => !line.startsWith(" "))?.startsWith("- ") === true;
 }
 
 function paragraph(text: string): string {

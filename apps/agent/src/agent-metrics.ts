@@ -41,7 +41,11 @@ export class AgentMetrics {
 
   /** Counts a request that the agent has made for its own token and templates. */
   count(kind: string): void {
-    this.#registry.counter("strongroom_agent_requests_total", "The agent's own requests, by kind.", { kind }).add();
+    this.#registry
+      .counter("strongroom_agent_requests_total", "The agent's own requests: login, read, issue, renew or revoke.", {
+        kind,
+      })
+      .add();
   }
 
   /** Vault's proxy has `vault_proxy_` in place of `vault_agent_`. */

@@ -4,6 +4,7 @@ import type { Command } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { CONNECTION_FLAGS } from "./http/connection.ts";
 import type { FlagDeclaration } from "./input/flags.ts";
+import { CONNECTION_VARIABLES } from "./input/variable-descriptions.ts";
 
 /** Lists all commands, or those of one group such as `operator raft`. */
 export function overview(group: string): string {
@@ -15,7 +16,7 @@ export function overview(group: string): string {
   });
   const title =
     group === "" ? "strongroom <command> [options] [arguments]" : `strongroom ${group} <command> [options] [arguments]`;
-  const environment = group === "" ? `\n${ENVIRONMENT}` : "";
+  const environment = group === "" ? `\n${environmentHelp()}` : "";
   return `Usage: ${title}\n\nCommands:\n${lines.join("\n")}\n${environment}\nHelp for a command: strongroom ${group === "" ? "" : `${group} `}<command> -help\n`;
 }
 
@@ -27,19 +28,15 @@ function groupOf(name: string): string {
 const VARIABLE_NAMES = `Each VAULT_ variable can also begin with BAO_ or STRONGROOM_. STRONGROOM_ takes
 precedence over BAO_, and BAO_ over VAULT_.`;
 
-/** Variables that have no option. */
-const ENVIRONMENT = `Environment variables without an option:
-  VAULT_TOKEN            Token (default: the one that \`login\` stored in
-                         ~/.vault-token).
-  VAULT_CLIENT_TIMEOUT   Time to wait for a response, in seconds or as a
-                         duration such as 2m; 0 for no limit (default 60s).
-  VAULT_MAX_RETRIES      Number of retries of a failed request at each address
-                         (default 0). A read is retried if it may succeed later,
-                         a write only if it cannot take effect twice.
-  VAULT_PROXY_ADDR       Proxy for all requests, also VAULT_HTTP_PROXY.
+const VARIABLE_COLUMN = 25;
 
-${VARIABLE_NAMES}
-`;
+/** Lists the variables that have no option. */
+function environmentHelp(): string {
+  const entries = Object.entries(CONNECTION_VARIABLES).map(
+    ([name, text]) => `  ${name}${wrapped(text, " ".repeat(VARIABLE_COLUMN)).slice(name.length + 2)}`,
+  );
+  return `Environment variables without an option:\n${entries.join("\n")}\n\n${VARIABLE_NAMES}\n`;
+}
 
 /** Help for one command. Its own options come first, then those of the connection, which all commands share. */
 export function commandHelp(name: string, command: Command): string {

@@ -11,7 +11,11 @@ export type CountResponse = (status: string) => void;
 
 export function responseCounter(protocol: "http" | "grpc", metrics: Metrics = new MetricsRegistry()): CountResponse {
   const counterOf = (status: string): Counter =>
-    metrics.counter("strongroom_responses_total", "Responses to clients, by status.", { protocol, status });
+    metrics.counter(
+      "strongroom_responses_total",
+      "Responses to clients, except those of sys/health. The status is such as 403 for http, and UNAVAILABLE for grpc.",
+      { protocol, status },
+    );
   const counters = new Map<string, Counter>(USUAL_STATUSES[protocol].map((status) => [status, counterOf(status)]));
   return (status) => (counters.get(status) ?? counterOf(status)).add();
 }

@@ -11,6 +11,8 @@ import type { ClientParts } from "./settings.ts";
 import type { ConnectOptions } from "./types.ts";
 
 /**
+ * A connection to a cluster. Create one and share it.
+ *
  * ```ts
  * await using client = await StrongroomClient.connect({ addresses: ["n1:8202", "n2:8202", "n3:8202"], caCertFile, token });
  * const kv = client.kv("secret");
@@ -19,9 +21,13 @@ import type { ConnectOptions } from "./types.ts";
  * ```
  */
 export class StrongroomClient {
+  /** The status and seal of a node. */
   readonly sys: Sys;
+  /** Any path of the HTTP API. */
   readonly logical: Logical;
+  /** The leases of dynamic secrets. */
   readonly leases: Leases;
+  /** The client's token and its children. */
   readonly tokens: Tokens;
   readonly #services: Services;
   /** One object for each mount, because it owns the mount's cache. */

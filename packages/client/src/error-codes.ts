@@ -7,6 +7,7 @@ export type CallErrorCode = ServerCode | ClientCode;
 /** `aborted`: the caller's signal ended the call. `refused`: gRPC or a proxy refused it, and sent no code. */
 type ClientCode = "aborted" | "refused";
 
+/** The codes that a server sends. The page of error codes describes each. */
 type ServerCode =
   | "already_a_member"
   | "already_initialized"

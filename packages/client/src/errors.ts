@@ -7,11 +7,15 @@ import type { CallErrorCode } from "./error-codes.ts";
 
 /** Thrown if the options of the client or of a call are invalid. */
 export class ClientOptionsError extends StrongroomError {
+  /** The stable name of the error's cause. */
   readonly code = "client_options";
+  /** The same options would fail again. */
   readonly retryable = false;
 }
 
+/** The facts from which a `CallError` is constructed. */
 export interface CallFailure {
+  /** The stable name of the error's cause. */
   readonly code: string;
   /** Tells apart errors with one code, such as `invalid_token` for `permission_denied`. */
   readonly subcode?: string | undefined;
@@ -27,6 +31,7 @@ export interface CallFailure {
   readonly recordedAs?: string | undefined;
   /** The idempotency key of a write whose outcome is unknown. */
   readonly requestId?: string | undefined;
+  /** The error of the transport. */
   readonly cause?: unknown;
 }
 
@@ -47,12 +52,19 @@ const TEMPORARY: ReadonlySet<string> = new Set<CallErrorCode>([
 
 /** Thrown for a failed call. Errors without a more specific class are refusals whose reason is in `code`. */
 export class CallError extends StrongroomError {
+  /** The stable name of the error's cause. */
   readonly code: CallErrorCode;
+  /** Tells apart errors with one code, such as `invalid_token` for `permission_denied`. */
   readonly subcode: string | undefined;
+  /** The time that the server asks the client to wait. */
   readonly retryAfterMs: number | undefined;
+  /** The node of the last attempt. */
   readonly address: string;
+  /** The number of gRPC's status. */
   readonly grpcStatus: number;
+  /** The request's id in the server's audit trail, if a server responded. */
   readonly recordedAs: string | undefined;
+  /** The idempotency key of a write whose outcome is unknown. */
   readonly requestId: string | undefined;
   /** True if the same call may succeed later, and repeating it cannot apply a write twice. */
   readonly retryable: boolean;
@@ -102,6 +114,8 @@ export class AbortedError extends CallError {}
 
 /** Thrown if the server accepted a request, but its response is not what the caller needs. */
 export class ResponseError extends StrongroomError {
+  /** The stable name of the error's cause. */
   readonly code = "unexpected_response";
+  /** The same call would get the same response. */
   readonly retryable = false;
 }

@@ -4,7 +4,7 @@
  */
 import type { CallError } from "./errors.ts";
 
-/** The connection and the identity. Missing options come from the environment: see `settings.ts`. */
+/** The connection and the identity. Missing options come from variables such as `VAULT_ADDR` and `VAULT_TOKEN`. */
 export interface ConnectOptions {
   /** `host:port` of the nodes' gRPC listeners. The client uses the next one if a node is down or sealed. */
   readonly addresses?: readonly string[] | undefined;
@@ -16,9 +16,11 @@ export interface ConnectOptions {
   readonly auth?: LoginMethod | undefined;
   /** A client certificate in PEM, for `auth.cert` or for a listener that requires one. */
   readonly clientCert?: string | Uint8Array | undefined;
+  /** The key of `clientCert`, in PEM. */
   readonly clientKey?: string | Uint8Array | undefined;
   /** The CA of the servers' certificates, in PEM. */
   readonly caCert?: string | Uint8Array | undefined;
+  /** The file with that CA, in place of `caCert`. */
   readonly caCertFile?: string | undefined;
   /** SHA-256 of that CA's certificate in hexadecimal, as a server prints it at its start. */
   readonly caFingerprint?: string | undefined;
@@ -31,6 +33,7 @@ export interface ConnectOptions {
   readonly namespace?: string | undefined;
   /** The time limit of a call with all its attempts. Default: 10 s. */
   readonly deadlineMs?: number | undefined;
+  /** The number of attempts, and the pauses between them. */
   readonly retry?: Partial<RetryOptions> | undefined;
   /** Caches the results of `kv.get`. Default: no cache. */
   readonly cache?: boolean | Partial<CacheOptions> | undefined;
@@ -59,11 +62,13 @@ export interface LoginMethod {
   readonly followsFile?: boolean;
 }
 
+/** The calls that a login method can make before the client has a token. */
 export interface LoginTools {
   /** Returns the data in a wrapping token. Throws `ResponseError` unless the token was created at `creationPath`. */
   unwrap(wrappingToken: string, creationPath: string): Promise<JsonObject>;
 }
 
+/** The limits of the cache of secrets. */
 export interface CacheOptions {
   /** Secrets for each mount; the least recently used one is dropped. Default: 1,000. */
   readonly maxEntries: number;
@@ -73,6 +78,7 @@ export interface CacheOptions {
   readonly maxStaleMs: number;
 }
 
+/** Says how often a failed call is repeated. Times are in milliseconds. */
 export interface RetryOptions {
   /** The maximum number of attempts; 1 disables retries. Default: as many as the deadline allows. */
   readonly maxTries: number;
@@ -85,12 +91,15 @@ export interface RetryOptions {
   readonly maxDelayMs: number;
 }
 
+/** The options that every call takes. */
 export interface CallOptions {
   /** Replaces the client's own. */
   readonly deadlineMs?: number | undefined;
+  /** Ends the call with `AbortedError`. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The options of `kv.get`. */
 export interface GetOptions extends CallOptions {
   /** Default: the newest. */
   readonly version?: number | undefined;
@@ -98,6 +107,7 @@ export interface GetOptions extends CallOptions {
   readonly cache?: boolean | undefined;
 }
 
+/** The options that every write takes. */
 export interface WriteOptions extends CallOptions {
   /**
    * A UUIDv7 that identifies this write. Repeating it within ten minutes, with the same token and content, returns the
@@ -107,6 +117,7 @@ export interface WriteOptions extends CallOptions {
   readonly requestId?: string | undefined;
 }
 
+/** The options of `kv.put`. */
 export interface PutOptions extends WriteOptions {
   /** Writes only if this is the current version; 0 if there must be none. */
   readonly cas?: number | undefined;
@@ -114,25 +125,32 @@ export interface PutOptions extends WriteOptions {
 
 /** One write of `putMany`. */
 export interface SecretWrite extends Pick<PutOptions, "cas"> {
+  /** The secret's path below the mount. */
   readonly path: string;
   /** An object for `JSON.stringify`, or the bytes of one JSON object. */
   readonly data: object | Uint8Array;
 }
 
+/** The options of `kv.delete`. */
 export interface DeleteOptions extends WriteOptions {
   /** Default: the newest. */
   readonly versions?: readonly number[] | undefined;
 }
 
+/** A parsed JSON object whose members are not checked. */
 export type JsonObject = { readonly [name: string]: unknown };
 
+/** Describes one version of a secret, without its data. */
 export interface SecretVersion {
+  /** The version's number, from 1. */
   readonly number: number;
+  /** The time at which it was written. */
   readonly createdTime: Date;
   /** The time of its past or future deletion. */
   readonly deletionTime: Date | undefined;
   /** True if its data was removed permanently. */
   readonly destroyed: boolean;
+  /** The texts that users have attached to the secret. */
   readonly customMetadata: Readonly<Record<string, string>>;
 }
 
@@ -142,6 +160,7 @@ export interface Secret<Data = JsonObject> {
   readonly data: Data | undefined;
   /** The same data as the bytes that were written. */
   readonly bytes: Uint8Array | undefined;
+  /** The number, times and state of this version. */
   readonly version: SecretVersion;
   /** Set if the cluster is unavailable and this is the last version that the cache has seen. */
   readonly stale?: true;
@@ -149,6 +168,7 @@ export interface Secret<Data = JsonObject> {
 
 /** The result of `getMany` for one path. */
 export interface SecretResult<Data = JsonObject> {
+  /** The path as it was requested. */
   readonly path: string;
   /** Undefined if the secret never existed, or if the read failed. */
   readonly secret: Secret<Data> | undefined;
@@ -156,6 +176,7 @@ export interface SecretResult<Data = JsonObject> {
   readonly error: CallError | undefined;
 }
 
+/** The options of `kv.watch`. */
 export interface WatchOptions {
   /** The revision of the last event handled. Default: from now on. */
   readonly after?: string | undefined;
@@ -163,9 +184,11 @@ export interface WatchOptions {
   readonly values?: boolean | undefined;
   /** How long the watch tries to connect or reconnect before it throws. Default: no limit. */
   readonly deadlineMs?: number | undefined;
+  /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** One message of a watch. */
 export type WatchEvent<Data = JsonObject> =
   | {
       /** `metadata`: only settings or older versions have changed. */
@@ -182,73 +205,112 @@ export type WatchEvent<Data = JsonObject> =
   /** Changes were lost. Read the secrets again; the watch continues. */
   | { readonly type: "resync"; readonly revision: string; readonly reason: string };
 
+/** The lifetime of a dynamic secret. */
 export interface Lease {
+  /** The id by which the lease is renewed and revoked. */
   readonly id: string;
   /** The remaining lifetime at the time of the response. */
   readonly ttlSeconds: number;
+  /** True if a renewal can extend the lease. */
   readonly renewable: boolean;
 }
 
 /** A dynamic secret. */
 export interface Leased<Data = JsonObject> {
+  /** The credential. */
   readonly data: Data;
+  /** The credential's lifetime. */
   readonly lease: Lease;
 }
 
+/** The properties of a token. */
 export interface TokenInfo {
   /** Empty for a batch token. */
   readonly accessor: string;
   /** The policies of the token and of its identity. */
   readonly policies: readonly string[];
+  /** The texts that the login or the creator has attached. */
   readonly metadata: Readonly<Record<string, string>>;
   /** The remaining lifetime; 0 for a token that never expires. */
   readonly ttlSeconds: number;
+  /** True if a renewal can extend the token. */
   readonly renewable: boolean;
+  /** The id of the person or application that logged in; empty if there is none. */
   readonly entityId: string;
   /** `service` or `batch`. */
   readonly type: string;
+  /** True if the token has no parent that it would end with. */
   readonly orphan: boolean;
   /** The remaining uses; 0 without a limit. */
   readonly numUses: number;
 }
 
+/** The settings and versions of a secret, without its data. */
 export interface SecretMetadata {
+  /** The number of the newest version. */
   readonly currentVersion: number;
+  /** The number of the oldest version that is kept; 0 until one was dropped. */
   readonly oldestVersion: number;
+  /** The time of the first write. */
   readonly createdTime: Date;
+  /** The time of the last write. */
   readonly updatedTime: Date;
   /** 0: the mount's setting. */
   readonly maxVersions: number;
+  /** True if each write must give `cas`. */
   readonly casRequired: boolean;
   /** The lifetime of a version in Go's notation. `0s` selects the mount's setting. */
   readonly deleteVersionAfter: string;
+  /** The texts that users have attached to the secret. */
   readonly customMetadata: Readonly<Record<string, string>>;
   /** The versions in ascending order of their numbers. */
   readonly versions: readonly SecretVersion[];
 }
 
+/** The state of one node, as that node sees it. */
 export interface NodeStatus {
+  /** True if the node belongs to a cluster. */
   readonly initialized: boolean;
+  /** True while the node cannot decrypt its data. */
   readonly sealed: boolean;
+  /** True if this node leads the cluster. */
   readonly leader: boolean;
+  /** The URL of the leader's HTTP API. */
   readonly leaderApiAddress: string;
+  /** The address of the leader's port for other nodes. */
   readonly leaderClusterAddress: string;
+  /** The last entry of the log that the node knows to be committed. */
   readonly raftCommittedIndex: number;
+  /** The last entry of the log that is in the node's state. */
   readonly raftAppliedIndex: number;
+  /** The version that the server reports. */
   readonly version: string;
+  /** The name that the cluster got when it was initialized. */
   readonly clusterName: string;
+  /** The cluster's id, which a restore changes. */
   readonly clusterId: string;
 }
 
+/** The seal of one node, and the progress of its unsealing. */
 export interface SealState {
+  /** `shamir`, or the type of the key service. */
   readonly type: string;
+  /** True if the node belongs to a cluster. */
   readonly initialized: boolean;
+  /** True while the node cannot decrypt its data. */
   readonly sealed: boolean;
+  /** The number of key shares that are needed. */
   readonly threshold: number;
+  /** The number of key shares that exist. */
   readonly shares: number;
+  /** The number of key shares that were given so far. */
   readonly progress: number;
+  /** Identifies the running attempt to unseal. */
   readonly nonce: string;
+  /** The version that the server reports. */
   readonly version: string;
+  /** The name that the cluster got when it was initialized. */
   readonly clusterName: string;
+  /** The cluster's id, which a restore changes. */
   readonly clusterId: string;
 }

@@ -1,5 +1,6 @@
 # The names are those of Vault's chart where both have the same setting.
 # values.schema.json refuses all others.
+
 global:
   # Serve plain HTTP. Only for a mesh that encrypts all traffic.
   tlsDisable: false
@@ -17,17 +18,22 @@ fullnameOverride: ""
 
 server:
   image:
+    # The image of the server and of all parts.
     repository: strongroom
-    tag: ""            # default: the chart's appVersion
+    # The image's tag. Default: the chart's appVersion.
+    tag: ""
+    # Says when a machine pulls the image.
     pullPolicy: IfNotPresent
+  # The secrets for a private registry.
   imagePullSecrets: []
 
   ha:
-    # An odd number. The cluster works while a majority of its nodes is up.
+    # The number of nodes, an odd one. The cluster works while a majority of them is up.
     replicas: 3
     disruptionBudget:
+      # Adds a PodDisruptionBudget, so that evictions leave a majority.
       enabled: true
-      # Default: as many as the cluster can lose.
+      # The number of pods that may be evicted at once. Default: as many as the cluster can lose.
       maxUnavailable: null
     # Whether pod 0 may start a new cluster. It does so only with an empty volume, and while no other pod answers as
     # initialized. Set this to false once the cluster is initialized: with key shares, pod 0 then always waits for a join
@@ -37,12 +43,14 @@ server:
     joinSecretName: strongroom-join
     # For a second site: the pods join another cluster as permanent non-voters.
     nonVoter: false
-    # The members of that cluster, with the keys of retry_join. Not needed with join tokens.
-    # - { leader_api_addr: "https://strongroom.example.com:8200", leader_ca_cert_file: /etc/main-site/ca.crt }
+    # The members of that cluster, with the keys of retry_join. Not needed with join tokens. An example of an item: `{
+    # leader_api_addr: "https://strongroom.example.com:8200", leader_ca_cert_file: /etc/main-site/ca.crt }`
     retryJoin: []
-    # The addresses at which other sites reach a pod, such as https://$(POD_NAME).west.example.com:8200 and
-    # $(POD_NAME).west.example.com:8201. Default: those of the headless service.
+    # The URL at which other sites reach a pod, such as `https://$(POD_NAME).west.example.com:8200`. Default: that of
+    # the headless service.
     apiAddr: ""
+    # The address at which nodes of other sites reach a pod, such as `$(POD_NAME).west.example.com:8201`. Default: that
+    # of the headless service.
     clusterAddr: ""
 
   # The backup from which pod 0 starts if its volume is empty and no other pod is initialized, with the keys of the
@@ -60,98 +68,135 @@ server:
   #     kms_key_id = "alias/strongroom"
   #   }
 
-  # More configuration, added to what the chart writes.
+  # More configuration, added to what the chart writes. A change replaces the pods.
   extraConfig: ""
 
-  # A secret of the type kubernetes.io/tls, with ca.crt. The certificate must name SERVICE.NAMESPACE.svc and
-  # *.SERVICE-internal.NAMESPACE.svc. Without a secret, the chart creates one, SERVICE-tls, with a CA and a certificate for
-  # this many days. To replace these, delete the secret and upgrade the release.
   tls:
+    # A secret of the type kubernetes.io/tls, with ca.crt. The certificate must name `SERVICE.NAMESPACE.svc` and
+    # `*.SERVICE-internal.NAMESPACE.svc`. Pods reload it. Without a secret, the chart creates SERVICE-tls with a CA and
+    # a certificate. To replace these, delete the secret and upgrade the release.
     secretName: ""
+    # The lifetime of the CA and the certificate that the chart creates.
     days: 3650
-    # Let cert-manager issue the certificate. Tools that run "helm template" need this or secretName, because each run
-    # would create another CA. Without an issuer, the chart adds one with a CA of its own.
     certManager:
+      # Lets cert-manager issue and renew the certificate. Tools that run `helm template` need this or secretName,
+      # because each run would create another CA.
       enabled: false
-      issuerRef: {}    # { kind: ClusterIssuer, name: company }
+      # An issuer that supplies ca.crt, such as `{ kind: ClusterIssuer, name: company }`. Without one, the chart adds an
+      # issuer with a CA of its own.
+      issuerRef: {}
 
   # Serves the web console at /ui/.
   ui: true
 
-  # Default: one a core, as far as the memory limit allows. The limit below allows two.
+  # The number of threads that serve requests. Default: one a core, as far as the memory limit allows. The default limit
+  # allows two.
   workers: null
   resources:
+    # The resources that the container reserves.
     requests: { cpu: 500m, memory: 1Gi }
+    # The most that the container may use.
     limits: { memory: 1536Mi }
 
   dataStorage:
+    # The size of each pod's data volume.
     size: 10Gi
+    # The volume's StorageClass. Default: that of the Kubernetes cluster.
     storageClass: null
+    # The access mode of the volume's claim.
     accessMode: ReadWriteOnce
+    # Annotations of the volume's claim.
     annotations: {}
-  # A volume for audit devices of the type file, at /var/log/strongroom.
   auditStorage:
+    # Gives each pod a volume for audit devices of the type file, at /var/log/strongroom.
     enabled: false
+    # The size of that volume.
     size: 10Gi
+    # The volume's StorageClass. Default: that of the Kubernetes cluster.
     storageClass: null
+    # The access mode of the volume's claim.
     accessMode: ReadWriteOnce
+    # Annotations of the volume's claim.
     annotations: {}
-  # An existing claim that all pods mount at /var/backups/strongroom, for scheduled backups and for restore. The leader
-  # writes the backups, so it must be ReadWriteMany.
   backupStorage:
+    # An existing claim that all pods mount at /var/backups/strongroom, for scheduled backups and for restore. The
+    # leader writes the backups, so it must be ReadWriteMany.
     claimName: ""
 
   # Whether two pods may share a machine: required (never), preferred or none.
   podAntiAffinity: required
   # Replaces that rule. An empty string or null removes it.
   affinity: {}
+  # Rules that spread the pods, such as over zones.
   topologySpreadConstraints: []
+  # The labels of the machines that may run the pods.
   nodeSelector: {}
+  # The taints that the pods tolerate.
   tolerations: []
+  # The PriorityClass of the pods.
   priorityClassName: ""
+  # The time that a stopping pod gets before it is killed.
   terminationGracePeriodSeconds: 30
   # How long a stopping pod goes on serving, until Kubernetes no longer routes to it.
   preStopSleepSeconds: 5
-  # These replace the chart's security contexts.
   statefulSet:
     securityContext:
+      # Replaces the chart's security context of the pods.
       pod: {}
+      # Replaces the chart's security context of the container.
       container: {}
   # With RollingUpdate, the next pod is replaced when the last one is unsealed and ready.
   updateStrategyType: RollingUpdate
 
+  # Annotations of the pods.
   annotations: {}
+  # More labels of the pods.
   extraLabels: {}
+  # More variables of the server, by name.
   extraEnvironmentVars: {}
-  # - { envName: AWS_SECRET_ACCESS_KEY, secretName: kms, secretKey: secret }
+  # Variables from secrets. An example of an item: `{ envName: AWS_SECRET_ACCESS_KEY, secretName: kms, secretKey: secret
+  # }`
   extraSecretEnvironmentVars: []
+  # More volumes of the pods, such as one with a company's CA.
   volumes: []
+  # The container's mounts of those volumes.
   volumeMounts: []
 
   service:
+    # The type of the Service for clients.
     type: ClusterIP
+    # Annotations of that Service.
     annotations: {}
-  # An Ingress for HTTPS. Its controller must speak TLS to the pods, which usually takes an annotation.
   ingress:
+    # Adds an Ingress for HTTPS. Its controller must speak TLS to the pods, which usually takes an annotation.
     enabled: false
+    # The class of the Ingress.
     ingressClassName: ""
+    # Annotations of the Ingress.
     annotations: {}
-    hosts: []          # - { host: strongroom.example.com, paths: [/] }
+    # The hosts of the Ingress. An example of an item: `{ host: strongroom.example.com, paths: [/] }`
+    hosts: []
+    # The `tls` entries of the Ingress.
     tls: []
   serviceAccount:
+    # Creates the server's service account.
     create: true
-    name: ""           # default: the release's name
+    # The account's name. Default: the release's name.
+    name: ""
+    # Annotations of the account, such as a cloud's role for the seal.
     annotations: {}
-  # Let the service account review tokens and read namespaces and service accounts, for the kubernetes auth method.
   authDelegator:
+    # Lets the service account review tokens and read namespaces and service accounts, for the kubernetes auth method.
     enabled: false
-  # Admit other pods only to the ports for clients.
   networkPolicy:
+    # Admits other pods only to the ports for clients.
     enabled: false
 
 # Keeps Secrets current from ExternalSecret objects.
 controller:
+  # Installs the controller.
   enabled: false
+  # The number of pods.
   replicas: 2
   # Install the CustomResourceDefinitions that the cluster lacks. The chart never changes or deletes one.
   installCRDs: true
@@ -164,103 +209,153 @@ controller:
   # Let the roles view, edit and admin of Kubernetes read and write the kinds that are served. With null, a new controller
   # gets this unless it has a watchNamespace, and an upgrade keeps what the release has.
   aggregateRoles: null
-  # Let the controller create tokens of service accounts, which stores with a serviceAccountRef log in with.
   serviceAccountTokens:
+    # Lets the controller create tokens of service accounts, which stores with a serviceAccountRef log in with.
     enabled: true
-    names: []          # default: all accounts
-  # ExternalSecrets, their stores, and VaultDynamicSecrets. Turn this off to serve only SealedSecrets.
+    # Limits that to these accounts. Default: all.
+    names: []
   externalSecrets:
+    # Serves ExternalSecrets, their stores, and VaultDynamicSecrets. Turn this off to serve only SealedSecrets.
     enabled: true
-  # Further kinds, and the provider openBao. Beside external-secrets, read docs/guides/kubernetes/move.md first.
   clusterExternalSecrets:
+    # Also serves ClusterExternalSecrets. Beside external-secrets, read docs/guides/kubernetes/move.md before you turn
+    # on this or the next three.
     enabled: false
   pushSecrets:
+    # Also serves PushSecrets.
     enabled: false
   passwordGenerator:
+    # Also serves the generator Password.
     enabled: false
   openBaoProvider:
+    # Also serves stores with the provider openBao.
     enabled: false
   # Allow the annotation strongroom.io/restart, which needs the right to patch workloads.
   restartWorkloads: true
-  # Also open SealedSecrets, with a key in transit. The controller logs in with its service account and this role.
   sealedSecrets:
+    # Also opens SealedSecrets, with a key in transit.
     enabled: false
+    # That key, as MOUNT/NAME.
     key: transit/sealed-secrets
+    # The role with which the controller's service account logs in.
     role: sealed-secrets
+    # The mount of the kubernetes auth method for that login.
     authMount: kubernetes
     # The groups that may run kubeseal against this controller.
     groups: ["system:authenticated"]
   resources:
+    # The resources that the container reserves.
     requests: { cpu: 50m, memory: 128Mi }
+    # The most that the container may use.
     limits: { memory: 512Mi }
+  # The labels of the machines that may run the pods.
   nodeSelector: {}
+  # The taints that the pods tolerate.
   tolerations: []
+  # The PriorityClass of the pods.
   priorityClassName: ""
-  # For the pods and their container.
+  # Annotations of the pods.
   annotations: {}
+  # More labels of the pods.
   extraLabels: {}
+  # More volumes of the pods, such as one with a company's CA.
   volumes: []
+  # The container's mounts of those volumes.
   volumeMounts: []
+  # More flags of the command.
   extraArgs: []
 
 # Adds the agent to pods with vault.hashicorp.com annotations. Needs Kubernetes 1.29.
 injector:
+  # Installs the injector.
   enabled: false
+  # The number of pods.
   replicas: 2
+  # The path of the auth method with which agents log in, unless an annotation names another.
   authPath: auth/kubernetes
   # While no replica answers, Ignore admits annotated pods without their agent, and Fail refuses them. Pods with the label
   # strongroom.io/inject: "true" are always refused then.
   failurePolicy: Ignore
+  # Selects the namespaces whose pods the injector reviews. Default: all.
   namespaceSelector: {}
-  # Use the network of the machine, for an API server that cannot reach pods. Both ports must be free there.
+  # Uses the network of the machine, for an API server that cannot reach pods, as with some network plugins on EKS. Both
+  # ports must be free there.
   hostNetwork: false
+  # The port of the webhook.
   port: 8443
+  # The port of the metrics.
   metricsPort: 8080
-  # The resources of agents whose annotations name none: cpuRequest, cpuLimit, memRequest, memLimit, ephemeralRequest and
-  # ephemeralLimit. "" sets none.
-  agentDefaults: {}    # { cpuRequest: 25m, cpuLimit: 500m, memRequest: 96Mi, memLimit: 256Mi }
+  # The resources of agents whose annotations name none: cpuRequest, cpuLimit, memRequest, memLimit, ephemeralRequest
+  # and ephemeralLimit. "" sets none. An example: `{ cpuRequest: 25m, cpuLimit: 500m, memRequest: 96Mi, memLimit: 256Mi
+  # }`
+  agentDefaults: {}
   resources:
+    # The resources that the container reserves.
     requests: { cpu: 50m, memory: 96Mi }
+    # The most that the container may use.
     limits: { memory: 256Mi }
+  # The labels of the machines that may run the pods.
   nodeSelector: {}
+  # The taints that the pods tolerate.
   tolerations: []
+  # The PriorityClass of the pods.
   priorityClassName: ""
-  # For the pods and their container.
+  # Annotations of the pods.
   annotations: {}
+  # More labels of the pods.
   extraLabels: {}
+  # More volumes of the pods, such as one with a company's CA.
   volumes: []
+  # The container's mounts of those volumes.
   volumeMounts: []
+  # More flags of the command.
   extraArgs: []
 
 # The provider for the Secrets Store CSI driver, which must be installed. Its socket is a hostPath that belongs to root, so
 # its namespace must allow privileged Pod Security. In all else the pods are restricted.
 csi:
+  # Installs the provider on each machine.
   enabled: false
-  namespace: ""        # default: the release's
+  # The namespace of its pods. Default: the release's.
+  namespace: ""
   # The name that a SecretProviderClass gives as its provider.
   provider: vault
+  # The host's folder in which the driver looks for the sockets of providers.
   providersDir: /var/run/secrets-store-csi-providers
+  # The mount of the kubernetes auth method, unless a SecretProviderClass names another.
   authMount: kubernetes
   # Only for a driver without tokenRequests: let the provider create tokens of all service accounts.
   requestTokens: false
   resources:
+    # The resources that the container reserves.
     requests: { cpu: 25m, memory: 96Mi }
+    # The most that the container may use.
     limits: { memory: 256Mi }
+  # The labels of the machines that may run the pods.
   nodeSelector: {}
+  # The taints that the pods tolerate.
   tolerations: []
+  # The PriorityClass of the pods.
   priorityClassName: ""
-  # For the pods and their container.
+  # Annotations of the pods.
   annotations: {}
+  # More labels of the pods.
   extraLabels: {}
+  # More volumes of the pods, such as one with a company's CA.
   volumes: []
+  # The container's mounts of those volumes.
   volumeMounts: []
+  # More flags of the command.
   extraArgs: []
 
 # The KMS v2 plugin, on the machines of the control plane. It must not depend on this Kubernetes cluster, so it needs
 # global.externalVaultAddr, and reads its credentials from the host. Pod Security is as for csi.
 kms:
+  # Installs the plugin.
   enabled: false
-  namespace: ""        # default: the release's
+  # The namespace of its pods. Default: the release's.
+  namespace: ""
+  # The transit key, as MOUNT/NAME.
   key: transit/kubernetes
   # The host's folder for kms.sock, which the API server must mount too.
   socketDir: /run/strongroom
@@ -269,24 +364,37 @@ kms:
   # The address of the probes and metrics, in the network of the machine. The ServiceMonitor needs ":8209".
   healthAddress: 127.0.0.1:8209
   resources:
+    # The resources that the container reserves.
     requests: { cpu: 25m, memory: 96Mi }
+    # The most that the container may use.
     limits: { memory: 256Mi }
+  # The labels of the machines that may run the pods.
   nodeSelector: { node-role.kubernetes.io/control-plane: "" }
+  # The taints that the pods tolerate.
   tolerations: [{ operator: Exists }]
+  # The PriorityClass of the pods.
   priorityClassName: system-node-critical
-  # For the pods and their container.
+  # Annotations of the pods.
   annotations: {}
+  # More labels of the pods.
   extraLabels: {}
+  # More volumes of the pods, such as one with a company's CA.
   volumes: []
+  # The container's mounts of those volumes.
   volumeMounts: []
-  # The flags for the CA and the login.
-  # [-method=cert, -ca-cert=/etc/strongroom-kms/ca.crt, -client-cert=/etc/strongroom-kms/tls.crt, -client-key=/etc/strongroom-kms/tls.key]
+  # More flags of the command, which needs those for the CA and the login. An example: `[-method=cert,
+  # -ca-cert=/etc/strongroom-kms/ca.crt, -client-cert=/etc/strongroom-kms/tls.crt,
+  # -client-key=/etc/strongroom-kms/tls.key]`
   extraArgs: []
 
 serverTelemetry:
-  # For the Prometheus operator, with the server and the parts. Metrics are then served without a token.
   serviceMonitor:
+    # Lets the Prometheus operator collect the metrics of the server and the parts. Metrics are then served without a
+    # token.
     enabled: false
+    # The time between two scrapes.
     interval: 30s
+    # The time limit of a scrape.
     scrapeTimeout: 10s
-    selectors: {}      # labels that the operator selects monitors by
+    # The labels by which the operator selects monitors.
+    selectors: {}

@@ -156,7 +156,8 @@ function syntaxErrorOf(source: ConfigSource): readonly string[] {
   }
 }
 
-function knownKeys(): KeysByBlock {
+/** Returns the keys that the readers ask for. */
+export function knownKeys(): KeysByBlock {
   const context = { program: "agent", overrides: {}, environment: {} } as const;
   return readTrees([parseConfigSource(ALL_BLOCKS)], context).notes.knownKeys;
 }

@@ -8,7 +8,7 @@ export type KeysByBlock = ReadonlyMap<string, ReadonlySet<string>>;
 export const ALL_BLOCKS: string = `
 vault { retry {} }
 auto_auth {
-  ${["approle", "kubernetes", "jwt", "cert", "aws", "token_file"].map((type) => `method "${type}" {}`).join("\n")}
+  ${["approle", "kubernetes", "jwt", "cert", "aws", "gcp", "azure", "token_file"].map((type) => `method "${type}" {}`).join("\n")}
   sink "file" {}
 }
 template { exec {} http {} signal {} wait {} }

@@ -4,4 +4,5 @@ export { COMMANDS } from "../commands.ts";
 export { flagNames } from "../help.ts";
 export { CONNECTION_FLAGS } from "../http/connection.ts";
 export type { FlagDeclaration } from "../input/flags.ts";
+export { VARIABLES } from "../input/variable-descriptions.ts";
 export { type Result, type RunOptions, run, startHarness } from "./harness.ts";

@@ -5,5 +5,8 @@ export function leaderGauge(metrics: Metrics): Gauge {
 }
 
 export function unansweredGauge(metrics: Metrics): Gauge {
-  return metrics.gauge("strongroom_controller_unanswered", "Objects that no controller answers.");
+  return metrics.gauge(
+    "strongroom_controller_unanswered",
+    "Objects that this controller leaves alone and no other answers.",
+  );
 }

@@ -17,6 +17,11 @@ export function syncMetrics(metrics: Metrics): SyncMetrics {
     failing: objects("false"),
     writes: metrics.counter("strongroom_controller_secret_writes", "Secrets that were created, changed or deleted."),
     restarts: metrics.counter("strongroom_controller_restarts", "Workloads that were restarted."),
-    requests: (kind) => metrics.counter("strongroom_controller_requests", "Requests to Strongroom.", { kind }),
+    requests: (kind) =>
+      metrics.counter(
+        "strongroom_controller_requests",
+        "Requests to Strongroom: login, read, issue, renew or revoke.",
+        { kind },
+      ),
   };
 }

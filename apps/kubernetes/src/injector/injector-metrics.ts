@@ -2,7 +2,12 @@ import type { Gauge, Metrics } from "@strongroom/runtime";
 
 /** Returns the function that counts one reviewed pod. */
 export function reviewCounter(metrics: Metrics): (result: "injected" | "skipped" | "refused") => void {
-  return (result) => metrics.counter("strongroom_injector_reviews_total", "Pods that were reviewed.", { result }).add();
+  return (result) =>
+    metrics
+      .counter("strongroom_injector_reviews_total", "Pods that were reviewed: injected, skipped or refused.", {
+        result,
+      })
+      .add();
 }
 
 export function expiryGauge(metrics: Metrics): Gauge {

@@ -125,3 +125,19 @@ export const REFUSED_LISTENER_TELEMETRY_KEYS: KeyNotes = {
 
 /** The reason why `telemetry` at the top level is ignored: it names sinks that the server does not push to. */
 export const IGNORED_TELEMETRY: string = METRICS;
+
+/** All tables above by their blocks, for the reference. */
+export const OTHER_KEYS: Readonly<Record<"ignored" | "refused", Readonly<Record<string, KeyNotes>>>> = {
+  ignored: {
+    "": IGNORED_KEYS,
+    storage: IGNORED_STORAGE_KEYS,
+    listener: IGNORED_LISTENER_KEYS,
+    "listener.telemetry": IGNORED_LISTENER_TELEMETRY_KEYS,
+  },
+  refused: {
+    "": REFUSED_KEYS,
+    storage: REFUSED_STORAGE_KEYS,
+    listener: REFUSED_LISTENER_KEYS,
+    "listener.telemetry": REFUSED_LISTENER_TELEMETRY_KEYS,
+  },
+};

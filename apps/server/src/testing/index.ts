@@ -1,4 +1,6 @@
 /** The helpers and internals that the tests under `test/` use. */
+export { SERVER_BLOCKS } from "../config/key-descriptions.ts";
+export { OTHER_KEYS } from "../config/other-keys.ts";
 export { parseServerConfig } from "../config/server-config.ts";
 export { WorkerHost } from "../node/worker-host.ts";
 export { WorkerTurnover } from "../seal/worker-turnover.ts";

@@ -26,6 +26,7 @@ class Client:
         self._reporter = Reporter(self._session)
         #: One object for each mount, because it owns the mount's cache.
         self._mounts: dict[str, KV] = {}
+        #: The leases of dynamic secrets.
         self.leases = Leases(self._session)
 
     async def __aenter__(self) -> Self:

@@ -34,7 +34,9 @@ class Cache:
 class Consumer:
     """The name under which `strongroom consumers` lists a process. The instance must be unique on its host."""
 
+    #: Tells this process from the others of its host.
     instance: str
+    #: By default, the machine's name.
     host: str = field(default_factory=socket.gethostname)
 
     def __post_init__(self) -> None:

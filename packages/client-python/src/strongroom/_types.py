@@ -69,10 +69,13 @@ class Data(_Confined, Mapping[str, Any]):
 class Version:
     """Describes one version of a secret."""
 
+    #: Counts from 1.
     number: int
+    #: When it was written.
     created: datetime
     #: When it was or will be deleted.
     deleted: datetime | None
+    #: Whether its data was removed permanently.
     destroyed: bool
 
     @classmethod
@@ -93,6 +96,7 @@ class Secret(Data):
 
     def __init__(self, json: bytes, version: Version, stale: bool = False) -> None:
         super().__init__(json)
+        #: The number, times and state of this version.
         self.version = version
         #: Whether the cache has served it while the cluster was unavailable.
         self.stale = stale
@@ -105,8 +109,11 @@ class Secret(Data):
 class Metadata:
     """Describes a secret without its data."""
 
+    #: The number of the newest version.
     current_version: int
+    #: The versions in ascending order.
     versions: list[Version]
+    #: The texts that users have attached to the secret.
     custom: dict[str, str]
 
 
@@ -114,8 +121,11 @@ class Metadata:
 class Event:
     """One message of a watch. After a "resync", changes may be missing, so read the secrets again."""
 
+    #: What the event means for a read of the secret.
     type: Literal["put", "delete", "metadata", "bookmark", "resync"]
+    #: The position in the stream, after which another watch can continue.
     revision: str
+    #: The secret's path below the mount.
     path: str
     #: The secret's current version after the change.
     version: int
@@ -127,9 +137,11 @@ class Event:
 class Lease:
     """The lifetime of a dynamic secret."""
 
+    #: Names the lease in renewals and revocations.
     id: str
     #: The seconds that were left when the server responded.
     ttl: int
+    #: Whether a renewal can extend the lease.
     renewable: bool
 
     @classmethod
@@ -141,9 +153,13 @@ class Lease:
 class Credential(_Confined):
     """The login of a database user. The role's credential type determines which fields are set."""
 
+    #: The name of the database user.
     username: str
+    #: The user's password.
     password: str = field(repr=False)
+    #: The user's private key, in PEM.
     private_key: str = field(repr=False)
+    #: The user's certificate, in PEM.
     certificate: str = field(repr=False)
     #: The lease as it was issued. A static role has none.
     lease: Lease | None
@@ -159,9 +175,13 @@ class Response(_Confined):
     body: bytes = field(repr=False)
     #: The whole body for a path without Vault's envelope.
     data: Data
+    #: The token of a login.
     auth: Data | None = None
+    #: The token of a wrapped response.
     wrap_info: Data | None = None
+    #: The lease of a dynamic secret.
     lease: Lease | None = None
+    #: The server's warnings, such as of an unknown field.
     warnings: tuple[str, ...] = ()
 
     @classmethod

@@ -23,6 +23,7 @@ class ConnectionPool(psycopg_pool.ConnectionPool[psycopg.Connection[Any]]):
         super().__init__(conninfo, kwargs=lambda: _login(kwargs, rotating.checked()), **options)
 
     def getconn(self, timeout: float | None = None) -> psycopg.Connection[Any]:
+        """Returns a connection that has logged in with the current credential."""
         while not _is_current(self._rotating, connection := super().getconn(timeout)):
             self.drain()
             self.putconn(connection)
@@ -42,6 +43,7 @@ class AsyncConnectionPool(psycopg_pool.AsyncConnectionPool[psycopg.AsyncConnecti
         super().__init__(conninfo, kwargs=login, **options)
 
     async def getconn(self, timeout: float | None = None) -> psycopg.AsyncConnection[Any]:
+        """Returns a connection that has logged in with the current credential."""
         while not _is_current(self._rotating, connection := await super().getconn(timeout)):
             await self.drain()
             await self.putconn(connection)

@@ -1,4 +1,3 @@
-/** Credentials from one mount of the database engine. */
 import { DatabaseService, type DatabaseCredentials as WireCredentials } from "@strongroom/proto";
 import { present } from "@strongroom/runtime";
 import type { Session } from "../session/session.ts";
@@ -8,12 +7,17 @@ import { leaseFrom } from "./convert.ts";
 
 /** Fields that the role's credential type does not use are empty. */
 export interface DatabaseCredentials {
+  /** The name of the database user. */
   readonly username: string;
+  /** The user's password. */
   readonly password: string;
+  /** The user's private key, in PEM. */
   readonly privateKey: string;
+  /** The user's certificate, in PEM. */
   readonly clientCertificate: string;
 }
 
+/** Credentials from one mount of the database engine. */
 export class Database {
   readonly #session: Session;
   readonly #mount: string;

@@ -1,4 +1,3 @@
-/** Versioned secrets in one mount of the KV engine. */
 import { KvService } from "@strongroom/proto";
 import type { Session } from "../session/session.ts";
 import { ifFound } from "../transport/failure.ts";
@@ -24,6 +23,7 @@ import { metadataFrom, resultFrom, secretFrom, versionFrom } from "./convert.ts"
 import { SecretCache } from "./secret-cache.ts";
 import { watchSecrets } from "./watch.ts";
 
+/** Versioned secrets in one mount of the KV engine. */
 export class Kv {
   readonly #session: Session;
   readonly #mount: string;

@@ -1,4 +1,3 @@
-/** Leases of dynamic secrets. */
 import { LeaseService } from "@strongroom/proto";
 import { present } from "@strongroom/runtime";
 import { ClientOptionsError, ResponseError } from "../errors.ts";
@@ -21,6 +20,7 @@ export interface KeepOptions<Data = JsonObject> extends CallOptions {
   readonly body?: object | undefined;
 }
 
+/** Keeps, renews and revokes the leases of dynamic secrets. */
 export class Leases {
   readonly #session: Session;
   readonly #logical: Logical;
@@ -60,6 +60,7 @@ export class Leases {
     return kept;
   }
 
+  /** Returns a lease with the times of its creation and its end. */
   async lookup(leaseId: string, options: CallOptions = {}): Promise<Lease & { issueTime: Date; expireTime: Date }> {
     const { lease, issueTime, expireTime } = await this.#session.call(
       LeaseService.method.lookupLease,

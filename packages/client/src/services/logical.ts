@@ -1,4 +1,3 @@
-/** Any path of the HTTP API, such as `pki/issue/web`. */
 import { LogicalService, Operation } from "@strongroom/proto";
 import { fromUtf8 } from "@strongroom/runtime";
 import { ClientOptionsError, ResponseError } from "../errors.ts";
@@ -7,7 +6,9 @@ import { ifFound } from "../transport/failure.ts";
 import type { JsonObject, Lease, WriteOptions } from "../types.ts";
 import { jsonBytes, uint32 } from "./arguments.ts";
 
+/** The options of a request to any path. */
 export interface RequestOptions extends WriteOptions {
+  /** The parameters of the URL's query. */
   readonly query?: Readonly<Record<string, string>> | undefined;
   /** Returns a single-use token with this lifetime in `wrapInfo`, in place of the response. */
   readonly wrapTtlSeconds?: number | undefined;
@@ -19,18 +20,25 @@ export interface RequestOptions extends WriteOptions {
 export interface ApiResponse<Data = JsonObject> {
   /** The whole body for paths without an envelope; empty if the response has no data. */
   readonly data: Data;
+  /** The lease of a dynamic secret. */
   readonly lease: Lease | undefined;
   /** The token of a login. It has the field names of the HTTP API, as `wrapInfo` does. */
   readonly auth: JsonObject | undefined;
+  /** The single-use token of a wrapped response. */
   readonly wrapInfo: JsonObject | undefined;
+  /** The server's warnings, such as of an unknown field. */
   readonly warnings: readonly string[];
 }
 
+/** A response of the HTTP API as it was sent. */
 export interface RawResponse {
   /** The HTTP status. Errors are thrown, so it is 400 or more only for a response with data, such as a failed batch. */
   readonly status: number;
+  /** The media type of the body. */
   readonly contentType: string;
+  /** The headers that the endpoint has set. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The unparsed body. */
   readonly body: Uint8Array;
 }
 
@@ -52,6 +60,7 @@ const OPERATIONS = {
   delete: Operation.DELETE,
 };
 
+/** Calls any path of the HTTP API, such as `pki/issue/web`. */
 export class Logical {
   readonly #session: Session;
 
@@ -72,6 +81,7 @@ export class Logical {
     return response === undefined ? [] : (parse<{ keys?: string[] }>(path, response).data.keys ?? []);
   }
 
+  /** Posts a body to a path, and returns the response. */
   async write<Data = JsonObject>(
     path: string,
     body: object = {},
@@ -85,6 +95,7 @@ export class Logical {
     return parse(path, await this.raw("patch", path, { ...options, body }));
   }
 
+  /** Deletes what is at a path. */
   async delete(path: string, options: RequestOptions = {}): Promise<void> {
     parse(path, await this.raw("delete", path, options));
   }

@@ -1,7 +1,3 @@
-/**
- * The status and seal of a node. With several addresses this is any node that responds; connect to a single address for
- * a certain one.
- */
 import { SysService } from "@strongroom/proto";
 import { fromHex } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
@@ -11,6 +7,10 @@ import { nodeStatusFrom, sealStateFrom } from "./convert.ts";
 
 const OPEN = { write: false, nodeLocal: true } as const;
 
+/**
+ * The status and seal of a node. With several addresses this is any node that responds; connect to a single address for
+ * a certain one.
+ */
 export class Sys {
   readonly #caller: Caller;
 
@@ -19,10 +19,12 @@ export class Sys {
     this.#caller = caller;
   }
 
+  /** Returns the node's state and its leader. It needs no token. */
   async status(options: CallOptions = {}): Promise<NodeStatus> {
     return nodeStatusFrom(await this.#caller.call(SysService.method.status, {}, OPEN, options));
   }
 
+  /** Returns the state of the node's seal. It needs no token. */
   async sealStatus(options: CallOptions = {}): Promise<SealState> {
     return sealStateFrom((await this.#caller.call(SysService.method.sealStatus, {}, OPEN, options)).state);
   }

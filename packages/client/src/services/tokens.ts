@@ -1,27 +1,34 @@
-/** The client's token and its children. */
 import { TokenService } from "@strongroom/proto";
 import type { Session } from "../session/session.ts";
 import type { CallOptions, TokenInfo, WriteOptions } from "../types.ts";
 import { uint32 } from "./arguments.ts";
 import { tokenInfoFrom } from "./convert.ts";
 
+/** The properties of a new token. */
 export interface CreateTokenOptions extends WriteOptions {
   /** A token role whose settings apply. */
   readonly role?: string;
   /** Default: the client's policies. */
   readonly policies?: readonly string[];
+  /** Leaves out the policy `default`. */
   readonly noDefaultPolicy?: boolean;
+  /** Texts that lookups and audit records show. */
   readonly metadata?: Readonly<Record<string, string>>;
+  /** The token's name in audit records. */
   readonly displayName?: string;
+  /** The lifetime until the first renewal. Default: that of the role or the server. */
   readonly ttlSeconds?: number;
   /** The maximum lifetime including renewals. */
   readonly explicitMaxTtlSeconds?: number;
   /** Default: true. */
   readonly renewable?: boolean;
+  /** The number of requests after which the token ends. Default: no limit. */
   readonly numUses?: number;
+  /** A batch token is not stored, and cannot be renewed. Default: `service`. */
   readonly type?: "service" | "batch";
 }
 
+/** The client's token and its children. */
 export class Tokens {
   readonly #session: Session;
 
@@ -44,6 +51,7 @@ export class Tokens {
     return { token, ...tokenInfoFrom(info) };
   }
 
+  /** Returns the properties of the client's token. */
   async lookupSelf(options: CallOptions = {}): Promise<TokenInfo> {
     return tokenInfoFrom((await this.#session.call(TokenService.method.lookupSelf, {}, options)).info);
   }

@@ -1,16 +1,18 @@
-/** Encryption and signatures with the keys of one transit mount. Strings are encoded as UTF-8. */
 import { TransitService } from "@strongroom/proto";
 import type { Session } from "../session/session.ts";
 import type { CallOptions } from "../types.ts";
 import { bytes, uint32 } from "./arguments.ts";
 
+/** Bytes, or a string that is encoded as UTF-8. */
 type Input = string | Uint8Array;
 
+/** The options of every call with a transit key. */
 interface KeyOptions extends CallOptions {
   /** The version for a new ciphertext, signature or HMAC. Default: the latest. */
   readonly keyVersion?: number;
 }
 
+/** The options of an encryption or a decryption. */
 export interface CipherOptions extends KeyOptions {
   /** Required for a derived key. */
   readonly context?: Input;
@@ -18,11 +20,13 @@ export interface CipherOptions extends KeyOptions {
   readonly associatedData?: Input;
 }
 
+/** The options of an HMAC. */
 interface HashOptions extends KeyOptions {
   /** Default: `sha2-256`. */
   readonly hashAlgorithm?: string;
 }
 
+/** The options of a signature or its verification. */
 export interface SignatureOptions extends HashOptions {
   /** Required for a derived key. */
   readonly context?: Input;
@@ -34,6 +38,7 @@ export interface SignatureOptions extends HashOptions {
   readonly prehashed?: boolean;
 }
 
+/** Encryption and signatures with the keys of one transit mount. */
 export class Transit {
   readonly #session: Session;
   readonly #mount: string;
@@ -50,6 +55,7 @@ export class Transit {
     return (await this.#session.call(TransitService.method.encrypt, request, options)).ciphertext;
   }
 
+  /** Returns the data of a ciphertext. */
   async decrypt(key: string, ciphertext: string, options: CipherOptions = {}): Promise<Uint8Array> {
     const request = { mount: this.#mount, key, ...cipherFields(options), ciphertext };
     return (await this.#session.call(TransitService.method.decrypt, request, options)).plaintext;
@@ -61,11 +67,13 @@ export class Transit {
     return (await this.#session.call(TransitService.method.rewrap, request, options)).ciphertext;
   }
 
+  /** Returns a signature such as `vault:v1:…`. */
   async sign(key: string, input: Input, options: SignatureOptions = {}): Promise<string> {
     const request = { ...this.#key(key, options), ...signatureFields(input, options) };
     return (await this.#session.call(TransitService.method.sign, request, options)).signature;
   }
 
+  /** Returns an HMAC such as `vault:v1:…`. */
   async hmac(key: string, input: Input, options: HashOptions = {}): Promise<string> {
     const { hashAlgorithm = "" } = options;
     const request = { ...this.#key(key, options), input: bytes(input, "input"), hashAlgorithm };

@@ -12,7 +12,9 @@ interface InEnvironment {
   readonly environment?: Readonly<Record<string, string | undefined>> | undefined;
 }
 
+/** Says which token of Google Cloud proves the workload's identity. */
 export interface GcpProofOptions extends InEnvironment {
+  /** The role to log in with. */
   readonly role: string;
   /** The email address of a service account. IAM signs for it, at the request of the machine's own account. */
   readonly serviceAccount?: string | undefined;
@@ -22,6 +24,7 @@ export interface GcpProofOptions extends InEnvironment {
   readonly iamEndpoint?: string | undefined;
 }
 
+/** Says which token of Azure proves the workload's identity. */
 export interface AzureProofOptions extends InEnvironment {
   /** The `resource` of the method's configuration. Default: `https://management.azure.com/`. */
   readonly resource?: string | undefined;

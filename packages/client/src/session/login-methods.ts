@@ -8,7 +8,9 @@ import { type AzureProofOptions, azureProof, type GcpProofOptions, gcpJwt } from
 /** A credential, a file that contains it, or a function that returns it. Each login reads it again. */
 export type SecretSource = string | SecretFile | (() => string | Promise<string>);
 
+/** A file that contains a credential. */
 interface SecretFile {
+  /** The file's path. */
   readonly file: string;
   /**
    * Removes the file after reading it. Later logins use the same credential until the file is there again.
@@ -17,23 +19,31 @@ interface SecretFile {
   readonly remove?: boolean | "target" | undefined;
 }
 
+/** The option that every login method takes. */
 interface Mounted {
   /** The method's path below `auth/`. Default: the method's name. */
   readonly mount?: string | undefined;
 }
 
+/** The credentials for `auth.userpass` and `auth.ldap`. */
 interface PasswordOptions extends Mounted {
+  /** The name to log in with. */
   readonly username: string;
+  /** The user's password. */
   readonly password: SecretSource;
 }
 
+/** The credentials for `auth.approle`. */
 interface AppRoleOptions extends Mounted {
+  /** The role ID, which selects the role. */
   readonly roleId: SecretSource;
+  /** The secret ID, unless the role needs none. */
   readonly secretId?: SecretSource | undefined;
   /** `secretId` is a wrapping token that was created at this path, such as `auth/approle/role/app/secret-id`. */
   readonly wrappedBy?: string | undefined;
 }
 
+/** The role and the proof for `auth.gcp`. */
 interface GcpOptions extends Mounted, GcpProofOptions {
   /** The JSON key file of a service account, whose key signs the JWT. */
   readonly credentials?: SecretSource | undefined;
@@ -41,7 +51,9 @@ interface GcpOptions extends Mounted, GcpProofOptions {
   readonly jwt?: SecretSource | undefined;
 }
 
+/** The role and the proof for `auth.azure`. */
 interface AzureOptions extends Mounted, AzureProofOptions {
+  /** The role to log in with. */
   readonly role: string;
   /** A token that Entra ID exchanges, such as a pod's. Default: the file in `AZURE_FEDERATED_TOKEN_FILE`, if that is set. */
   readonly federatedToken?: SecretSource | undefined;
@@ -49,13 +61,17 @@ interface AzureOptions extends Mounted, AzureProofOptions {
   readonly jwt?: SecretSource | undefined;
   /** With `resourceGroupName`, the place of a managed identity whose token names no resource. */
   readonly subscriptionId?: string | undefined;
+  /** The resource group of that managed identity. */
   readonly resourceGroupName?: string | undefined;
 }
 
+/** The functions of `auth`. Each returns a value for the option of that name. */
 export interface LoginMethods {
+  /** Logs in with a role ID and a secret ID. */
   approle(options: AppRoleOptions): LoginMethod;
   /** Logs in as a Kubernetes service account. By default, `jwt` is the token of the pod's service account. */
   kubernetes(options: Mounted & { readonly role: string; readonly jwt?: SecretSource }): LoginMethod;
+  /** Logs in with a JSON Web Token. Without `role`, the method's default role applies. */
   jwt(options: Mounted & { readonly role?: string; readonly jwt: SecretSource }): LoginMethod;
   /** Logs in as a workload of Google Cloud. By default, it shows the identity token of its machine. */
   gcp(options: GcpOptions): LoginMethod;
@@ -65,7 +81,9 @@ export interface LoginMethods {
   github(options: Mounted & { readonly token: SecretSource }): LoginMethod;
   /** Logs in with the client's `clientCert`. `name` selects one certificate role. */
   cert(options?: Mounted & { readonly name?: string }): LoginMethod;
+  /** Logs in with a password that the cluster stores. */
   userpass(options: PasswordOptions): LoginMethod;
+  /** Logs in with the password of a directory's user. */
   ldap(options: PasswordOptions): LoginMethod;
   /** Renews an existing token, and reads `source` again when the token ends. */
   token(source: SecretSource): LoginMethod;
@@ -74,6 +92,8 @@ export interface LoginMethods {
 const SERVICE_ACCOUNT_TOKEN = { file: "/var/run/secrets/kubernetes.io/serviceaccount/token" };
 
 /**
+ * The usual login methods, which `LoginMethods` lists.
+ *
  * ```ts
  * const client = await StrongroomClient.connect({ auth: auth.kubernetes({ role: "billing" }) });
  * ```

@@ -7,6 +7,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Where a setting comes from if not only from the configuration. */
 interface SettingSource {
+  /** The text of the reference. */
+  readonly description?: string;
   /** A variable of this seal, which takes precedence over the configuration. */
   readonly seal?: string;
   /** Variables that other programs use too. They count if the configuration does not have the setting. */

@@ -86,7 +86,7 @@ export class ReplicaMetrics {
     this.#clusterVersion = metrics.gauge("strongroom_cluster_version", "The format version that all members support.");
     this.#logTimeAhead = metrics.gauge(
       "strongroom_log_time_ahead_seconds",
-      "How far the log time, by which everything expires, is ahead of most voters' clocks.",
+      "How far the log time, by which everything expires, is ahead of most voters' clocks. It stays above 0 only after clocks were set back.",
     );
     this.#diskFree = metrics.gauge(
       "strongroom_disk_free_bytes",

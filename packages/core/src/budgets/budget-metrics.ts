@@ -7,11 +7,16 @@ export function budgetLimit(metrics: Metrics, resource: Resource): Gauge {
 }
 
 export function budgetUsed(metrics: Metrics, resource: Resource): Gauge {
-  return metrics.gauge("strongroom_budget_used", "The amount of a shared resource that is in use.", { resource });
+  return metrics.gauge(
+    "strongroom_budget_used",
+    "The use of a shared resource by all workers: responses, streams, jobs, audit, passwords or searches. For audit it is the last second with a request.",
+    { resource },
+  );
 }
 
 export function budgetRefusals(metrics: Metrics, resource: Resource, scope: BudgetScope): Counter {
-  const help = "Draws on a shared resource that were refused, by the account that had no room.";
+  const help =
+    "Requests, streams and jobs that were refused because a share was used: that of a request, client, namespace or worker.";
   return metrics.counter("strongroom_budget_refusals_total", help, { resource, scope });
 }
 

@@ -31,7 +31,7 @@ export class ExpiringCounter implements BackgroundTask {
     const gaugeOf = (kind: EntryKind, hours: number): Gauge =>
       metrics.gauge(
         "strongroom_expiring",
-        "Entries of sys/expiring that are due within a time, in all namespaces; reported by the leader.",
+        "Entries of sys/expiring that are due within 0h, 168h or 720h, in all namespaces; reported by the leader.",
         { kind, within: `${hours}h` },
       );
     this.#counted = sources.map((source) => ({
@@ -63,7 +63,8 @@ export class ExpiringCounter implements BackgroundTask {
 
   #nameWaits(entries: readonly Entry[]): void {
     for (const gauge of this.#waits) gauge.remove();
-    const help = "1 for a rotation that waits for the consumers in the label detail; reported by the leader.";
+    const help =
+      "1 for each of the first 20 rotations that wait for consumers, five of which detail names; reported by the leader.";
     this.#waits = entries.map(({ name: role, detail }) =>
       this.#metrics.gauge("strongroom_rotation_waiting", help, { role, detail }),
     );

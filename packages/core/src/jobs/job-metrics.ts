@@ -13,11 +13,11 @@ export function jobMetrics(metrics: Metrics): JobMetrics {
   return {
     overdue: metrics.gauge(
       "strongroom_jobs_overdue",
-      "Scheduled jobs, such as rotations, that are failing or more than a minute late; reported by the leader.",
+      "Scheduled jobs, such as rotations, that are failing or more than a minute late; reported by the leader. A running backup is not late.",
     ),
     parked: metrics.gauge(
       "strongroom_jobs_parked",
-      "Scheduled jobs that are due and wait for an unseal or an upgrade; reported by the leader.",
+      "Scheduled jobs that are due and wait for an upgrade, or for the unseal or unlock of their namespace; reported by the leader.",
     ),
     interrupted: metrics.gauge(
       "strongroom_jobs_interrupted",

@@ -23,7 +23,10 @@ export interface LeaseMetrics {
 
 export function leaseMetrics(metrics: Metrics): LeaseMetrics {
   return {
-    leases: metrics.gauge("vault_expire_num_leases", "Active leases; counted periodically by the leader."),
+    leases: metrics.gauge(
+      "vault_expire_num_leases",
+      "Active leases; counted by the leader every minute, and above 100,000 leases every ten.",
+    ),
     irrevocable: metrics.gauge(
       "vault_expire_num_irrevocable_leases",
       "Leases whose revocation failed too often; counted periodically by the leader.",
@@ -40,7 +43,7 @@ export function leaseMetrics(metrics: Metrics): LeaseMetrics {
     expirationErrors: metrics.counter("vault_expire_lease_expiration_error", "Failed attempts to revoke a lease."),
     timeInQueue: metrics.histogram(
       "vault_expire_lease_expiration_time_in_queue",
-      "Delay between a lease's due time and its revocation, in milliseconds.",
+      "Delay between a lease's due time and its revocation, in milliseconds. It rises when revocations cannot keep up.",
       LATE_BOUNDS,
     ),
     registered: metrics.counter("vault_expire_register", "Leases created for secrets."),

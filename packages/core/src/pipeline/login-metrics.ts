@@ -13,5 +13,11 @@ export function loginMethodOf(target: Target | undefined): string | undefined {
 export function countFailedLogin(metrics: Metrics, method: string, error: unknown): void {
   // A Kerberos client sends its ticket only after this challenge.
   if (error instanceof StrongroomError && error.code === "negotiation_required") return;
-  metrics.counter("strongroom_login_failures_total", "Failed logins, by type of auth method.", { method }).add();
+  metrics
+    .counter(
+      "strongroom_login_failures_total",
+      "Failed logins, by type of auth method; mfa stands for a second factor.",
+      { method },
+    )
+    .add();
 }

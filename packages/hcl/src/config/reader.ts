@@ -13,13 +13,14 @@ export interface Block {
 }
 
 export class ObjectReader {
-  readonly #where: string;
+  /** The block's name in messages: `listener "tcp"`. */
+  readonly where: string;
   readonly #entries = new Map<string, HclEntry[]>();
   readonly #warnings: string[];
 
-  /** `where` is used in messages: `listener "tcp"`. Warnings are added to `warnings`. */
+  /** Warnings are added to `warnings`. */
   constructor(object: HclObject, where: string, warnings: string[]) {
-    this.#where = where;
+    this.where = where;
     this.#warnings = warnings;
     for (const entry of object.entries) {
       const same = this.#entries.get(entry.key);
@@ -155,7 +156,7 @@ export class ObjectReader {
   ignore(keys: Readonly<Record<string, string>>): void {
     for (const [key, instead] of Object.entries(keys)) {
       const [entry] = this.#take(key);
-      if (entry !== undefined) this.warn(entry.at, `${key} in ${this.#where} has no effect: ${instead}`);
+      if (entry !== undefined) this.warn(entry.at, `${key} in ${this.where} has no effect: ${instead}`);
     }
   }
 
@@ -182,7 +183,7 @@ export class ObjectReader {
   /** Throws `ConfigError` if there is a key that was not read. */
   finish(): void {
     for (const [key, [entry]] of this.#entries) {
-      throw new ConfigError(`${this.#where} has no key ${JSON.stringify(key)}`, entry?.at);
+      throw new ConfigError(`${this.where} has no key ${JSON.stringify(key)}`, entry?.at);
     }
   }
 

@@ -12,6 +12,12 @@ export async function countCheck<T>(
     return value;
   } finally {
     const labels = { type: mount.type, result };
-    metrics?.counter("strongroom_bridge_checks_total", "Requests that needed the old server.", labels).add();
+    metrics
+      ?.counter(
+        "strongroom_bridge_checks_total",
+        "Requests that needed the old server, by type of mount: accepted, refused or failed. An answered decryption is accepted.",
+        labels,
+      )
+      .add();
   }
 }

@@ -5,10 +5,19 @@ import { type StaticKey, StaticKeyService, type StaticKeys } from "./static-key-
 
 export const staticKind: KeyServiceKind = {
   settings: {
-    current_key: { required: true, seal: "BAO_STATIC_SEAL_CURRENT_KEY" },
-    current_key_id: { required: true, seal: "BAO_STATIC_SEAL_CURRENT_KEY_ID" },
-    previous_key: { seal: "BAO_STATIC_SEAL_PREVIOUS_KEY" },
-    previous_key_id: { seal: "BAO_STATIC_SEAL_PREVIOUS_KEY_ID" },
+    current_key: {
+      description:
+        "A key of 32 bytes: as they are, in hexadecimal or in base64. Anyone with this key and a data directory can read the secrets.",
+      required: true,
+      seal: "BAO_STATIC_SEAL_CURRENT_KEY",
+    },
+    current_key_id: {
+      description: "A name for this key, which any client may see.",
+      required: true,
+      seal: "BAO_STATIC_SEAL_CURRENT_KEY_ID",
+    },
+    previous_key: { description: "The key that `current_key` replaces.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY" },
+    previous_key_id: { description: "The name of that key.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY_ID" },
   },
   connect: async ({ settings, entropy }) => {
     const read = (): StaticKeys => {

@@ -5,17 +5,12 @@ import type { Link, Outcome } from "./link-rows.ts";
 
 type Metrics = JobContext["metrics"];
 
-export function linkSyncs(metrics: Metrics, link: Link, result: "ok" | "failed"): Counter {
-  return metrics.counter("strongroom_link_syncs", "Runs of links to cloud vaults.", { ...labelsOf(link), result });
+export function linkSyncs(metrics: Metrics, { access, direction }: Link, result: "ok" | "failed"): Counter {
+  const labels = { service: access.service, direction, result };
+  return metrics.counter("strongroom_link_syncs", "Runs of links to cloud vaults.", labels);
 }
 
-export function linkSecrets(metrics: Metrics, link: Link, outcome: Outcome): Counter {
-  return metrics.counter("strongroom_link_secrets", "Secrets that links have examined.", {
-    ...labelsOf(link),
-    outcome,
-  });
-}
-
-function labelsOf({ access, direction }: Link): Readonly<Record<string, string>> {
-  return { service: access.service, direction };
+export function linkSecrets(metrics: Metrics, { access, direction }: Link, outcome: Outcome): Counter {
+  const labels = { service: access.service, direction, outcome };
+  return metrics.counter("strongroom_link_secrets", "Secrets that links have examined.", labels);
 }
