@@ -42,7 +42,7 @@ describe("versions", () => {
       expect.anything(),
       String(SUPPORTED_VERSION),
     ]);
-    const page = text("docs/guides/operate/README.md");
+    const page = text("docs/guides/operate/upgrade.md");
     expect(page).toContain(`upgrades directly to ${VERSION}.`);
     expect(page).toContain(`\`strongroom_cluster_version\` rises to ${SUPPORTED_VERSION}.`);
     expect(page).toContain(
@@ -51,7 +51,7 @@ describe("versions", () => {
   });
 
   it("of all earlier releases have a row on the upgrade page", () => {
-    const rows = tableAfter("docs/guides/operate/README.md", "## Upgrade");
+    const rows = tableAfter("docs/guides/operate/upgrade.md", "## Features that wait");
     expect(rows.map(([, version]) => version).reverse()).toEqual(releases.slice(1).map(([, , version]) => version));
   });
 

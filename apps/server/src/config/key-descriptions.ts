@@ -240,7 +240,7 @@ export const SERVER_BLOCKS: readonly BlockDescription[] = [
       segment_age: ["The age at which a stream continues in a new file.", "`24h`"],
       retention_size: [
         "The size above which the oldest files of the busiest tenants are deleted, even if a device has not received them. At least twice `segment_size`.",
-        "4 GiB",
+        "4 GiB or half of the volume, whichever is less",
       ],
       retention_age: ["The age at which files are deleted, if all devices have received them.", "`720h`"],
       file_directories: [
