@@ -2,6 +2,7 @@ import type { Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
 import { browsers, button, confirm, inspect, link, logIn, logInAs, PHONE, pressByKeyboard, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
+import { followLinks } from "./follow-links.ts";
 
 const rule = (path: string, ...capabilities: string[]) =>
   `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`;
@@ -221,5 +222,33 @@ describe("an approval", () => {
     await link(ann, "Start").click();
     await row(ann, "secret/apps/shop/prod/db").click();
     await button(ann, "Edit").waitFor();
+  });
+});
+
+describe("every link", () => {
+  const TOKENS = {
+    developer: [DEVELOPER, "/ui/secrets/secret/apps/shop/dev/keys/api"],
+    "reader of one folder of each app": [
+      rule("secret/data/apps/+/dev/*", "read") +
+        rule("secret/metadata/apps/*", "list") +
+        rule("secret/+/apps/shop/prod/*", "deny"),
+      "/ui/secrets/secret/apps/shop/dev/db",
+    ],
+    "help desk that only lists": [
+      ["identity/entity/id", "identity/group/id", "sys/policies/acl", "totp/keys", "auth/userpass/users"]
+        .map((path) => rule(path, "list"))
+        .join("") +
+        rule("sys/policies/acl/of-dev", "read") +
+        rule("sys/overview", "read"),
+      "/ui/access/policies/of-dev?view=history",
+    ],
+  } as const;
+
+  it.each(Object.entries(TOKENS))("leads a %s to no refusal", async (name, [policy, reached]) => {
+    const page = await newPage();
+    await logIn(page, url(""), await nodes.tokenWith(name.replaceAll(" ", "-"), policy));
+    const { visited, refusals } = await followLinks(page);
+    expect(refusals).toEqual([]);
+    expect(visited).toContain(reached);
   });
 });
