@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { useList, useMay, useRead } from "../../api/queries.ts";
 import { Command, CopyButton } from "../../components/copy.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
+import { MayLink } from "../../components/may-link.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
@@ -32,24 +33,17 @@ export function Backups(): ReactNode {
   const isAllowed = useMay([`${AUTO}/config/`])(`${AUTO}/config/`, "sudo");
   const schedules = useList(`${AUTO}/config`, { ...SLOWLY, enabled: isAllowed });
   if (!isAllowed) return null;
+  const setUp = (
+    <MayLink path={`${AUTO}/config/new`} needs="update" href="/setup/backup">
+      Schedule backups
+    </MayLink>
+  );
   return (
     <Card title="Backups">
       <Loaded query={schedules}>
         {({ keys }) =>
           keys.length === 0 ? (
-            <>
-              <Empty icon={DatabaseBackup} tone="warn" title="No backup is scheduled" />
-              <Command
-                words={[
-                  "write",
-                  `${AUTO}/config/hourly`,
-                  "interval=1h",
-                  "retain=24",
-                  "storage_type=local",
-                  "path_prefix=FOLDER",
-                ]}
-              />
-            </>
+            <Empty icon={DatabaseBackup} tone="warn" title="No backup is scheduled" action={setUp} />
           ) : (
             keys.map((name) => <Backup key={name} name={name} />)
           )
