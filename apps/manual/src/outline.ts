@@ -13,7 +13,7 @@ export interface Page {
   readonly children: Page[];
 }
 
-export const FRONT_PAGE = "docs/README.md";
+const FRONT_PAGE = "docs/README.md";
 const INTERNALS = "docs/internals/README.md";
 const REFERENCE = "docs/reference/README.md";
 

@@ -13,7 +13,7 @@ interface GuideLinkProps {
   readonly children?: ReactNode;
 }
 
-export function GuideLink({ page, children }: GuideLinkProps): ReactNode {
+function GuideLink({ page, children }: GuideLinkProps): ReactNode {
   return (
     <a className={children ? undefined : "button quiet"} href={guideAddress(page)} target="_blank" rel="noopener">
       {children ?? (

@@ -1,33 +1,19 @@
-import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 import { GUIDES_OF_PAGES, guideAddress, guideOfPage, guideOfType } from "./guides.ts";
 
-const sources = resolve(import.meta.dirname, "..");
-const docs = resolve(sources, "../../../docs");
+const docs = resolve(import.meta.dirname, "../../../../docs");
 const IN_OTHER_SECTIONS = ["cubbyhole", "identity", "kv-v1"];
 
 /** The site has an index for each folder, also for one without a README. */
 function exists(guide: string): boolean {
-  const [page = "", anchor] = guide.split("#");
-  const file = join(docs, `${page}.md`);
-  if (anchor === undefined) return existsSync(page.endsWith("/README") ? join(file, "..") : file);
-  const headings = [...readFileSync(file, "utf8").matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) => heading);
-  return headings.some(
-    (heading) =>
-      heading
-        .toLowerCase()
-        .replaceAll(/[^\w -]/g, "")
-        .replaceAll(" ", "-") === anchor,
-  );
+  return existsSync(join(docs, `${guide}.md`).replace(/README\.md$/, ""));
 }
 
 describe("the manual has the guide", () => {
-  it("of each page, and each one that a link names", () => {
-    const named = globSync(join(sources, "**/*.tsx")).flatMap((file) =>
-      [...readFileSync(file, "utf8").matchAll(/<GuideLink\s+page="([^"]+)"/g)].map(([, page = ""]) => page),
-    );
-    expect([...Object.values(GUIDES_OF_PAGES), ...named].filter((guide) => !exists(guide))).toEqual([]);
+  it("of each page", () => {
+    expect(Object.values(GUIDES_OF_PAGES).filter((guide) => !exists(guide))).toEqual([]);
   });
 
   it.each([

@@ -4,7 +4,7 @@ import type { Entry } from "./entry.ts";
 import { type Hit, SearchIndex, stem, WORD } from "./search-index.ts";
 
 const HITS_SHOWN = 30;
-const EXCERPT = { before: 50, length: 180 };
+const EXCERPT = { wordsBefore: 8, words: 26, characters: 300 };
 
 export class SearchDialog {
   readonly #dialog = required<HTMLDialogElement>("dialog", document);
@@ -67,15 +67,12 @@ export class SearchDialog {
   #option({ entry, terms }: Hit, at: number): HTMLElement {
     const { id, place, title, heading, text } = entry;
     const matches = (word: string): boolean => [word, ...word.split("_")].some((part) => terms.includes(stem(part)));
-    const first = [...text.matchAll(WORD)].find(([word]) => matches(word))?.index ?? 0;
-    const start = first <= EXCERPT.before ? 0 : text.indexOf(" ", first - EXCERPT.before) + 1;
-    const from = start > first ? first : start;
     return element(
       "a",
       { id: `search:${at}`, href: new URL(id, this.#front).href, role: "option", tabIndex: -1 },
       element("small", {}, [place, heading && title].filter(Boolean).join(" › ")),
       element("strong", {}, ...marked(heading || title, matches)),
-      element("span", {}, from > 0 ? "… " : "", ...marked(text.slice(from, from + EXCERPT.length), matches)),
+      element("span", {}, ...marked(excerpt(text, matches), matches)),
     );
   }
 
@@ -103,6 +100,15 @@ export class SearchDialog {
 function summary({ length }: readonly Hit[]): string {
   if (length > HITS_SHOWN) return `The best ${HITS_SHOWN} results`;
   return length === 1 ? "1 result" : `${length === 0 ? "No" : length} results`;
+}
+
+/** Returns the words around the first match. */
+function excerpt(text: string, matches: (word: string) => boolean): string {
+  const words = text.split(" ");
+  const first = words.findIndex((word) => word.match(WORD)?.some(matches));
+  const from = Math.max(0, first - EXCERPT.wordsBefore);
+  const to = from + EXCERPT.words;
+  return `${from > 0 ? "… " : ""}${words.slice(from, to).join(" ").slice(0, EXCERPT.characters)}${to < words.length ? " …" : ""}`;
 }
 
 function marked(text: string, matches: (word: string) => boolean): readonly (Node | string)[] {
