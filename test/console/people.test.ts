@@ -188,6 +188,14 @@ describe("people and groups", () => {
     await row(page, /userpass-lou/).waitFor();
     expect(await link(page, "userpass-lou").count()).toBe(0);
     expect((await stored("identity/group/name/guests"))["member_entity_ids"]).toEqual([lou.entity_id]);
+
+    // Rules that name only the paths by name get the generated form.
+    await button(page, "Log out").click();
+    const rules =
+      'path "identity/+/id" { capabilities = ["list"] }\npath "identity/group/name/*" { capabilities = ["read"] }';
+    await logIn(page, url("access/groups/guests"), await tokenWith("by-name", rules));
+    await sees(page.locator("dd"), "userpass-lou");
+    await page.locator("dd time").first().waitFor();
   });
 });
 
@@ -213,9 +221,10 @@ describe("an incident", () => {
     const readers = page.getByRole("table", { name: "Readers" });
     await row(readers, /token-app-a/).waitFor();
     const lines = await readers.getByRole("row").allInnerTexts();
-    expect(lines).toHaveLength(7);
-    expect(lines[1]).toMatch(/^userpass-ada.*2 tokens/s);
-    expect(lines[2]).toMatch(/^token-app-a/);
+    // The heading comes first, and then the administrator, who has just opened the secret.
+    expect(lines).toHaveLength(8);
+    expect(lines[2]).toMatch(/^userpass-ada.*2 tokens/s);
+    expect(lines[3]).toMatch(/^token-app-a/);
     const holders = page.getByRole("table", { name: "Holders" });
     await row(holders, /token-app-a/).waitFor();
     await inspect(page, "incident");
