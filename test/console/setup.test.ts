@@ -342,7 +342,7 @@ describe("a narrow token", () => {
     for (const href of seen) {
       // The forms of single operations send nothing until they are submitted.
       const isList = href.endsWith("run=all");
-      await page.goto(new URL(href, page.url()).href);
+      await page.evaluate(`history.pushState(null, "", ${JSON.stringify(href)})`);
       await page.locator("main:has(h1):not(:has(.spinner))").waitFor();
       const links = await page.locator(isList ? "main nav a" : "main a").all();
       for (const next of await Promise.all(links.map((each) => each.getAttribute("href"))))

@@ -143,7 +143,7 @@ function ownViews(places: MountPlaces, mount: Mount, rules: Rules): { certs?: Vi
     ...(tuning !== undefined && {
       tune: {
         place: places.at("Tuning", "tune"),
-        lead: "The settings that every mount has. No lease, token or certificate gets a longer TTL than the maximum.",
+        lead: "The settings that every mount has, such as the default and the maximum lifetime of what it issues.",
         content: <Tuning mount={mount} path={tuning} />,
       },
     }),

@@ -5,7 +5,7 @@ import { orMissing, read, request, write } from "../../api/request.ts";
 import { Facts } from "../../components/layout.tsx";
 import type { Auth } from "../login/methods.ts";
 import { findMount } from "./mount-step.ts";
-import type { Answers, Outcome, Question, Step } from "./recipe.ts";
+import type { Answers, Outcome, Question, Situation, Step } from "./recipe.ts";
 
 /** A token, as a login returns it. */
 export interface Granted extends Auth {
@@ -15,8 +15,16 @@ export interface Granted extends Auth {
 
 const GROUP = /^group\d+$/;
 
+export const GROUP_NEEDS = [
+  ["identity/group/name/{name}", "read"],
+  ["identity/group/name/{name}", "update"],
+  ["identity/group-alias", "update"],
+  ["identity/lookup/group", "update"],
+] as const;
+
 /** Asks for one more group than is given. */
-export function groupQuestions(answers: Answers, hint: string): Question[] {
+export function groupQuestions(answers: Answers, { mayMapGroups }: Situation, hint: string): Question[] {
+  if (!mayMapGroups) return [];
   const count = Object.keys(answers).filter((name) => GROUP.test(name)).length;
   const last = answers[`group${count}`] === "" ? count : count + 1;
   return Array.from({ length: last }, (_, index): Question[] => {

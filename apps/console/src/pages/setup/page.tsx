@@ -11,6 +11,7 @@ import { useSession } from "../../session/store.ts";
 import type { SectionProps } from "../section-props.ts";
 import { Backups } from "./backups.tsx";
 import { listsOf, type Setup, type SetupName, setupHref, useSetups } from "./catalog.ts";
+import { GROUP_NEEDS } from "./groups.tsx";
 import { Guide } from "./guide.tsx";
 import { Links } from "./links.tsx";
 import type { Recipe } from "./recipe.ts";
@@ -70,11 +71,13 @@ function RecipePage({ setup: { name, title, mounts } }: { readonly setup: Setup 
   const own = useRead<{ policies: string[]; identity_policies?: string[] | null }>("auth/token/lookup-self", {
     namespace: useSession()?.namespace ?? "",
   });
+  const { maySome } = useRules();
   const recipe = RECIPES[name];
   const situation = {
     mount: mounts.find((mount) => mount === wanted) ?? mounts[0] ?? "",
     mounts,
     held: [...(own.data?.policies ?? []), ...(own.data?.identity_policies ?? [])],
+    mayMapGroups: GROUP_NEEDS.every(([pattern, capability]) => maySome(pattern, capability)),
   };
   return (
     <Page title={title} lead={recipe.lead} crumbs={[{ text: "Set up", href: "/setup" }]}>

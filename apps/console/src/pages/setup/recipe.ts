@@ -70,7 +70,7 @@ export interface Test {
   readonly run: (tools: Tools) => Promise<Outcome>;
 }
 
-export interface Tools {
+interface Tools {
   /** Aborts when the user stops the run or leaves the page. */
   readonly signal: AbortSignal;
   /** Shows something below the running step. */
@@ -90,6 +90,8 @@ export interface Situation {
   readonly mounts: readonly string[];
   /** The policies of the token. */
   readonly held: readonly string[];
+  /** True if the token may create external groups with their aliases. */
+  readonly mayMapGroups: boolean;
 }
 
 export interface Recipe<Name extends string = string> {

@@ -1,7 +1,7 @@
 /** The connection and the statements of each kind of database that the set-up offers. */
 import type { Body } from "../recipe.ts";
 
-export interface Target {
+interface Target {
   readonly host: string;
   readonly port: string;
   readonly database: string;

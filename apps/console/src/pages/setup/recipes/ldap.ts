@@ -23,7 +23,7 @@ const EMPTY = {
 export const ldap = {
   lead: "Lets everyone below the search base log in with their password. Their groups give them policies.",
   initial: ({ mount }) => ({ ...EMPTY, mount: mountName(mount) }),
-  questions: (answers: Answers<Name>) => [
+  questions: (answers: Answers<Name>, situation) => [
     { name: "kind", label: "Directory", options: { openldap: "OpenLDAP or similar", ad: "Active Directory" } },
     {
       name: "url",
@@ -39,6 +39,7 @@ export const ldap = {
     { name: "bindpass", label: "Password of the search account", kind: "secret" },
     ...groupQuestions(
       answers,
+      situation,
       "The cn of a group in the directory. Without a group, people get only the default policy.",
     ),
     { name: "username", label: "User for the test", hint: "The test logs in as this user, and then out again." },

@@ -25,13 +25,17 @@ export const oidc = {
       <Value name="the command's redirect URI" text={COMMAND_CALLBACK} />
     </Notice>
   ),
-  questions(answers: Answers<Name>) {
+  questions(answers: Answers<Name>, situation) {
     const hasGroups = groupsOf(answers).length > 0;
     return [
       { name: "url", label: "Issuer URL", placeholder: "https://id.example.com" },
       { name: "id", label: "Client ID" },
       { name: "secret", label: "Client secret", kind: "secret" },
-      ...groupQuestions(answers, "As the provider names it. Without a group, people get only the default policy."),
+      ...groupQuestions(
+        answers,
+        situation,
+        "As the provider names it. Without a group, people get only the default policy.",
+      ),
       hasGroups && {
         name: "scopes",
         label: "Scopes",
