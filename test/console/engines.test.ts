@@ -43,6 +43,8 @@ async function changeOnly(
 ): Promise<Page> {
   const before = (await api("GET", path)).data;
   const page = await open(path.startsWith("auth/") ? path.replace("auth/", "logins/") : `engines/${path}`, token);
+  await button(page, "Save").waitFor();
+  if (await field(page, name).isHidden()) await page.getByText("More options").click();
   await field(page, name).fill(typed);
   await save(page);
   expect((await api("GET", path)).data).toEqual({ ...before, [name]: stored });

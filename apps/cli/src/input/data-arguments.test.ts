@@ -84,7 +84,8 @@ describe("data arguments", () => {
     expect(await sent(["n=1.10", "-json=n", "-ask=o", "-json=o"], { answer: "", typed: '{"a":[]}' })).toBe(
       '{"n":1.10,"o":{"a":[]}}',
     );
-    expect((await write(["n=hunter2", "-json=n"])).err).toBe("The value of n is not valid JSON.\n");
+    expect((await write(["n=hunter2", "-json=n"])).err).toBe("The value of n is not valid JSON, or repeats a key.\n");
+    expect((await write(['n={"a":1,"a":2}', "-json=n"])).code).toBe(1);
     expect((await write(["n=1", "-json=m"])).err).toContain("needs exactly one value");
   });
 

@@ -1,5 +1,5 @@
 /** The flags of the commands that write data: values typed at a prompt, and values that are not text. */
-import { parseExactly } from "@strongroom/runtime";
+import { parseExactly, utf8 } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 import { dataArguments, dataMembers, jsonOf, warnOfHistory } from "./data-arguments.ts";
@@ -31,7 +31,7 @@ export async function givenData(
     if (members.has(key)) throw new LocalError(`-ask=${key} names a key that already has a value. Give only one.`);
     members.set(key, await askedValue(context, key, json.includes(key)));
   }
-  for (const key of new Set(json)) members.set(key, parsedValue(key, members.get(key)));
+  for (const key of new Set(json)) members.set(key, await parsedValue(key, members.get(key)));
   return jsonOf(members);
 }
 
@@ -46,12 +46,14 @@ async function askedValue({ terminal }: Context, key: string, isJson: boolean): 
   return value;
 }
 
-function parsedValue(key: string, text: unknown): unknown {
+async function parsedValue(key: string, text: unknown): Promise<unknown> {
   if (typeof text !== "string") throw new LocalError(`-json=${key} needs exactly one value for this key, as text.`);
+  const { DEFAULT_JSON_LIMITS, scanJson } = await import("@strongroom/runtime/json");
   try {
+    scanJson(utf8(text), DEFAULT_JSON_LIMITS);
     return parseExactly(text);
   } catch {
     // The parser's message may quote the value.
-    throw new LocalError(`The value of ${key} is not valid JSON.`);
+    throw new LocalError(`The value of ${key} is not valid JSON, or repeats a key.`);
   }
 }

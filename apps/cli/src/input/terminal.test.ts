@@ -42,6 +42,12 @@ describe("the hidden prompt", () => {
     expect(await answer).toBe("ключ");
   });
 
+  it("refuses several pasted lines, of which it would keep only the first", async () => {
+    const { input, answer } = prompt();
+    input.write("-----BEGIN\rkey\r-----END\r");
+    await expect(answer).rejects.toThrow("Several lines");
+  });
+
   it("ends on Ctrl-C and restores the terminal", async () => {
     const { input, answer } = prompt();
     input.write("half\u0003");

@@ -79,7 +79,7 @@ async function firstLine(): Promise<string> {
   return "";
 }
 
-/** Reads one line from a terminal without an echo. Throws `LocalError` on Ctrl-C. */
+/** Reads one line from a terminal without an echo. Throws `LocalError` on Ctrl-C, and if several lines are pasted. */
 export function promptOn(
   input: Pick<ReadStream, "setRawMode" | "resume" | "pause" | "on" | "off">,
   question: string,
@@ -98,7 +98,14 @@ export function promptOn(
       settle();
     };
     const onData = (chunk: Buffer) => {
-      for (const character of decoder.write(chunk)) {
+      const text = decoder.write(chunk);
+      // The first line alone would be taken for the value.
+      if (/[\r\n]/.test(text.trimEnd())) {
+        return finish(() =>
+          reject(new LocalError("Several lines were pasted, but this prompt takes one. Give such a value in a file.")),
+        );
+      }
+      for (const character of text) {
         if (character === "\r" || character === "\n") return finish(() => resolve(typed));
         if (character === CONTROL_C) return finish(() => reject(new LocalError("Interrupted.")));
         typed = BACKSPACES.has(character) ? typed.slice(0, -1) : typed + character;

@@ -23,7 +23,7 @@ export interface RunOptions {
   /** Standard input. */
   readonly input?: string;
   /** Input at a hidden prompt. */
-  readonly typed?: string;
+  readonly typed?: string | ((question: string) => string);
   /** Input at a visible prompt. Without it, standard input is no terminal. */
   readonly answer?: string;
   readonly interactive?: boolean;
@@ -100,7 +100,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     readInput: async () => Buffer.from(options.input ?? ""),
     promptHidden: async (question) => {
       printed.err += question;
-      return options.typed ?? "";
+      return typeof options.typed === "function" ? options.typed(question) : (options.typed ?? "");
     },
   };
   const environment = { HOME: "/nonexistent", ...options.environment };

@@ -3,7 +3,11 @@ import { isInvisible } from "./invisible.ts";
 import type { Json, JsonObject } from "./json.ts";
 
 const SENSITIVE =
-  /(?:password|bindpass|secret|secret_id|secret_key|private_key|tls_key|certificate_key|integration_key|token|jwt|keytab|plaintext|pem_bundle|pem_json|backup|_hash)$|^(?:key|keys|code|otp|credentials|url|connection_ur[il])$/;
+  /(?:password|bindpass|secret|secret_id|(?:secret|secret_access|private|tls|certificate|integration|unlock)_key|token|jwt|keytab|plaintext|pem_bundle|pem_json|backup|_hash)$|^(?:key|keys|code|mfa_code|mfa_payload|t?otp|authorization|credentials|settings_file_base64|url|connection_ur[il])$/;
+/** An address without a query, and with at most placeholders for the user and the password. */
+const PLAIN_URL = /^[a-z]+:\/\/(?:\{\{username\}\}:\{\{password\}\}@)?[\w.:,/-]*(?:\?sslmode=[a-z-]+)?$/;
+/** The commands whose path loses white space at its end, unless a slash follows. */
+const TRIMS_PATH = ["read", "write", "patch", "delete", "kv"];
 /** A key that the command would take for a flag, or would split or unquote. */
 const AWKWARD_KEY = /^$|^[-"']|=|[\0\p{Cs}]/u;
 /** No argument can hold these. */
@@ -17,7 +21,9 @@ export function isSensitive(name: string): boolean {
 /** Joins the words after `strongroom`, quoted for a POSIX shell. */
 export function commandLine(words: readonly string[], namespace: string): string {
   const variable = namespace === "" ? [] : [`VAULT_NAMESPACE=${quoted(namespace)}`];
-  return [...variable, "strongroom", ...words.map(quoted)].join(" ");
+  const isPadded = (word: string): boolean =>
+    TRIMS_PATH.includes(words[0] ?? "") && /^[^-=/][^=/]*\//.test(word) && word !== word.trimEnd();
+  return [...variable, "strongroom", ...words.map((word) => quoted(isPadded(word) ? `${word}/` : word))].join(" ");
 }
 
 /** Returns the words that give a secret's data to `kv put`, `kv patch` or `write`. The command asks for each value. */
@@ -47,7 +53,8 @@ export function fieldWords(body: JsonObject, isUntyped: (name: string) => boolea
 
 /** True if a value, or a member at any depth, is text under a sensitive name. */
 export function holdsSecret(name: string, value: Json): boolean {
-  if (typeof value === "string") return value !== "" && isSensitive(name);
+  if (typeof value === "string")
+    return value !== "" && isSensitive(name) && !(/ur[il]$/.test(name) && PLAIN_URL.test(value));
   if (Array.isArray(value)) return value.some((item: Json) => holdsSecret(name, item));
   if (typeof value !== "object" || value === null) return false;
   return Object.entries(value).some(([key, member]) => holdsSecret(isSensitive(name) ? name : key, member as Json));
@@ -66,7 +73,8 @@ function textsOf(value: Json): readonly string[] | undefined {
   if (typeof value !== "object") return [String(value)];
   if (!Array.isArray(value) || !value.every((item) => typeof item === "string")) return undefined;
   const [first = ""] = value;
-  if (value.length !== 1) return value.length === 0 ? [""] : value;
+  // Some endpoints take an empty text for an absent field, and not for an empty list.
+  if (value.length !== 1) return value.length === 0 ? undefined : value;
   // Most lists split a single text at its commas, and trim the parts.
   return first === "" || first.includes(",") || first !== first.trim() ? undefined : value;
 }

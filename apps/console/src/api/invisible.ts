@@ -3,7 +3,7 @@
 /** Controls, format characters, spaces other than the usual one, and letters that draw nothing. */
 const INVISIBLE = /(?![ \n])[\p{Cc}\p{Cf}\p{Cs}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/u;
 /** A joiner or a variation selector is a visible part of the emoji before it. */
-const PART_OF_EMOJI = /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\ufe0f)(?:\u200d|\ufe0f)$/u;
+const PART_OF_EMOJI = /[\p{Extended_Pictographic}\p{Emoji_Modifier}](?:\ufe0f\u200d?|\u200d)$/u;
 
 const NAMES: Readonly<Record<string, string>> = {
   " ": "space",
@@ -32,15 +32,17 @@ export function isInvisible(character: string): boolean {
  * such as PEM, may end in one line break and be indented with tabs.
  */
 export function piecesOf(text: string): readonly Piece[] {
-  const hasLines = text.trim().includes("\n");
-  const isBlank = (character: string): boolean => character === " " || character === "\n" || isInvisible(character);
   const characters = Array.from(text);
-  const first = characters.findIndex((character) => !isBlank(character));
-  const last = characters.findLastIndex((character) => !isBlank(character));
+  const isDrawn = characters.map((character, at) => {
+    if (!isInvisible(character)) return character !== " " && character !== "\n";
+    return PART_OF_EMOJI.test(characters.slice(Math.max(at - 2, 0), at + 1).join(""));
+  });
+  const [first, last] = [isDrawn.indexOf(true), isDrawn.lastIndexOf(true)];
+  const hasLines = characters.slice(first, last).includes("\n");
   const isUsual = (character: string, at: number): boolean => {
-    if (!isBlank(character) || PART_OF_EMOJI.test(`${characters[at - 1]}${character}`)) return true;
+    if (isDrawn[at]) return true;
     if (at > first && at < last) return !isInvisible(character) || (hasLines && character === "\t");
-    return hasLines && character === "\n" && at === last + 1;
+    return hasLines && character === "\n" && at === last + (characters[at - 1] === "\r" ? 2 : 1);
   };
   const pieces: Piece[] = [];
   let run = "";
@@ -64,6 +66,20 @@ export function invisibleIn(text: string): string {
     return name === undefined ? [] : `${name.startsWith("U+") ? "the character" : "a"} ${name}${place}`;
   });
   return new Intl.ListFormat("en").format(new Set(found));
+}
+
+/** Returns the text without the characters that `invisibleIn` lists. A blank between two words becomes a space. */
+export function withoutInvisible(text: string): string {
+  const kept = piecesOf(text).map(({ text: part, name }) =>
+    name === undefined ? part : /^[\t\p{Zs}]$/u.test(part) ? " " : "",
+  );
+  const joined = kept.join("").trim();
+  return text.endsWith("\n") && joined.includes("\n") ? `${joined}\n` : joined;
+}
+
+/** Gives edited text the line breaks that it had before, because a text area turns each CRLF into LF. */
+export function withBreaksOf(before: string, edited: string): string {
+  return before.includes("\r\n") && !/(?<!\r)\n/.test(before) ? edited.replaceAll("\n", "\r\n") : edited;
 }
 
 function nameOf(character: string): string {

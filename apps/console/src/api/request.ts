@@ -1,6 +1,6 @@
 /** Requests to the HTTP API of the node that served the page. */
 import { sessions } from "../session/store.ts";
-import { isObject, type Json, parseJson } from "./json.ts";
+import { isObject, type Json, parseResponse } from "./json.ts";
 import { currentNamespace } from "./location.ts";
 import { apiUrl, type Query } from "./paths.ts";
 
@@ -106,7 +106,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
     throw new ApiError(`The node did not answer.${outcome}`, 0, call);
   }
   const isJson = response.headers.get("content-type")?.includes("json") === true;
-  const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseJson : JSON.parse)(text) : text;
+  const parsed: Json = text === "" ? null : isJson ? (call.exact ? parseResponse : JSON.parse)(text) : text;
   if (response.ok) return parsed as T;
   // No gate holds a batch.
   if (

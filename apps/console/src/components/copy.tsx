@@ -4,6 +4,7 @@ import { type ReactNode, useEffect, useState } from "react";
 import { commandLine } from "../api/command-line.ts";
 import { useNamespace } from "../api/location.ts";
 import { Button } from "./button.tsx";
+import { Visible } from "./invisible.tsx";
 
 const CONFIRMATION_MS = 2000;
 
@@ -42,7 +43,7 @@ export function Value({ name, text, masked = false }: ValueProps): ReactNode {
   const [isRevealed, setRevealed] = useState(false);
   return (
     <div className="value">
-      <code className="grow">{masked && !isRevealed ? "••••••••••••" : text}</code>
+      <code className="grow">{masked && !isRevealed ? "••••••••••••" : <Visible text={text} />}</code>
       {masked && (
         <Button
           look="quiet"

@@ -1,5 +1,6 @@
 /** Forms and their labelled inputs. */
-import { type ComponentProps, type ReactNode, useId } from "react";
+import { type ReactNode, useId } from "react";
+import { TextInput, type TextInputProps } from "./text-input.tsx";
 
 interface FormProps {
   readonly onSubmit: () => void;
@@ -54,15 +55,18 @@ export function Field({ label, hint, grow = false, children }: FieldProps): Reac
 /** Keeps typed secrets away from spell checkers and from the browser's history of inputs. */
 export const VERBATIM = { autoComplete: "off", autoCapitalize: "off", autoCorrect: "off", spellCheck: false } as const;
 
-interface TextFieldProps extends Labelled, Omit<ComponentProps<"input">, "onChange"> {
-  readonly value: string;
-  readonly onChange: (value: string) => void;
-}
-
-export function TextField({ label, hint, grow = false, onChange, ...rest }: TextFieldProps): ReactNode {
+/** A field without a `type` keeps pasted line breaks, and points out invisible characters. */
+export function TextField({ label, hint, grow = false, ...input }: Labelled & TextInputProps): ReactNode {
+  const { onChange, masked: _masked, multiline: _multiline, ...native } = input;
   return (
     <Field label={label} hint={hint} grow={grow}>
-      {(tied) => <input {...VERBATIM} {...tied} {...rest} onChange={({ target }) => onChange(target.value)} />}
+      {(tied) =>
+        (input.type ?? "text") === "text" ? (
+          <TextInput {...VERBATIM} {...tied} {...input} subject={label} />
+        ) : (
+          <input {...VERBATIM} {...tied} {...native} onChange={({ target }) => onChange(target.value)} />
+        )
+      }
     </Field>
   );
 }

@@ -1,4 +1,4 @@
-/** Points out the characters of a name, key or value that cannot be seen. Nothing here changes a text. */
+/** Points out the characters of a name, key or value that cannot be seen. */
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { invisibleIn, piecesOf } from "../api/invisible.ts";
@@ -11,16 +11,25 @@ interface InvisibleNoteProps {
   readonly text: string;
   /** The subject of the sentence, such as "The key". */
   readonly label?: string;
+  /** Offers a button that removes them. */
+  readonly onRemove?: () => void;
 }
 
 /** Says which invisible characters a text has, or renders nothing. It shows no other part of the text. */
-export function InvisibleNote({ text, label = "This" }: InvisibleNoteProps): ReactNode {
+export function InvisibleNote({ text, label = "This", onRemove }: InvisibleNoteProps): ReactNode {
   const found = invisibleIn(text);
   if (found === "") return null;
   return (
     <p role="status" className="invisible-note small">
       <TriangleAlert />
-      {`${label} has ${found}.`}
+      <span>
+        {`${label} has ${found}. `}
+        {onRemove && (
+          <button type="button" aria-label="Remove invisible characters" onClick={onRemove}>
+            Remove
+          </button>
+        )}
+      </span>
     </p>
   );
 }

@@ -2,35 +2,9 @@
 import { type UseQueryResult, useQuery } from "@tanstack/react-query";
 import { useNamespace } from "../api/location.ts";
 import { request } from "../api/request.ts";
-import type { Fields } from "./values.ts";
+import { type Endpoint, endpointOf, type PathItem } from "./endpoint.ts";
 
-interface Verb {
-  readonly summary: string;
-  readonly parameters?: readonly { readonly name: string; readonly schema: Fields[string] }[];
-  readonly requestBody?: { readonly content: Record<string, { readonly schema: { readonly properties: Fields } }> };
-}
-
-interface PathItem extends Partial<Record<"get" | "post" | "patch" | "delete", Verb>> {
-  readonly description: string;
-  readonly parameters?: readonly { readonly name: string; readonly description: string }[];
-  readonly "x-vault-unauthenticated"?: boolean;
-  readonly "x-vault-sudo"?: boolean;
-  readonly "x-strongroom-rewrite"?: "whole" | "never";
-}
-
-export interface Endpoint {
-  /** The whole path, with its parameters in braces. */
-  readonly pattern: string;
-  readonly description: string;
-  readonly parameters: readonly { readonly name: string; readonly description: string }[];
-  /** The summary of each operation that the endpoint has. */
-  readonly operations: Readonly<Partial<Record<"read" | "list" | "update" | "patch" | "delete", string>>>;
-  readonly fields: Fields;
-  /** What a write does to an object that exists: it changes the given fields, replaces all, or is no edit at all. */
-  readonly rewrite: "given" | "whole" | "never";
-  readonly isPublic: boolean;
-  readonly needsSudo: boolean;
-}
+export type { Endpoint };
 
 /** Named objects of one kind, such as roles. */
 export interface Collection {
@@ -76,28 +50,6 @@ export function titleOf(name: string): string {
     word.toUpperCase(),
   );
   return capitals.charAt(0).toUpperCase() + capitals.slice(1);
-}
-
-function endpointOf(pattern: string, item: PathItem): Endpoint {
-  const { get, post, patch, delete: remove, description, parameters = [] } = item;
-  const query = get?.parameters ?? [];
-  const isList = query.some(({ name }) => name === "list");
-  const body = post?.requestBody?.content["application/json"]?.schema.properties;
-  return {
-    pattern,
-    description,
-    parameters,
-    operations: {
-      ...(get && { [isList ? "list" : "read"]: get.summary }),
-      ...(post && { update: post.summary }),
-      ...(patch && { patch: patch.summary }),
-      ...(remove && { delete: remove.summary }),
-    },
-    fields: body ?? Object.fromEntries(query.flatMap(({ name, schema }) => (name === "list" ? [] : [[name, schema]]))),
-    rewrite: item["x-strongroom-rewrite"] ?? (patch ? "whole" : "given"),
-    isPublic: item["x-vault-unauthenticated"] === true,
-    needsSudo: item["x-vault-sudo"] === true,
-  };
 }
 
 function classified(endpoints: readonly Endpoint[], mountPath: string): MountDescription {

@@ -13,7 +13,8 @@ import { useDraft } from "../session/drafts.ts";
 import type { Endpoint } from "./description.ts";
 import { Inputs } from "./inputs.tsx";
 import { Result } from "./result.tsx";
-import { argumentsOf, bodyOf, conflictOf, type Edits, resent } from "./values.ts";
+import { conflictOf, type Edits } from "./values.ts";
+import { type FormWrite, writeBody, writeCommand } from "./write.ts";
 
 interface ObjectFormProps {
   readonly endpoint: Endpoint;
@@ -54,13 +55,21 @@ function Editor({
   only,
   stored: loaded,
 }: ObjectFormProps & { readonly stored: Stored }): ReactNode {
-  const { fields, operations, rewrite } = endpoint;
+  const { fields, form, operations, rewrite } = endpoint;
   const stored = objectIn(loaded);
   const may = useMay([path]);
   const [edits = {}, setEdits] = useDraft<Edits>(path);
   const [wasSaved, setSaved] = useState(false);
   const isPatch = stored !== undefined && operations.patch !== undefined && may(path, "patch");
   const isWhole = stored !== undefined && rewrite === "whole" && !isPatch;
+  const operation = isPatch ? "patch" : "update";
+  const writeTo = (object: JsonObject | undefined): FormWrite => ({
+    operation,
+    path,
+    fields,
+    edits,
+    kept: isWhole ? object : undefined,
+  });
 
   const save = useAction(
     async () => {
@@ -70,8 +79,7 @@ function Editor({
         await queries.invalidateQueries({ queryKey: ["object", path] });
         throw new Error(`Nothing was saved: ${conflict}.`);
       }
-      const body = { ...(isWhole && current && resent(fields, current)), ...bodyOf(fields, edits) };
-      return request<Envelope<Json> | null>({ operation: isPatch ? "patch" : "update", path, body });
+      return request<Envelope<Json> | null>({ operation, path, body: writeBody(writeTo(current)) });
     },
     () => {
       setEdits(undefined);
@@ -92,14 +100,7 @@ function Editor({
     setEdits(Object.keys(next).length === 0 ? undefined : next);
     setSaved(false);
   };
-  const command = (): string[] => {
-    const pairs = argumentsOf(fields, edits);
-    if (pairs === undefined) return [];
-    if (pairs.length === 0) return stored ? ["read", path] : ["write", "-force", path];
-    // With the edits alone, this write would reset all other fields.
-    if (isWhole) return ["write", path, "@all-fields.json"];
-    return [isPatch ? "patch" : "write", path, ...pairs];
-  };
+  const isEdited = Object.keys(edits).length > 0;
   return (
     <>
       {stored && <div className="row">{actions}</div>}
@@ -121,14 +122,18 @@ function Editor({
       {mayWrite && (
         <Form className="card" onSubmit={save.mutate}>
           <div className="stack padded">
-            <Inputs fields={fields} stored={stored} edits={edits} onChange={change} only={only} />
-            <Command words={command()} />
+            <Inputs fields={fields} form={form} stored={stored} edits={edits} onChange={change} only={only} />
+            <Command words={stored && !isEdited ? ["read", path] : writeCommand(writeTo(stored))} />
           </div>
           <div className="stack tight form-actions">
             <Failure error={save.error} />
-            {wasSaved && <Notice tone="good">Saved. {save.data?.warnings?.join(" ")}</Notice>}
+            {wasSaved && (
+              <Notice tone={save.data?.warnings?.length ? "warn" : "good"}>
+                Saved. {save.data?.warnings?.join(" ")}
+              </Notice>
+            )}
             <div className="row end">
-              {Object.keys(edits).length > 0 && <Button onClick={() => change({})}>Discard</Button>}
+              {isEdited && <Button onClick={() => change({})}>Discard</Button>}
               <Button type="submit" look="primary" busy={save.isPending}>
                 Save
               </Button>

@@ -7,12 +7,19 @@ export interface Schema {
   readonly format?: string;
   readonly description?: string;
   readonly default?: Json;
+  readonly "x-strongroom-choices"?: readonly (string | number)[];
+  readonly "x-strongroom-refers-to"?: "policy" | "entity" | "group" | "login-mount";
+  /** The server splits a single text of this list at its commas. */
+  readonly "x-strongroom-commas"?: true;
+  readonly "x-strongroom-multiline"?: true;
 }
 
 export type Fields = Readonly<Record<string, Schema>>;
 export type Input = string | boolean | readonly string[];
 /** The inputs that the user has changed. No other field is sent. */
 export type Edits = Readonly<Record<string, Input>>;
+
+const QUOTED = /^".*"$/s;
 
 /** Returns a field's stored value. A read may group some fields, as a database's `connection_details`. */
 export function storedValue(stored: JsonObject, name: string): Json | undefined {
@@ -22,15 +29,30 @@ export function storedValue(stored: JsonObject, name: string): Json | undefined 
   return value ?? (isObject(details) ? details[name] : undefined);
 }
 
-export function inputOf({ type, format }: Schema, value: Json | undefined): Input {
+export function inputOf(schema: Schema, value: Json | undefined): Input {
+  const { type, format } = schema;
   if (type === "boolean") return value === true;
-  // The labels of a gcp role are shown as a map, and written as a list.
-  if (type === "array" && isObject(value)) return Object.entries(value).map(([key, item]) => `${key}:${textOf(item)}`);
-  if (type === "array") return (Array.isArray(value) ? value : value ? [value] : []).map(textOf);
+  if (type === "array") {
+    // The labels of a gcp role are shown as a map, and written as a list.
+    const items = isObject(value)
+      ? Object.entries(value).map(([key, item]) => `${key}:${textOf(item)}`)
+      : [value || []].flat().map((item) => textOf(item));
+    const needsQuotes = (item: string): boolean => item.includes(",") || QUOTED.test(item);
+    return items.map((item) => (schema["x-strongroom-commas"] && needsQuotes(item) ? `"${item}"` : item));
+  }
   if (value === undefined || value === null) return "";
   if (format === "duration" && typeof value === "number") return durationText(value);
   if (type === "string" && Array.isArray(value)) return value.join(",");
   return textOf(value);
+}
+
+/** Returns the items that the inputs of a list stand for. Where the server splits at commas, so does the form, except in quotes. */
+export function itemsOf(schema: Schema, inputs: readonly string[]): string[] {
+  const split = (input: string): string[] => {
+    if (QUOTED.test(input)) return [input.slice(1, -1)];
+    return input.includes(",") ? input.split(",").map((item) => item.trim()) : [input];
+  };
+  return (schema["x-strongroom-commas"] ? inputs.flatMap(split) : inputs).filter((item) => item !== "");
 }
 
 /** Returns the body of the edits. Throws an `Error` for the user. */
@@ -38,11 +60,6 @@ export function bodyOf(fields: Fields, edits: Edits): JsonObject {
   return Object.fromEntries(
     Object.entries(edits).map(([name, input]) => [name, parsed(name, fields[name] ?? {}, input)]),
   );
-}
-
-/** Returns the stored values of the fields, for an endpoint that replaces all of them. */
-export function resent(fields: Fields, stored: JsonObject): JsonObject {
-  return Object.fromEntries(Object.entries(stored).filter(([name, value]) => name in fields && value !== null));
 }
 
 /** Tells why edits of the object as it was `shown` must not be saved to it as it is `now`. A missing object is undefined. */
@@ -78,16 +95,18 @@ export function durationText(seconds: number): string {
   return parts.map(([count, unit]) => (count === 0 ? "" : `${count}${unit}`)).join("");
 }
 
-function parsed(name: string, { type, format }: Schema, input: Input): Json {
+function parsed(name: string, schema: Schema, input: Input): Json {
+  const { type, format } = schema;
   if (typeof input === "boolean") return input;
-  if (typeof input !== "string") return input.filter((item) => item !== "");
+  if (typeof input !== "string") return itemsOf(schema, input);
   if (type === "integer" || format === "duration") return input.trim() || 0;
   // A field without a type takes several forms, such as a password, a duration or a list of objects.
   const isText = type === undefined && (isSensitive(name) || !/^\s*[[{]/.test(input));
   if (type === "string" || isText) return input;
   try {
     return input.trim() === "" ? {} : parseJson(input);
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     throw new Error(`The value of ${name} is not valid JSON.`);
   }
 }

@@ -1,6 +1,7 @@
 /** Runs one operation of a mount. Nothing is sent when the page opens, because a read may issue a credential. */
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
+import { fieldWords } from "../../api/command-line.ts";
 import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
 import type { Query } from "../../api/paths.ts";
@@ -14,7 +15,8 @@ import { Failure, Notice } from "../../components/states.tsx";
 import { type Endpoint, filled } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
 import { Result } from "../../forms/result.tsx";
-import { argumentsOf, bodyOf, durationText, type Edits } from "../../forms/values.ts";
+import { bodyOf, durationText, type Edits, type Fields } from "../../forms/values.ts";
+import { writeCommand } from "../../forms/write.ts";
 import { RevokeLease } from "./leases.tsx";
 import { NameField } from "./name-field.tsx";
 import type { Runnable } from "./places.ts";
@@ -26,8 +28,6 @@ interface OperationProps {
   readonly operation: Runnable;
   readonly task: Task | undefined;
 }
-
-const COMMANDS = { read: "read", update: "write", delete: "delete" };
 
 export function Operation({ mountPath, endpoint, operation, task }: OperationProps): ReactNode {
   const linked = { [endpoint.parameters[0]?.name ?? ""]: useParameter("name") };
@@ -53,12 +53,14 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
       });
     },
   });
-  const pairs = argumentsOf(fields, edits) ?? ["@fields.json"];
-  const force = operation === "update" && pairs.length === 0 ? ["-force"] : [];
-  const command =
-    operation === "list"
-      ? ["list", ...pairs.map((pair) => `-${pair}`), path]
-      : [COMMANDS[operation], ...force, path, ...pairs];
+  const words =
+    operation === "update"
+      ? writeCommand({ operation, path, fields, edits })
+      : queryCommand(operation, path, fields, edits);
+  // The command does not convert text, so it must not ask for it.
+  const inBase64 = (word: string): string =>
+    takesText && isText && /^(?:-ask=plaintext$|plaintext=@)/.test(word) ? "plaintext=@plaintext.base64" : word;
+  const command = endpoint.parameters.every(({ name }) => names[name]) ? words.map(inBase64) : [];
 
   return (
     <>
@@ -74,7 +76,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
             onChange={(value) => setNames({ ...names, [parameter.name]: value })}
           />
         ))}
-        <Inputs fields={fields} edits={edits} onChange={setEdits} first={task?.first} />
+        <Inputs fields={fields} edits={edits} onChange={setEdits} form={endpoint.form} parameters={names} />
         {takesText && (
           <Checkbox label="The plaintext is text: convert it to and from base64" checked={isText} onChange={setText} />
         )}
@@ -137,6 +139,17 @@ function Outcome({ body, decodesText }: { readonly body: Json; readonly decodesT
       )}
     </>
   );
+}
+
+/** Returns the words of a command that sends a query; none while a value is malformed. */
+function queryCommand(operation: Runnable, path: string, fields: Fields, edits: Edits): string[] {
+  try {
+    const given = Object.entries(queryOf(bodyOf(fields, edits))).filter(([, text]) => text !== "");
+    const pairs = fieldWords(Object.fromEntries(given) as JsonObject);
+    return operation === "list" ? ["list", ...pairs.map((pair) => `-${pair}`), path] : [operation, path, ...pairs];
+  } catch {
+    return [];
+  }
 }
 
 function queryOf(values: JsonObject): Query {

@@ -1,4 +1,4 @@
-/** The everyday uses of each kind of mount. Their forms are generated like all others; this only names and orders them. */
+/** The everyday uses of each kind of mount. Their forms are generated like all others; this only names them. */
 
 export interface Task {
   readonly title: string;
@@ -7,16 +7,14 @@ export interface Task {
   readonly operation: "read" | "update";
   /** The path below the mount that lists the values of the endpoint's parameter. */
   readonly names: string;
-  /** The fields that most requests need. */
-  readonly first: readonly string[];
 }
 
 function get(title: string, pattern: string, names: string): Task {
-  return { title, pattern, operation: "read", names, first: [] };
+  return { title, pattern, operation: "read", names };
 }
 
-function post(title: string, pattern: string, names: string, ...first: string[]): Task {
-  return { title, pattern, operation: "update", names, first };
+function post(title: string, pattern: string, names: string): Task {
+  return { title, pattern, operation: "update", names };
 }
 
 export const TASKS: Readonly<Record<string, readonly Task[]>> = {
@@ -37,20 +35,14 @@ export const TASKS: Readonly<Record<string, readonly Task[]>> = {
     get("Get a static account's token", "static-account/{name}/token", "static-account"),
     get("Get a static account's key", "static-account/{name}/key", "static-account"),
   ],
-  kubernetes: [post("Get a token", "creds/{name}", "roles", "kubernetes_namespace", "ttl")],
+  kubernetes: [post("Get a token", "creds/{name}", "roles")],
   ldap: [
     get("Get an account", "creds/{name}", "role"),
     get("Get a static password", "static-cred/{name}", "static-role"),
   ],
-  pki: [
-    post("Issue a certificate", "issue/{role}", "roles", "common_name", "alt_names", "ttl"),
-    post("Sign a request", "sign/{role}", "roles", "csr", "ttl"),
-  ],
+  pki: [post("Issue a certificate", "issue/{role}", "roles"), post("Sign a request", "sign/{role}", "roles")],
   rabbitmq: [get("Get a user", "creds/{name}", "roles")],
-  ssh: [post("Sign a key", "sign/{role}", "roles", "public_key", "valid_principals", "ttl")],
+  ssh: [post("Sign a key", "sign/{role}", "roles")],
   totp: [get("Get a code", "code/{name}", "keys")],
-  transit: [
-    post("Encrypt", "encrypt/{name}", "keys", "plaintext"),
-    post("Decrypt", "decrypt/{name}", "keys", "ciphertext"),
-  ],
+  transit: [post("Encrypt", "encrypt/{name}", "keys"), post("Decrypt", "decrypt/{name}", "keys")],
 };
