@@ -28,7 +28,7 @@ describe("a generated form", () => {
     await sees(page, "disallowed_policies=shop disallowed_policies=pay");
     await field(page, "allowed_policies_glob").press("Enter");
     await sees(page, "Saved.");
-    expect((await api("GET", "auth/token/roles/ci")).data.disallowed_policies).toEqual(["pay", "shop"]);
+    expect((await api("GET", "auth/token/roles/ci")).data).toHaveProperty("disallowed_policies", ["pay", "shop"]);
 
     await page.goto(nodes.url("engines/pki/roles/web"));
     expect(await field(page, "ou").inputValue()).toBe('"a,b"');
@@ -38,17 +38,15 @@ describe("a generated form", () => {
     await inspect(page, "form-role");
     await button(page, "Save").click();
     await sees(page, "Saved.");
-    expect((await api("GET", "pki/roles/web")).data.ou).toEqual(["a,b", "c", "d"]);
+    expect((await api("GET", "pki/roles/web")).data).toHaveProperty("ou", ["a,b", "c", "d"]);
   });
 
   it("points out a pasted line break, removes it only when asked, and submits on Enter", async () => {
     const page = await open("logins/userpass/users/mia");
-    await field(page, "password").evaluate((input) => {
-      const { DataTransfer, ClipboardEvent } = input.ownerDocument.defaultView;
-      const clipboardData = new DataTransfer();
-      clipboardData.setData("text/plain", "hunter2\u200b\n");
-      input.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
-    });
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await field(page, "password").click();
+    await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify("hunter2\u200b\n")})`);
+    await page.keyboard.press("Control+V");
     await sees(page, "a zero-width space at the end and a line break at the end");
     expect(await field(page, "password").inputValue()).toBe("hunter2\u200b\n");
     await inspect(page, "form-invisible");
@@ -59,7 +57,7 @@ describe("a generated form", () => {
     expect(await field(page, "password").getAttribute("class")).toBe("");
     await field(page, "password").press("Enter");
     await sees(page, "Saved.");
-    expect((await api("POST", "auth/userpass/login/mia", { password: "hunter2" })).auth.metadata.username).toBe("mia");
+    expect((await api("POST", "auth/userpass/login/mia", { password: "hunter2" })).auth).toHaveProperty("metadata.username", "mia");
   });
 
   it("shows the fields of the chosen database, the required ones first", async () => {

@@ -89,7 +89,7 @@ function argumentsOf(lines: readonly string[]): string[][] {
 /** Runs a command for a user who has `data` at hand, and returns the request. */
 async function requestOf(args: readonly string[], data: Data): Promise<{ method: string; path: string; body: string }> {
   const withFiles = args.map((word, index) => {
-    const [, key] = /^(?:([^-=][^=]*)=)?@/.exec(word) ?? [undefined, null];
+    const [, key] = /^(?:([^-=][^=]*)=@|@data\.json$)/.exec(word) ?? [undefined, null];
     if (key === null) return word;
     const file = join(directory, String(index));
     writeFileSync(file, key === undefined ? JSON.stringify(data) : [data[key]].flat().join(""));

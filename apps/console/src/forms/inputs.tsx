@@ -9,16 +9,14 @@ import "./forms.css";
 
 interface InputsProps extends FormState {
   readonly onChange: (edits: Edits) => void;
-  /** The fields that come first if the endpoint has no hints. */
-  readonly first?: readonly string[] | undefined;
   /** Shows only these fields, in this order. */
   readonly only?: readonly string[] | undefined;
 }
 
 const FILTER_FROM = 12;
 
-export function Inputs({ onChange, only, first: common, ...state }: InputsProps): ReactNode {
-  const { fields, form = common && { required: [], common, conditions: [] }, stored, edits } = state;
+export function Inputs({ onChange, only, ...state }: InputsProps): ReactNode {
+  const { fields, form, stored, edits } = state;
   const [filter, setFilter] = useState("");
   const input = (name: string): ReactNode => {
     const schema = fields[name] ?? {};
@@ -48,9 +46,7 @@ export function Inputs({ onChange, only, first: common, ...state }: InputsProps)
       </div>
     );
   };
-  const { first, folded } = only
-    ? { first: only.filter((name) => name in fields), folded: [] }
-    : layoutOf({ ...state, form });
+  const { first, folded } = only ? { first: only.filter((name) => name in fields), folded: [] } : layoutOf(state);
   const changed = folded.filter((name) => name in edits).length;
   return (
     <>

@@ -1,5 +1,5 @@
 /** Converts between the values of the API and the inputs of a generated form. */
-import { fieldWords, isSensitive } from "../api/command-line.ts";
+import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../api/json.ts";
 
 export interface Schema {
@@ -74,15 +74,6 @@ export function conflictOf(
   const changed = Object.keys(edits).filter((name) => text(shown, name) !== text(now, name));
   if (changed.length === 0) return undefined;
   return `another client changed ${changed.join(" and ")} during your edit. Save again to replace that, or discard your edit to see it`;
-}
-
-/** Returns the edits as the arguments of `strongroom write`. Undefined if a value is malformed. */
-export function argumentsOf(fields: Fields, edits: Edits): string[] | undefined {
-  try {
-    return fieldWords(bodyOf(fields, edits), (name) => fields[name]?.type === undefined);
-  } catch {
-    return undefined;
-  }
 }
 
 export function durationText(seconds: number): string {

@@ -24,7 +24,7 @@ export function Namespaces(): ReactNode {
       icon={Plus}
       verb="Create"
       title="Create a namespace"
-      command={["namespace", "create", name || "NAME"]}
+      command={name === "" ? [] : ["namespace", "create", name]}
       run={() => write(PATH + name)}
       onDone={() => setName("")}
     >

@@ -12,7 +12,8 @@ import { Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { useDescription } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
-import { argumentsOf, bodyOf, type Edits } from "../../forms/values.ts";
+import { bodyOf, type Edits } from "../../forms/values.ts";
+import { writeCommand } from "../../forms/write.ts";
 import { type Closable, Opener } from "./dialogs.tsx";
 
 export const METHOD_LIST = "identity/mfa/method/";
@@ -100,9 +101,8 @@ function MethodDialog(
   const [type, setType] = useState(types[0] ?? "totp");
   const [edits, setEdits] = useState<Edits>({});
   const description = useDescription("identity/");
-  const fields = description.data?.endpoints.find(({ pattern }) => pattern === METHOD_LIST + type)?.fields ?? {};
+  const { fields = {}, form } = description.data?.endpoints.find(({ pattern }) => pattern === METHOD_LIST + type) ?? {};
   const path = METHOD_LIST + type + (stored ? `/${stored.id}` : "");
-  const words = argumentsOf(fields, edits) ?? [];
   const choose = (next: MethodType): void => {
     setType(next);
     setEdits({});
@@ -111,7 +111,7 @@ function MethodDialog(
     <ActionDialog
       verb="Save"
       title={stored ? `Edit ${methodName(stored)}` : "Add a method"}
-      command={words.length > 0 ? ["write", path, ...words] : []}
+      command={writeCommand({ operation: "update", path, fields, edits })}
       run={() => write(path, bodyOf(fields, edits))}
       onClose={onClose}
     >
@@ -134,11 +134,7 @@ function MethodDialog(
             key={type}
             fields={fields}
             stored={stored && { ...stored, method_name: stored.name }}
-            first={
-              type === "totp"
-                ? ["method_name", "issuer"]
-                : ["method_name", ...Object.keys(fields).filter((name) => name !== "method_name")]
-            }
+            form={form}
             edits={edits}
             onChange={setEdits}
           />

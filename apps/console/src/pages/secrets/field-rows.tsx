@@ -1,10 +1,12 @@
 /** The keys of a secret as rows of inputs. */
+
 import { Eye, EyeOff, Plus, X } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useEffect, useId, useRef, useState } from "react";
+import { withBreaksOf } from "../../api/invisible.ts";
 import { Button } from "../../components/button.tsx";
 import { VERBATIM } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
-import { type SecretField, withBreaksOf } from "./fields.ts";
+import type { SecretField } from "./fields.ts";
 
 interface FieldRowsProps {
   readonly fields: readonly SecretField[];

@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { withBreaksOf } from "../../api/invisible.ts";
 import { isObject, type Json, type JsonObject, parseJson } from "../../api/json.ts";
-import { canonicalOf, changesOf, dataOf, dataOfJson, fieldsOf, patchOf, withBreaksOf, withChanges } from "./fields.ts";
+import { canonicalOf, changesOf, dataOf, dataOfJson, fieldsOf, patchOf, withChanges } from "./fields.ts";
 
 const keys = fc.oneof(fc.constantFrom("a", "b", "", "__proto__", "constructor"), fc.string());
 const secrets = fc

@@ -43,11 +43,6 @@ export function dataOfJson(text: string): JsonObject {
   return data;
 }
 
-/** Gives edited text the line breaks that it had before, because a text area turns each CRLF into LF. */
-export function withBreaksOf(before: string, edited: string): string {
-  return before.includes("\r\n") && !/(?<!\r)\n/.test(before) ? edited.replaceAll("\n", "\r\n") : edited;
-}
-
 export function changesOf(before: JsonObject, after: JsonObject): Change[] {
   const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
   return [...new Set([...old.keys(), ...now.keys()])]
