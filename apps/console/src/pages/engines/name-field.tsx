@@ -35,7 +35,8 @@ export function NameField({ endpoint, operation, parameter, listPath, value, onC
     );
   const folder = pattern.slice(0, pattern.indexOf("{"));
   const named = parameters.length > 1 ? [] : namesBelow(folder).map((name) => name.replace(/\/$/, ""));
-  const names = [...new Set(listing.data?.keys ?? (mayList ? [] : named))].filter(allows);
+  const choices = parameter.schema?.["x-strongroom-choices"]?.map(String);
+  const names = [...new Set(choices ?? listing.data?.keys ?? (mayList ? [] : named))].filter(allows);
   const only = names.length === 1 && listPath !== undefined ? names[0] : undefined;
   // biome-ignore lint/correctness/useExhaustiveDependencies: a field that the user has emptied stays empty.
   useEffect(() => {
