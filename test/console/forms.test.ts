@@ -57,7 +57,10 @@ describe("a generated form", () => {
     expect(await field(page, "password").getAttribute("class")).toBe("");
     await field(page, "password").press("Enter");
     await sees(page, "Saved.");
-    expect((await api("POST", "auth/userpass/login/mia", { password: "hunter2" })).auth).toHaveProperty("metadata.username", "mia");
+    expect((await api("POST", "auth/userpass/login/mia", { password: "hunter2" })).auth).toHaveProperty(
+      "metadata.username",
+      "mia",
+    );
   });
 
   it("shows the fields of the chosen database, the required ones first", async () => {

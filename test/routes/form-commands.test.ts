@@ -39,7 +39,7 @@ afterAll(async () => {
   await Promise.all([harness.close(), table.close()]);
 });
 
-const AWKWARD = [...",, =@-\\'\"$`!#*~;{[\n\t\u00a0\u200bé…", "\r\n", "\\@", "shop", "pay", "1", "true"];
+const AWKWARD = [...",, =@-\\'\"$`!#*~;{[\n\t\u00a0\u200bé…".split(""), "\r\n", "\\@", "shop", "pay", "1", "true"];
 const texts = fc.string({ unit: fc.constantFrom(...AWKWARD), maxLength: 4 });
 const names = texts.map((text) => `n${text.replaceAll("\\", "")}`);
 const objects = fc

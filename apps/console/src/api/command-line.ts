@@ -52,7 +52,7 @@ export function fieldWords(body: JsonObject, isUntyped: (name: string) => boolea
 }
 
 /** True if a value, or a member at any depth, is text under a sensitive name. */
-export function holdsSecret(name: string, value: Json): boolean {
+function holdsSecret(name: string, value: Json): boolean {
   if (typeof value === "string")
     return value !== "" && isSensitive(name) && !(/ur[il]$/.test(name) && PLAIN_URL.test(value));
   if (Array.isArray(value)) return value.some((item: Json) => holdsSecret(name, item));

@@ -16,7 +16,7 @@ it.each([
 });
 
 it("the pieces of a text are the text, and removing the invisible ones leaves none", () => {
-  const texts = fc.string({ unit: fc.constantFrom(..."ab \n\r\t\u00a0\u200b\u200d\ufe0f❤") });
+  const texts = fc.string({ unit: fc.constantFrom(..."ab \n\r\t\u00a0\u200b\u200d\ufe0f❤".split("")) });
   fc.assert(
     fc.property(texts, (text) => {
       expect(piecesOf(text).reduce((all, piece) => all + piece.text, "")).toBe(text);

@@ -1,6 +1,6 @@
 /** The inputs of a recipe. */
 import type { ReactNode } from "react";
-import { Field, TextField, VERBATIM } from "../../components/form.tsx";
+import { Field, TextField } from "../../components/form.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import type { Answers, Question } from "./recipe.ts";
 
@@ -63,19 +63,12 @@ function Input(props: { question: Question; value: string; onChange: (value: str
       </Field>
     );
   }
-  if (kind === "lines" || kind === "secret-lines") {
-    const className = kind === "secret-lines" && value !== "" ? "masked" : "mono";
-    return (
-      <Field label={label} hint={hint}>
-        {(tied) => <textarea {...VERBATIM} {...tied} {...common} className={className} onChange={change} />}
-      </Field>
-    );
-  }
   return (
     <TextField
       {...common}
       {...format}
-      type={kind === "secret" ? "password" : "text"}
+      masked={kind === "secret" || kind === "secret-lines"}
+      multiline={kind === "lines" || kind === "secret-lines"}
       label={label}
       hint={hint}
       onChange={onChange}
