@@ -96,7 +96,7 @@ export function References({ kind, values, none }: ReferencesProps): ReactNode {
 }
 
 /** Shows a reference of any kind. `value` is what the API stores: a policy's name, an ID or an accessor. */
-export function Reference({ kind, value }: { readonly kind: ReferenceKind; readonly value: string }): ReactNode {
+function Reference({ kind, value }: { readonly kind: ReferenceKind; readonly value: string }): ReactNode {
   if (kind === "policy") return <PolicyLink name={value} />;
   if (kind === "login-mount") return <LoginMountLink accessor={value} />;
   return kind === "entity" ? <PersonLink id={value} /> : <GroupLink id={value} />;

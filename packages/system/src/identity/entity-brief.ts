@@ -9,7 +9,7 @@ import { listPage } from "./identity-fields.ts";
 /** The whole list is in memory before a page is cut from it. */
 const ENTITIES_MAX = 100_000;
 
-/** Reads the rows in storage order, which is several times faster than a lookup of each ID. Throws `LogicalError`. */
+/** Reads the rows in storage order, past the cache that running requests need. Throws `LogicalError`. */
 export async function briefEntities(
   services: Pick<CoreServices, "budgets" | "identities" | "mounts">,
   context: SystemContext,
