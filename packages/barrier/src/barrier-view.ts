@@ -3,7 +3,8 @@
  * buffered.
  */
 import type { Row, Transaction } from "@strongroom/storage";
-import { keyAfter, prefixRange } from "@strongroom/storage";
+import { keyAfter, mapKey, prefixRange } from "@strongroom/storage";
+import { TAG_BYTES } from "./aead.ts";
 import { type DecodedRows, MAX_DECODED_BYTES } from "./decoded-rows.ts";
 import { Directory, nameBelow } from "./directory.ts";
 import { ListTooLargeError } from "./errors.ts";
@@ -29,6 +30,16 @@ export interface WalkedRow {
   readonly storageKey: Uint8Array;
   /** Decrypts the value. Unlike `get`, it neither hashes the path nor reads the row again. */
   value(): Uint8Array;
+}
+
+interface UnopenedRow extends Omit<WalkedRow, "path"> {
+  /** The authentication tag of the value. Each write has another one, so it shows whether a value is already known. */
+  readonly tag: string;
+}
+
+interface WalkedPage {
+  readonly after?: Uint8Array | undefined;
+  readonly limit: number;
 }
 
 /** Caches whose owner reports every change of the store. Without one nothing is cached. */
@@ -158,30 +169,53 @@ export class BarrierView {
    * the last one seen. Decrypts only names, and guards nothing: for scans of directories that no longer grow, or whose
    * newest rows need not be seen.
    */
-  async walk(
-    prefix: string,
-    { after, limit }: { readonly after?: Uint8Array | undefined; readonly limit: number },
-  ): Promise<readonly WalkedRow[]> {
-    const { tx, scope, names, sealer } = this.#parts;
+  async walk(prefix: string, page: WalkedPage): Promise<readonly WalkedRow[]> {
     const segments = directorySegments(prefix);
+    return await this.#walk(segments, page, (key, row) => {
+      const path = this.#pathOf(segments, key, row);
+      return { path, storageKey: key, value: () => openHiddenValue(this.#parts.sealer, key, path, row) };
+    });
+  }
+
+  /** Works like `walk`, but decrypts nothing until a value is asked for. */
+  async walkUnopened(prefix: string, page: WalkedPage): Promise<readonly UnopenedRow[]> {
+    const { sealer } = this.#parts;
+    const segments = directorySegments(prefix);
+    const walked = await this.#walk(segments, page, (key, row) => ({
+      storageKey: key,
+      tag: mapKey(row.value.subarray(-TAG_BYTES)),
+      value: () => openHiddenValue(sealer, key, this.#pathOf(segments, key, row), row),
+    }));
+    sealer.assertOpen();
+    return walked;
+  }
+
+  async #walk<T>(
+    segments: readonly string[],
+    { after, limit }: WalkedPage,
+    convert: (key: Uint8Array, row: Row) => T,
+  ): Promise<readonly T[]> {
+    const { tx, scope, names } = this.#parts;
     const range = prefixRange(names.directoryKey(scope, segments));
     const rows = tx.iterate(after === undefined ? range : { gte: keyAfter(after), lt: range.lt });
     try {
-      const walked: WalkedRow[] = [];
+      const walked: T[] = [];
       while (walked.length < limit) {
         const page = await rows.next(limit - walked.length);
         if (page.length === 0) break;
-        for (const { key, row } of page) {
-          const path = openHiddenName(sealer, key, row);
-          const fits = key.length === SCOPE_BYTES + path.split("/").length * SEGMENT_BYTES;
-          nameBelow(path.split("/"), segments, fits);
-          walked.push({ path, storageKey: key, value: () => openHiddenValue(sealer, key, path, row) });
-        }
+        for (const { key, row } of page) walked.push(convert(key, row));
       }
       return walked;
     } finally {
       await rows.close();
     }
+  }
+
+  #pathOf(directory: readonly string[], key: Uint8Array, row: Row): string {
+    const path = openHiddenName(this.#parts.sealer, key, row);
+    const segments = path.split("/");
+    nameBelow(segments, directory, key.length === SCOPE_BYTES + segments.length * SEGMENT_BYTES);
+    return path;
   }
 
   /** The storage key of the row of `path`, for guards, fences and invalidations. */

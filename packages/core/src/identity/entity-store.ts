@@ -5,7 +5,8 @@
 
 import type { BarrierView } from "@strongroom/barrier";
 import { type LogicalError, refused } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import { mapKey, type Transaction } from "@strongroom/storage";
+import { StateCache } from "../common/state-cache.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
 import {
@@ -23,11 +24,15 @@ import { checkName, NameIndex } from "./names.ts";
 export const MEMBER_ENDS = "member-end/";
 const COUNT_PAGE = 512;
 const ENTITIES_PAGE = 64;
+/** Enough for about 25,000 entities with one alias each. */
+const WALKED_BYTES = 12 * 1024 * 1024;
 const names = new NameIndex("entity-name");
 
 export class EntityStore {
   readonly aliasNames: AliasNames;
   readonly #rows: IdentityRows;
+  /** The entities of earlier walks. Each walk reads all rows and compares their tags, so nothing invalidates these. */
+  readonly #walked = new StateCache<{ readonly tag: string; readonly entity: Entity }>(WALKED_BYTES);
 
   constructor(rows: IdentityRows) {
     this.#rows = rows;
@@ -67,11 +72,11 @@ export class EntityStore {
   }
 
   /**
-   * Yields all entities of the namespace that the transaction has now, a few at a time and in storage order. It reads past the
-   * caches, from which it would displace the entities of running requests.
+   * Yields all entities of the namespace that the transaction has now, a few at a time and in storage order. It has a cache of
+   * its own, so that it does not displace the entities of running requests. The results must not be changed.
    */
   pages(tx: Transaction): AsyncGenerator<readonly Entity[]> {
-    return entitiesIn(this.#rows.view(tx));
+    return this.#pagesOf(this.#rows.view(tx));
   }
 
   /** Unlike a list, not limited in number. */
@@ -80,7 +85,7 @@ export class EntityStore {
     let total = 0;
     let after: Uint8Array | undefined;
     do {
-      const page = await view.walk("entity/", { after, limit: COUNT_PAGE });
+      const page = await view.walkUnopened("entity/", { after, limit: COUNT_PAGE });
       total += page.length;
       after = page.at(-1)?.storageKey;
     } while (after !== undefined);
@@ -128,6 +133,25 @@ export class EntityStore {
     return this.#rows.view(tx).storageKey(entityPath(id));
   }
 
+  async *#pagesOf(view: BarrierView): AsyncGenerator<readonly Entity[]> {
+    for (let after: Uint8Array | undefined; ; ) {
+      const page = await view.walkUnopened("entity/", { after, limit: COUNT_PAGE });
+      if (page.length === 0) return;
+      for (let at = 0; at < page.length; at += ENTITIES_PAGE) {
+        yield page.slice(at, at + ENTITIES_PAGE).map(({ storageKey, tag, value }) => {
+          const key = mapKey(storageKey);
+          const known = this.#walked.get(key, 0);
+          if (known?.tag === tag) return known.entity;
+          const bytes = value();
+          const entity = decodeJson<Entity>(bytes);
+          this.#walked.fill(key, 0, { tag, entity }, bytes.length);
+          return entity;
+        });
+      }
+      after = page.at(-1)?.storageKey;
+    }
+  }
+
   /** Only the names and owners of aliases are indexed. */
   #saveAliases(tx: Transaction, id: string, before: readonly Alias[], after: readonly Alias[]): void {
     const view = this.#rows.view(tx);
@@ -151,16 +175,6 @@ export class EntityStore {
 }
 
 const NOTHING = new Uint8Array(0);
-
-async function* entitiesIn(view: BarrierView): AsyncGenerator<readonly Entity[]> {
-  for (let after: Uint8Array | undefined; ; ) {
-    const page = await view.walk("entity/", { after, limit: COUNT_PAGE });
-    if (page.length === 0) return;
-    for (let at = 0; at < page.length; at += ENTITIES_PAGE)
-      yield page.slice(at, at + ENTITIES_PAGE).map((row) => decodeJson<Entity>(row.value()));
-    after = page.at(-1)?.storageKey;
-  }
-}
 
 /** The ids of a group's members are the names below this directory. */
 export function membersDirectory(groupId: string): string {

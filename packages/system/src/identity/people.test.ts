@@ -29,6 +29,11 @@ describe("the brief list of entities", () => {
     );
     const page = await list({ brief: "true", after: keys[0] ?? "", limit: "1" });
     expect([page.keys, Object.keys(page.key_info)]).toEqual([[keys[1]], [keys[1]]]);
+
+    await world.call("update", "identity/entity/name/Zoe", { disabled: false });
+    expect(Object.values((await list({ brief: "true" })).key_info)).toContainEqual({ name: "Zoe", logins: [] });
+    await world.call("delete", "identity/entity/name/Zoe");
+    expect((await list({ brief: "true" })).keys).toHaveLength(2);
   });
 });
 
