@@ -222,8 +222,8 @@ describe("a team's lead", () => {
     await expect(api("GET", "old/key")).rejects.toThrow("404");
   });
 
-  it("lets a key follow another secret, sees its consumers, and resumes their rollout", async () => {
-    await put("source", { password: "first" });
+  it("lets a key follow another secret and stops that, sees its consumers, and resumes their rollout", async () => {
+    await put("source#1", { password: "first" });
     const { created_time: time } = JSON.parse((await put("web", { user: "web" })).text).data;
     const token = await nodes.tokenWith("web", 'path "secret/data/apps/web" { capabilities = ["read"] }');
     const own = { host: "web-1", instance: "shop" };
@@ -237,11 +237,21 @@ describe("a team's lead", () => {
     const page = await visit("lee", "secret/apps/", "web", "References");
     await button(page, "Follow a secret").click();
     await page.getByLabel("Key", { exact: true }).fill("password");
-    await page.getByLabel("Source").fill("secret/apps/source#password");
+    await page.getByLabel("Source").fill("secret/apps/source#1#password");
     await confirm(page, "Follow");
-    await link(page, "secret/apps/source").waitFor();
+    await link(page, "secret/apps/source#1").waitFor();
     await inspect(page, "references");
     expect(await stored("web")).toEqual({ user: "web", password: "first" });
+
+    await link(page, "Values").click();
+    await button(page, "Change password").click();
+    await page.keyboard.type("mine\n");
+    await sees(page, "follows secret/apps/source#1#password, which undoes this change");
+    for (const name of ["Back", "Discard"]) await button(page, name).click();
+    await link(page, "References").click();
+    await button(page, "Stop").click();
+    await confirm(page, "Stop");
+    await sees(page, "No key follows another secret");
 
     await link(page, "Consumers").click();
     await sees(page, "1 outdated");

@@ -29,14 +29,15 @@ async function save(page: Page): Promise<void> {
 }
 
 /** Runs the command of the open dialog. With `typed` it has a terminal, where each prompt gets that answer. */
-async function runShown(page: Page, typed?: string): Promise<number> {
-  const { nodes: members, caCertificateFile, rootToken } = nodes.cluster;
+async function runShown(page: Page, typed?: string, token = nodes.cluster.rootToken): Promise<number> {
+  const { nodes: members, caCertificateFile } = nodes.cluster;
   const environment = {
     VAULT_ADDR: members[2]?.apiAddress ?? "",
     VAULT_CACERT: caCertificateFile,
-    VAULT_TOKEN: rootToken,
+    VAULT_TOKEN: token,
   };
-  const words = (await page.getByRole("dialog").locator(".command code").innerText()).split(" ").slice(1);
+  const line = await page.getByRole("dialog").locator(".command code").innerText();
+  const words = line.replaceAll("'", "").split(" ").slice(1);
   return (await run(words, { environment, ...(typed !== undefined && { answer: "", typed }) })).code;
 }
 
@@ -132,6 +133,8 @@ describe("an administrator", () => {
     await sees(page, "already exists");
     expect(await read()).toEqual({ mine: "2", theirs: "2" });
     await button(page, "Back").click();
+    await page.getByLabel("Name").fill("fresh/../shared");
+    await page.getByLabel("Name").and(page.locator(":invalid")).waitFor();
     await page.getByLabel("Name").fill("fresh/one");
     await save(page);
     await sees(page, `strongroom kv get ${mount}/fresh/one`);
@@ -188,6 +191,16 @@ describe("an administrator", () => {
     const metadata = JSON.parse((await api("GET", "brief/metadata/key")).text).data;
     expect(Object.keys(metadata.versions)).toEqual(["2", "3"]);
     expect(metadata.custom_metadata).toEqual({ theirs: "kept", owner: "payments" });
+  });
+
+  it("is told before a move which versions the destination's engine drops, and when it deletes the others", async () => {
+    await api("POST", "sys/mounts/tight", { type: "kv", options: { version: "2" } });
+    await api("POST", "tight/config", { max_versions: 1, delete_version_after: "24h" });
+    const page = await open("secret/app/database");
+    await button(page, "Copy or move").click();
+    await button(page.getByRole("dialog"), "Move").click();
+    await page.getByLabel("To engine").selectOption("tight/");
+    await sees(page, /automatically after 1 day\..* keeps only 1 version,.* The move leaves no other copy\./);
   });
 
   it("deletes no other version than the dialog names, also if one arrives just before the request", async () => {
@@ -313,6 +326,19 @@ describe("a narrow policy", () => {
     await sees(page, "strongroom kv patch -cas=1 -remove-data=gone secret/patched -ask=password");
     await confirm(page, "Save");
     expect(await stored("patched")).toEqual({ user: "shop", password: "new" });
+  });
+
+  it.each(["update", "patch"])("with %s on the metadata is shown commands that it may run", async (capability) => {
+    const path = `secret/metadata/labelled-${capability}`;
+    await api("POST", path, { custom_metadata: { "a=b": "1", c: "2" } });
+    const token = await tokenWith(`label-${capability}`, `path "${path}" { capabilities = ["read", "${capability}"] }`);
+    const custom = async () => JSON.parse((await api("GET", path)).text).data.custom_metadata;
+    const page = await open(`secret/labelled-${capability}?view=versions`, token);
+    await button(page, "Edit metadata").click();
+    await page.getByLabel("Custom value 1").fill("3");
+    expect([await runShown(page, undefined, token), await custom()]).toEqual([0, { "a=b": "3", c: "2" }]);
+    for (const key of ["a=b", "c"]) await button(page, `Remove ${key}`).click();
+    expect([await runShown(page, undefined, token), await custom()]).toEqual([0, null]);
   });
 
   it("that reads and patches edits as usual, also inside of an object", async () => {

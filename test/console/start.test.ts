@@ -18,6 +18,10 @@ const GATE = `path "secret/data/prod/db" {
   }
 }
 `;
+const gatedUpdate = (path: string) =>
+  GATE.replace("secret/data/prod/db", path)
+    .replace('["read"]', '["read", "update"]')
+    .replace("identity {", 'controlled_capabilities = ["update"]\nidentity {');
 const DEVELOPER =
   rule("secret/data/apps/shop/dev/*", "create", "read", "update") +
   rule("secret/metadata/apps/shop/dev/*", "list", "read") +
@@ -40,13 +44,7 @@ const nodes = consoleCluster(async ({ api }) => {
     return (await api("POST", `auth/userpass/login/${name}`, { password: `${name}'s` })).auth.entity_id;
   };
   await api("POST", `identity/entity/id/${await person("dev", DEVELOPER)}`, { metadata: { desk: "4" } });
-  await person(
-    "ann",
-    GATE +
-      GATE.replace("prod/db", "apps/shop/prod/db")
-        .replace('["read"]', '["read", "update"]')
-        .replace("identity {", 'controlled_capabilities = ["update"]\nidentity {'),
-  );
+  await person("ann", GATE + gatedUpdate("secret/data/apps/shop/prod/db"));
   const members = [await person("bob", rule("sys/control-group/authorize", "update"))];
   const security = await api("POST", "identity/group", { name: "security", member_entity_ids: members });
   const access = {
@@ -102,6 +100,38 @@ describe("the start page", () => {
     await inspect(page, "start-root");
     await row(page, "The cluster is healthy").click();
     await page.getByRole("row", { name: /^root .*policies: root permanent token/ }).waitFor();
+  });
+});
+
+describe("a token", () => {
+  it("whose rules lie in a child namespace is led there", async () => {
+    for (const name of ["team", "other"]) await api("POST", `sys/namespaces/${name}`);
+    await api("POST", "team/sys/mounts/a/kv", { type: "kv" });
+    const page = await newPage();
+    await logIn(page, url(""), await nodes.tokenWith("parent", rule("team/a/kv/*", "read")));
+    const list = page.getByRole("list", { name: "Your namespaces" });
+    expect((await list.innerText()).trim()).toBe("team");
+    await link(list, "team").click();
+    await row(page, "a/kv/").waitFor();
+  });
+
+  it("without the default policy is told what it lacks, copies the newest values, and can be copied", async () => {
+    await api("POST", "secret/data/own/first", { data: { n: "1" } });
+    const policy = rule("secret/data/own/*", "create", "read");
+    const page = await newPage();
+    await logIn(page, url(""), await nodes.tokenWith("bare", policy, { no_default_policy: true }));
+    await sees(page, "Your token may not read its own rules");
+    await page.goto(url("secrets/secret/own/first"));
+    await button(page, "Copy or move").waitFor();
+    expect(await page.getByRole("main").innerText()).not.toMatch(/Report a leak|Who|Consumers/);
+    await button(page, "Copy or move").click();
+    await page.getByLabel("New name").fill("own/second");
+    await button(page, "Copy secret").click();
+    await sees(page, "Confirm again to copy only the newest values.");
+    await confirm(page, "Copy secret");
+    expect((await api("GET", "secret/data/own/second")).data.data).toEqual({ n: "1" });
+    await link(page, "Your token token").click();
+    await button(page, "Copy the token").waitFor();
   });
 });
 
@@ -222,6 +252,31 @@ describe("an approval", () => {
     await link(ann, "Start").click();
     await row(ann, "secret/apps/shop/prod/db").click();
     await button(ann, "Edit").waitFor();
+  });
+
+  it("holds a policy's edit, which then undoes no later change", async () => {
+    const path = "sys/policies/acl/shop";
+    const [mails, pays] = [rule("secret/data/mail", "read"), rule("secret/data/pay", "read")];
+    await api("POST", path, { policy: pays });
+    await api("POST", "sys/policies/acl/author", { policy: gatedUpdate(path) });
+    await api("POST", "auth/userpass/users/eve", { password: "eve's", token_policies: "author" });
+    const eve = await newPage();
+    await eve.goto(url("access/policies/shop"));
+    await logInAs(eve, "eve");
+    await eve.getByLabel("Policy text").fill(pays + mails);
+    await button(eve, "Review changes").click();
+    await sees(eve, "strongroom policy write -cas=1 shop -");
+    await button(eve, "Save").click();
+    await button(eve, "Ask for approval").click();
+    await eve.getByLabel("Reason").pressSequentially("mail\n");
+    await sees(eve, "pending");
+
+    await api("POST", path, { policy: "# The shop no longer pays." });
+    const bob = (await api("POST", "auth/userpass/login/bob", { password: "bob's" })).auth.client_token;
+    await api("POST", "sys/control-group/authorize", { accessor: eve.url().split("/").at(-1) }, bob);
+    await button(eve, "Run the request").click();
+    await sees(eve, "the policy has the version 2");
+    expect((await api("GET", path)).data.policy).toBe("# The shop no longer pays.");
   });
 });
 

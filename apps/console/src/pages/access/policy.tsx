@@ -3,7 +3,7 @@ import { Trash2 } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo, useParameter } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
-import { orMissing, read, remove, write } from "../../api/request.ts";
+import { GatedError, hasStatus, orMissing, read, remove, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import type { Problem } from "../../components/code-editor.tsx";
@@ -106,25 +106,27 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
   const { base, text } = draft ?? { base: stored, text: stored ?? EXAMPLE };
   const { problem, warnings = [] } = useValidation(text) ?? {};
   const line = Number(useParameter("line"));
-  const save = async (): Promise<void> => {
+  const readUnchanged = async (): Promise<StoredPolicy | null> => {
     const current = await orMissing(read<StoredPolicy>(path));
     const now = current?.policy ?? null;
-    if (now !== base) {
-      setDraft({ base: now, text });
-      throw new Error(
-        "Nothing was saved: the policy changed during your edit. The comparison above is with its new text.",
-      );
+    if (now === base) return current;
+    setDraft({ base: now, text });
+    throw new Error(
+      "Nothing was saved: the policy changed during your edit. The comparison above is with its new text.",
+    );
+  };
+  const save = async (): Promise<void> => {
+    const current = await readUnchanged();
+    try {
+      await replace(path, current, text);
+    } catch (error) {
+      if (hasStatus(error, 400)) await readUnchanged();
+      throw error;
     }
-    // A write replaces the settings too. A token whose rule allows only the text can save a policy without them.
-    const { version = 0, cas_required, expiration } = current ?? {};
-    await write(path, {
-      policy: text,
-      ...(expiration !== undefined && { expiration, cas: version }),
-      ...(cas_required === true && { cas_required, cas: version }),
-    });
   };
 
   if (stored === null && !mayWrite) return <Notice>No policy has this name.</Notice>;
+  if (name === "root") return <Notice>This policy is built in. It allows everything, and has no text.</Notice>;
   return (
     <>
       {stored === null && <Notice>This policy does not exist yet. Saving creates it.</Notice>}
@@ -181,10 +183,28 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
   );
 }
 
+/**
+ * Writes a text with check-and-set, so that a write which waits for an approval undoes no later change. A write replaces
+ * the settings too, so they are sent again.
+ */
+async function replace(path: string, current: StoredPolicy | null, text: string): Promise<void> {
+  const { version: cas, cas_required, expiration } = current ?? { version: -1 };
+  const body = { policy: text, expiration, ...(cas_required === true && { cas_required }) };
+  try {
+    await write(path, { ...body, cas });
+  } catch (error) {
+    // A rule with `allowed_parameters` may allow only the text, and a cluster before version 9 knows no `cas`.
+    const isNarrow = hasStatus(error, 403) && !(error instanceof GatedError);
+    const isOlder = hasStatus(error, 400) && error.message.includes("need cluster version");
+    if (cas === undefined || !(isNarrow || isOlder)) throw error;
+    await write(path, body);
+  }
+}
+
 /** The command reads the text from standard input. It keeps the settings, which a write would otherwise reset. */
 function writeCommand(name: string, policy: StoredPolicy | null): string[] {
   const { version, cas_required: needsCas, expiration } = policy ?? {};
-  const flags = [expiration && `-expiration=${expiration}`, needsCas && "-cas-required", needsCas && `-cas=${version}`];
+  const flags = [expiration && `-expiration=${expiration}`, needsCas && "-cas-required", version && `-cas=${version}`];
   return ["policy", "write", ...flags.filter((flag) => typeof flag === "string"), name, "-"];
 }
 

@@ -1,15 +1,15 @@
 /** The start page. All that it offers follows from the token's own rules. */
-import { Archive, FileKey, Folder, KeySquare, Network, WandSparkles } from "lucide-react";
+import { Archive, FileKey, Folder, KeySquare, Layers, Network, WandSparkles } from "lucide-react";
 import type { ReactNode } from "react";
 import { type HeldRequest, isOpen, useHeldRequests } from "../../api/approvals.ts";
 import { useNamespace } from "../../api/location.ts";
 import { type Mount, useMounts } from "../../api/node.ts";
-import { encodePath } from "../../api/paths.ts";
+import { encodePath, queryString } from "../../api/paths.ts";
 import { useRead } from "../../api/queries.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { LinkList, type LinkRow } from "../../components/link-list.tsx";
-import { Failure, Loaded, Loading } from "../../components/states.tsx";
+import { Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { findEngineRoles } from "../../search/roles.ts";
 import { namedPlaces } from "../../search/secrets.ts";
 import { useSurvey } from "../../search/survey.ts";
@@ -33,6 +33,15 @@ export default function HomePage(): ReactNode {
       ) : (
         <>
           <Failure error={waiting.error ?? own.error} />
+          {rules.isBlind && (
+            <Notice tone="warn">
+              <p>
+                Your token may not read its own rules, so the console cannot find your folders, and offers actions that
+                may be refused. That needs the default policy, or <code>read</code> on{" "}
+                <code>sys/internal/ui/resultant-acl</code>.
+              </p>
+            </Notice>
+          )}
           <Requests title="Waiting for your approval" requests={waiting.data?.requests} />
           <Requests title="Your open requests" requests={own.data?.requests.filter(isOpen)} />
           {(sections.includes("cluster") || sections.includes("setup")) && (
@@ -56,6 +65,7 @@ export default function HomePage(): ReactNode {
               <Credentials />
             </Card>
           </div>
+          <Namespaces parent={namespace} />
         </>
       )}
     </Page>
@@ -109,6 +119,21 @@ function Folders({ stores, rules }: { readonly stores: readonly Mount[]; readonl
     );
   if (rows.length === 0) return <p className="muted padded">Your policies name no secret.</p>;
   return <LinkList label="Your folders" rows={rows} />;
+}
+
+/** A token whose rules all lie in child namespaces finds nothing else on this page. */
+function Namespaces({ parent }: { readonly parent: string }): ReactNode {
+  const keys = useRead<{ keys?: readonly string[] }>("sys/internal/ui/namespaces").data?.keys ?? [];
+  if (keys.length === 0) return null;
+  const rows = keys.map((key): LinkRow => {
+    const namespace = (parent && `${parent}/`) + key.replace(/\/$/, "");
+    return { href: `/${queryString({ namespace })}`, text: namespace, icon: Layers };
+  });
+  return (
+    <Card flush title="Your namespaces">
+      <LinkList label="Your namespaces" rows={rows} />
+    </Card>
+  );
 }
 
 function Credentials(): ReactNode {

@@ -16,7 +16,17 @@ import { dataOfJson } from "./fields.ts";
 import { FileText } from "./file-text.tsx";
 import { counted } from "./retention.ts";
 import { Review } from "./review.tsx";
-import { apiPath, dataIn, type Entry, entryAt, hrefOf, isCubbyhole, readSecret, type Snapshot } from "./store.ts";
+import {
+  apiPath,
+  dataIn,
+  type Entry,
+  entryAt,
+  hrefOf,
+  isCubbyhole,
+  NAME_RULE,
+  readSecret,
+  type Snapshot,
+} from "./store.ts";
 
 interface Parsed {
   readonly data?: JsonObject;
@@ -26,7 +36,7 @@ interface Parsed {
 
 export function Import({ entry }: { readonly entry: Entry }): ReactNode {
   const rules = useRules();
-  const [text = "", setText] = useDraft<string>(`${entry.path}?import`);
+  const [text = "", setText] = useDraft<string>(`/import/${entry.path}`);
   const [layout, setLayout] = useState<"one" | "many">("one");
   const [name, setName] = useState("");
   const [removesOthers, setRemovesOthers] = useState(false);
@@ -81,7 +91,7 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
             label="Name"
             hint={`A new or existing secret below ${entry.path}. Each variable becomes a key.`}
             required
-            pattern="[^\/]+(\/[^\/]+)*"
+            {...NAME_RULE}
             value={name}
             onChange={setName}
           />

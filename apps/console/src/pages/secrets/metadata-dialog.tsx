@@ -1,7 +1,8 @@
 /** Edits a secret's settings and custom metadata. Only the changed ones are sent. */
 import { Plus, X } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { textOf } from "../../api/json.ts";
+import { fieldWords } from "../../api/command-line.ts";
+import { type JsonObject, textOf } from "../../api/json.ts";
 import { type Envelope, read, request } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
@@ -34,33 +35,33 @@ export function MetadataDialog({ entry, base, config, onClose }: MetadataDialogP
   const changes = changesOf(base.custom_metadata ?? {}, typed);
   const erased = erasedByWrite(base, versionsKept(settings, config) ?? Number.POSITIVE_INFINITY);
 
+  const path = apiPath(entry, "metadata");
+  const bodyOf = (stored: Metadata["custom_metadata"]): JsonObject => {
+    const members = mayPatch
+      ? Object.fromEntries(changes.map(({ key, after: value = null }) => [key, value]))
+      : withChanges(stored ?? {}, changes);
+    return { ...Object.fromEntries(changed), ...(changes.length > 0 && { custom_metadata: members }) };
+  };
   const save = async (): Promise<void> => {
     // This throws for a repeated key, and for a value without one.
     dataOf(custom);
-    const path = apiPath(entry, "metadata");
     // A write replaces the whole map, so the changes are applied to its newest state.
-    const members = mayPatch
-      ? Object.fromEntries(changes.map(({ key, after: value = null }) => [key, value]))
-      : withChanges((await read<Metadata>(path)).custom_metadata ?? {}, changes);
-    const body = { ...Object.fromEntries(changed), ...(changes.length > 0 && { custom_metadata: members }) };
+    const body = bodyOf((mayPatch ? base : await read<Metadata>(path)).custom_metadata);
     const response = await request<Envelope<null> | null>({ operation: mayPatch ? "patch" : "update", path, body });
     report(entry, "Saved the metadata.", response?.warnings ?? []);
   };
-  // No flag of `put` empties the map.
-  const isPut = !mayPatch && (changes.length === 0 || Object.keys(typed).length > 0);
-  const flags = [
-    ...changed.map(([name, value]) => `-${name.replaceAll("_", "-")}=${value}`),
-    ...(isPut && changes.length > 0 ? changesOf({}, typed) : changes).map(flagOf),
-  ];
-  const hasCommand = flags.length > 0 && Object.keys(typed).every((key) => !key.includes("="));
+  const command = (): string[] => {
+    const members = mayPatch ? changes : changes.length === 0 ? [] : changesOf({}, typed);
+    // No flag of `put` empties the map, and none takes a key with `=`.
+    if (members.some(({ key }) => key.includes("=")) || (changes.length > 0 && members.length === 0)) {
+      const words = fieldWords(bodyOf(base.custom_metadata));
+      return [mayPatch ? "patch" : "write", path, ...words];
+    }
+    const flags = [...changed.map(([name, value]) => `-${name.replaceAll("_", "-")}=${value}`), ...members.map(flagOf)];
+    return flags.length === 0 ? [] : ["kv", "metadata", mayPatch ? "patch" : "put", ...flags, entry.path];
+  };
   return (
-    <ActionDialog
-      verb="Save"
-      title={`Metadata of ${entry.path}`}
-      command={hasCommand ? ["kv", "metadata", isPut ? "put" : "patch", ...flags, entry.path] : []}
-      run={save}
-      onClose={onClose}
-    >
+    <ActionDialog verb="Save" title={`Metadata of ${entry.path}`} command={command()} run={save} onClose={onClose}>
       <TextField
         label="Versions kept"
         hint="Leave it empty for the engine's setting."

@@ -5,7 +5,7 @@ import { Page } from "../../components/layout.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { placesTo } from "./crumbs.ts";
 import { type Draft, draftOf, Editor } from "./editor.tsx";
-import { type Entry, entryAt, hrefOf } from "./store.ts";
+import { type Entry, entryAt, hrefOf, NAME_RULE } from "./store.ts";
 
 export function NewSecret({ folder }: { readonly folder: Entry }): ReactNode {
   const blank = draftOf({ state: "missing", ...(folder.hasVersions && { version: 0 }) });
@@ -23,7 +23,7 @@ export function NewSecret({ folder }: { readonly folder: Entry }): ReactNode {
           hint={`Below ${folder.path}. A slash makes a folder, as in app/database.`}
           required
           autoFocus
-          pattern="[^\/]+(\/[^\/]+)*"
+          {...NAME_RULE}
           value={name}
           // What is known of an existing secret does not hold for another name.
           onChange={(typed) => set({ name: typed, draft: { ...draft, base: blank.base } })}

@@ -4,18 +4,19 @@ import { type ReactNode, useState } from "react";
 import { mountOf, useMounts } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { orMissing, read, request, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { report } from "./report.tsx";
 import { counted } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, useMayOn } from "./store.ts";
-import { WriteEffects } from "./write-effects.tsx";
+import { ifAllowed, WriteEffects } from "./write-effects.tsx";
 
 interface Status {
   readonly keys: readonly Readonly<Record<"key" | "follows" | "state" | "problem", string>>[];
@@ -97,6 +98,23 @@ export function References({ entry }: { readonly entry: Entry }): ReactNode {
   );
 }
 
+/** Says which of the changed keys a reference would restore. */
+export function FollowedKeys({ entry, changed }: { entry: Entry; changed: readonly string[] }): ReactNode {
+  const rules = useRules();
+  const path = apiPath(entry, "references");
+  const { data } = useLoad(["secret", "followed", path], async () => (await ifAllowed<Status>(path, rules)) ?? NONE);
+  return data?.keys
+    .filter(({ key }) => changed.includes(key))
+    .map(({ key, follows }) => (
+      <Notice key={key} tone="warn">
+        <p>
+          The key <code>{key}</code> follows <code>{follows}</code>, which undoes this change. Change the source, or
+          stop the reference first.
+        </p>
+      </Notice>
+    ));
+}
+
 /** Links to a secret by its path in the `kv` commands, if the token may read it. */
 export function SecretLink({ path }: { readonly path: string }): ReactNode {
   const mount = mountOf(useMounts().data?.stores ?? [], path);
@@ -108,9 +126,9 @@ export function SecretLink({ path }: { readonly path: string }): ReactNode {
   );
 }
 
-/** Shows `PATH#KEY`, or a text with such sources in braces, with each path as a link. */
+/** Shows `PATH#KEY`, or a text with such sources in braces, with each path as a link. A path ends at the last `#`. */
 function Sources({ text }: { readonly text: string }): ReactNode {
-  const parts = text.includes("{{") ? text.split(/(?<=\{\{)([^#{}]+)(?=#)/) : text.split(/^([^#]+)/);
+  const parts = text.includes("{{") ? text.split(/(?<=\{\{)([^{}]+)(?=#[^#{}]+\}\})/) : text.split(/^(.+)(?=#)/);
   // biome-ignore lint/suspicious/noArrayIndexKey: the parts have no identity but their place.
   return <code>{parts.map((part, index) => (index % 2 === 0 ? part : <SecretLink key={index} path={part} />))}</code>;
 }

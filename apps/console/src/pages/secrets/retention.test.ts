@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { durationText, erasedByWrite, lifetimeSeconds, versionsKept } from "./retention.ts";
+import { durationText, erasedByWrite, lifetimeSeconds, lossesOfCopy, versionsKept } from "./retention.ts";
 
 const settings = (max: number, after = "0s") => ({
   max_versions: max,
@@ -15,6 +15,13 @@ describe("the retention of versions", () => {
     expect(versionsKept(settings(0), settings(0))).toBe(10);
     expect(versionsKept(settings(0), undefined)).toBeUndefined();
     expect(versionsKept(undefined, settings(3))).toBeUndefined();
+  });
+
+  it("takes versions from a copy only if its engine may keep fewer than the source's", () => {
+    expect(lossesOfCopy(settings(0), settings(100))).toEqual([expect.stringContaining("only 10 versions")]);
+    expect(lossesOfCopy(settings(20), null)).toEqual([expect.stringContaining("only 20 versions")]);
+    expect(lossesOfCopy(settings(10), settings(0))).toEqual([]);
+    expect(lossesOfCopy(settings(1, "720h0m0s"))).toEqual([expect.stringContaining("after 30 days")]);
   });
 
   it("erases deleted versions too, but none that is destroyed already", () => {

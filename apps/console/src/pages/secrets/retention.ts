@@ -30,6 +30,21 @@ export function lifetimeSeconds(secret: Settings | undefined, engine: Settings |
   return times.length === 0 ? 0 : Math.max(0, Math.min(...times));
 }
 
+/**
+ * Says what the settings of a destination's engine take from a copy. `source` is given if all versions go along from
+ * another engine, and is null if the token may not read that engine's settings.
+ */
+export function lossesOfCopy(target: Settings, source?: Settings | null): string[] {
+  const seconds = lifetimeSeconds(undefined, target);
+  const kept = target.max_versions || DEFAULT_MAX_VERSIONS;
+  const keepsFewer = source === null || (source !== undefined && kept < (source.max_versions || DEFAULT_MAX_VERSIONS));
+  return [
+    seconds > 0 && `The destination's engine deletes each version automatically after ${durationText(seconds)}.`,
+    keepsFewer &&
+      `The destination's engine keeps only ${counted(kept, "version")}, unless a secret has its own setting. Older versions do not go along.`,
+  ].filter((text) => text !== false);
+}
+
 /** A deletion time in the future comes from `delete_version_after`. */
 export function isDeleted({ deletion_time: time }: Version, nowMs: number): boolean {
   return time !== "" && Date.parse(time) < nowMs + CLOCK_SLACK_MS;

@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import { secretWords } from "../../api/command-line.ts";
 import { isObject, type JsonObject } from "../../api/json.ts";
 import { useAction, useLoad } from "../../api/queries.ts";
-import { hasCode } from "../../api/request.ts";
+import { GatedError, hasCode } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
@@ -12,6 +12,7 @@ import { InvisibleNote } from "../../components/invisible.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Changes } from "./changes.tsx";
 import { type Change, changesOf, changesOfPatch, patchOf, withChanges } from "./fields.ts";
+import { FollowedKeys } from "./references.tsx";
 import { report } from "./report.tsx";
 import { apiPath, commandFor, dataIn, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
 import { Effects, readStored } from "./write-effects.tsx";
@@ -68,6 +69,7 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
         <Notice tone="warn">This replaces all keys that the secret has now.</Notice>
       )}
       <Changes changes={changes} isBlind={base.state === "unreadable"} />
+      {entry.hasVersions && !isNew && <FollowedKeys entry={entry} changed={changes.map(({ key }) => key)} />}
       <Loaded query={stored}>{(found) => <Effects entry={entry} stored={found} isNew={isNew} />}</Loaded>
       {typedVersion !== undefined && (
         <TextField
@@ -80,6 +82,12 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
         />
       )}
       <Command words={commandOf(entry, base, { data, changes, patches, isPatch })} />
+      {save.error instanceof GatedError && base.version === undefined && !isPatch && (
+        <Notice tone="warn">
+          This write has no check-and-set. Once it is approved and run, it also replaces what others have written
+          meanwhile.
+        </Notice>
+      )}
       <Failure error={save.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>

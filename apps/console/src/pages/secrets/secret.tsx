@@ -19,6 +19,9 @@ import { apiPath, type Entry, hrefOf, isCubbyhole } from "./store.ts";
 import { Values } from "./values.tsx";
 import { Versions } from "./versions.tsx";
 
+/** The tabs that need a rule below `sys/`. */
+const OF_THE_SYSTEM = ["consumers", "readers", "access"];
+
 export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
   const view = useParameter("view");
   const rules = useRules();
@@ -49,7 +52,9 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
   const href = (name = ""): string => hrefOf(entry.path) + (name && `?view=${name}`);
   // A link from a colleague may name a tab that this token lacks.
   const shown = views.find(({ name }) => name === view) ?? views[0];
-  const incident = maySearch && isShared && (
+  // Like the menu, the page leads a token without known rules no further than its mounts.
+  const offered = views.filter(({ name }) => !rules.isBlind || name === shown?.name || !OF_THE_SYSTEM.includes(name));
+  const incident = maySearch && isShared && !rules.isBlind && (
     <Link className="button" href={incidentHref(data)}>
       <Siren />
       Report a leak
@@ -58,7 +63,7 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
   return (
     <Page {...headingOf(entry)} actions={incident}>
       <InvisibleNote label="The name" text={entry.name} />
-      <Tabs tabs={views.map(({ name, text }) => ({ text, href: href(name) }))} current={href(shown?.name)} />
+      <Tabs tabs={offered.map(({ name, text }) => ({ text, href: href(name) }))} current={href(shown?.name)} />
       <Report key={view} entry={entry} />
       {shown?.content}
     </Page>

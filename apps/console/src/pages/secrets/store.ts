@@ -60,6 +60,12 @@ interface VersionedBody {
   readonly metadata: Version & { readonly version: number };
 }
 
+/** The attributes of an input for the name of a secret. */
+export const NAME_RULE = {
+  pattern: String.raw`(?!(.*\/)?\.\.?(\/|$))[^\/]+(\/[^\/]+)*`,
+  title: 'No part between slashes may be empty, "." or "..".',
+} as const;
+
 export function entryAt(mount: Mount, name: string): Entry {
   return { mount, name, path: mount.path + name, hasVersions: mount.options?.version === "2" };
 }

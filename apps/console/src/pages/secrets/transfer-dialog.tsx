@@ -2,15 +2,18 @@ import { CopyPlus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import { type Mount, useMounts } from "../../api/node.ts";
+import { useLoad } from "../../api/queries.ts";
+import { GatedError, hasStatus } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Checkbox, Segments, SelectField, TextField } from "../../components/form.tsx";
-import { Notice } from "../../components/states.tsx";
+import { Loaded, Notice } from "../../components/states.tsx";
 import { report } from "./report.tsx";
-import { counted } from "./retention.ts";
+import { counted, lossesOfCopy } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer } from "./transfer.ts";
+import { readConfig } from "./write-effects.tsx";
 
 /** Offers to copy or move a secret or a folder, if the token can do that. */
 export function TransferButton({ source }: { readonly source: Entry }): ReactNode {
@@ -57,18 +60,24 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const [mountPath, setMountPath] = useState(source.mount.path);
   const [name, setName] = useState(source.name);
   const [skipsExisting, setSkipsExisting] = useState(false);
+  const [wasRefused, setRefused] = useState(false);
   const isFolder = source.path.endsWith("/");
   const mount = mounts.find(({ path }) => path === mountPath) ?? mounts[0] ?? source.mount;
   // As with `cp`, a secret keeps its name in a destination that ends in a slash.
   const isInside = name === "" || name.endsWith("/");
   const ending = isFolder ? (isInside ? "" : "/") : isInside ? (source.name.split("/").at(-1) ?? "") : "";
   const target = entryAt(mount, name + ending);
-  const asked = { kind, source, target, skipsExisting };
-  const isWhole = keepsVersions(asked, rules);
+  const isWhole = !wasRefused && keepsVersions({ kind, source, target }, rules);
+  const asked = { kind, source, target, skipsExisting, isWhole };
   const verb = kind === "copy" ? "Copy" : "Move";
   const run = async (): Promise<void> => {
     if (!mayWithin(rules, target, "data", "create")) throw new Error(`Your token may not create ${target.path}.`);
-    const { count, warnings } = await transfer(asked, rules);
+    const { count, warnings } = await transfer(asked, rules).catch((error: unknown) => {
+      // Only the node's answer tells a token without known rules which way it may take.
+      if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
+      setRefused(true);
+      throw new Error(`Your token may not ${kind} all versions. Confirm again to ${kind} only the newest values.`);
+    });
     const what = isFolder ? counted(count, "secret") : "the secret";
     report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, warnings);
     goTo(hrefOf(target.path));
@@ -98,15 +107,41 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
         <Checkbox label="Leave out secrets that exist there" checked={skipsExisting} onChange={setSkipsExisting} />
       )}
       <Notice tone={isWhole ? "info" : "warn"}>
-        {consequencesOf(asked, isWhole).map((text) => (
+        {consequencesOf(asked).map((text) => (
           <p key={text}>{text}</p>
         ))}
       </Notice>
+      {target.hasVersions && <Losses {...asked} />}
     </ActionDialog>
   );
 }
 
-function consequencesOf({ kind, source, target }: Transfer, isWhole: boolean): string[] {
+/** Says what the destination's engine does not keep. After a move, no other copy of that exists. */
+function Losses({ kind, source, target, isWhole }: Transfer): ReactNode {
+  const rules = useRules();
+  const isElsewhere = source.mount.path !== target.mount.path;
+  const query = useLoad(["engine-settings", source.mount.path, target.mount.path], () =>
+    Promise.all([readConfig(target, rules), isElsewhere ? readConfig(source, rules) : undefined]),
+  );
+  const contentOf = ([there, here]: NonNullable<typeof query.data>): ReactNode => {
+    if (there === undefined) {
+      const text = "The destination's engine may keep fewer versions, or delete them. Your token may not read that.";
+      return isElsewhere && <p className="muted small">{text}</p>;
+    }
+    const losses = lossesOfCopy(there, isWhole && isElsewhere ? (here ?? null) : undefined);
+    const isFinal = kind === "move" && (isWhole || !source.hasVersions);
+    return (
+      losses.length > 0 && (
+        <Notice tone="warn">
+          <p>{[...losses, ...(isFinal ? ["The move leaves no other copy."] : [])].join(" ")}</p>
+        </Notice>
+      )
+    );
+  };
+  return <Loaded query={query}>{contentOf}</Loaded>;
+}
+
+function consequencesOf({ kind, source, target, isWhole }: Transfer): string[] {
   const reason =
     source.hasVersions && target.hasVersions
       ? `The versions would need update on ${apiPath(source, kind)}, and ${kind === "move" ? "delete and " : ""}create on metadata/.`

@@ -13,6 +13,8 @@ export interface Transfer {
   readonly source: Entry;
   readonly target: Entry;
   readonly skipsExisting: boolean;
+  /** True if the node does it, with all versions. Otherwise only the newest values go along. */
+  readonly isWhole: boolean;
 }
 
 interface Transferred {
@@ -26,7 +28,10 @@ export function mayWithin(rules: Rules, entry: Entry, aspect: string, capability
 }
 
 /** True if the node can do the transfer, with all versions and in one step. */
-export function keepsVersions({ kind, source, target }: Omit<Transfer, "skipsExisting">, rules: Rules): boolean {
+export function keepsVersions(
+  { kind, source, target }: Pick<Transfer, "kind" | "source" | "target">,
+  rules: Rules,
+): boolean {
   return (
     source.hasVersions &&
     target.hasVersions &&
@@ -38,12 +43,12 @@ export function keepsVersions({ kind, source, target }: Omit<Transfer, "skipsExi
 
 /** Throws an `Error` for the user if nothing was changed. */
 export async function transfer(asked: Transfer, rules: Rules): Promise<Transferred> {
-  const { kind, source, target, skipsExisting } = asked;
+  const { kind, source, target, skipsExisting, isWhole } = asked;
   const recursive = source.path.endsWith("/");
   if (recursive ? target.path.startsWith(source.path) : target.path === source.path) {
     throw new Error(recursive ? "The destination is inside of the folder." : "The destination is the secret itself.");
   }
-  if (!keepsVersions(asked, rules)) return transferNewest(asked, rules);
+  if (!isWhole) return transferNewest(asked, rules);
   const body = { destination: target.path, recursive, skip_existing: skipsExisting };
   const call = { operation: "update", path: endpointOf(source, kind), body } as const;
   const response = await orMissing(request<Envelope<{ secrets: number; skipped: number }>>(call));

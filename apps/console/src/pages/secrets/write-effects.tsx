@@ -82,7 +82,8 @@ function Erasure({ metadata, config }: Stored): ReactNode {
   );
 }
 
-async function ifAllowed<T>(path: string, { may }: Rules): Promise<T | null | undefined> {
+/** Returns null if nothing is at the path, and undefined if the token may not read it. */
+export async function ifAllowed<T>(path: string, { may }: Rules): Promise<T | null | undefined> {
   try {
     return may(path, "read") ? await orMissing(read<T>(path)) : undefined;
   } catch (error) {

@@ -33,7 +33,10 @@ export default function TokenPage(): ReactNode {
     >
       {!isKnown && <Loading />}
       {isKnown && (isBlind || !may(LOOKUP, "read")) && (
-        <Notice>The token lacks the default policy, so the console cannot show its details.</Notice>
+        <Card>
+          <Facts facts={{ Token: <Value masked name="the token" text={session.token} /> }} />
+          <Notice>The token lacks the default policy, so the console cannot show its details.</Notice>
+        </Card>
       )}
       {!isBlind && may(LOOKUP, "read") && <Details session={session} />}
       {isKnown && !isBlind && <Permissions namespace={session.namespace} />}
