@@ -134,6 +134,16 @@ describe("sys/consumers", () => {
     expect(bodyOf(await forget())).toEqual({ forgotten: 1, remaining: 0 });
     expect((await list()).consumers.map(({ state }) => state)).toEqual(["current", "stopped"]);
   });
+
+  it("forgets a consumer in a mount with references, also that of a follower", async () => {
+    const { node, write, report, states, app } = await world();
+    await write("kv/references/app/web", { keys: { password: "kv/app/db#password" } });
+    await report(app, "a", 1);
+    await report(app, "a", 1, "kv/data/app/web");
+    const response = await node.call("delete", "sys/consumers/kv/app/db", { query: query({ consumer: "a" }) });
+    expect(bodyOf(response)).toEqual({ forgotten: 2, remaining: 0 });
+    expect(await states()).toEqual(["a stopped 1", "a stopped 1"]);
+  });
 });
 
 describe("sys/consumer-reports", () => {

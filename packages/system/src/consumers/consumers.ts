@@ -20,7 +20,10 @@ import { policyCheckOf } from "../policies/policy-body.ts";
 import { STEPS_OF_A_ROW } from "../policies/review.ts";
 import { type Consumed, consumedAt, covers, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
 
-type Services = Pick<CoreServices, "budgets" | "clusterVersion" | "mounts" | "namespaces" | "policies">;
+type Services = Pick<
+  CoreServices,
+  "budgets" | "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies"
+>;
 
 /** In the order of the response. A silent consumer counts as current if its last report was. */
 const STATES = ["outdated", "silent", "current", "stopped"] as const;
@@ -121,6 +124,8 @@ export function consumersPath(services: Services, systems: () => readonly System
             if (each.state !== "stopped" && (name === host || name === `${host}/${instance}`))
               found.push({ place: each.place, mount });
           });
+          // The listing of followers only finds candidates. Each report is read again, and so guarded, before it is written.
+          services.dependencies.barrier.answeredList(context.transaction);
           for (const { place, mount } of found.slice(0, FORGOTTEN_MAX)) {
             const storage = services.mounts.storage(context.transaction, mount);
             const report = place.read(storage);
