@@ -13,7 +13,7 @@ const POLICIES = {
     path "secret/+/apps/*"                    { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }
     path "secret/data/apps/shop/production/*" { capabilities = ["deny"] }
     path "old/*"                              { capabilities = ["create", "read", "update", "delete", "list"] }
-    path "sys/consumers/*"                    { capabilities = ["read"] }
+    path "sys/consumers/*"                    { capabilities = ["read", "delete"] }
     path "sys/rollouts*"                      { capabilities = ["read", "update"] }`,
 };
 
@@ -252,6 +252,7 @@ describe("a team's lead", () => {
     await button(page, "Stop").click();
     await confirm(page, "Stop");
     await sees(page, "No key follows another secret");
+    await sees(page, "The key password no longer follows its source.");
 
     await link(page, "Consumers").click();
     await sees(page, "1 outdated");
@@ -261,5 +262,8 @@ describe("a team's lead", () => {
     await confirm(page, "Resume");
     await sees(page.getByRole("table", { name: "Rollouts" }), "idle");
     expect(await page.getByRole("main").innerText()).not.toMatch(/Who read this|Report a leak/);
+    await button(page, "Forget").click();
+    await confirm(page, "Forget");
+    await sees(page, "1 stopped");
   });
 });

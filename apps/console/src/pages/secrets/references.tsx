@@ -39,6 +39,7 @@ export function References({ entry }: { readonly entry: Entry }): ReactNode {
       title={`End the reference of ${key}?`}
       command={["kv", "reference", "delete", entry.path, key]}
       run={() => write(path, { keys: { [key]: null } })}
+      onDone={() => report(entry, `The key ${key} no longer follows its source.`)}
     >
       <p>The key keeps its value, and no longer changes with its source.</p>
     </ActionButton>
