@@ -7,7 +7,7 @@ import { LogicalError, type Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Client } from "pg";
 import { DatabaseError } from "../../database-error.ts";
-import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
@@ -35,6 +35,10 @@ const LOCK = "SELECT pg_advisory_xact_lock(1400140399, 1)";
 const MAX_ATTEMPTS = 3;
 const INSUFFICIENT_PRIVILEGE = "42501";
 const UNDEFINED_OBJECT = "42704";
+/** The server only warns of a grant that the account may not pass on, and commits the rest. */
+const PRIVILEGE_NOT_GRANTED = "01007";
+const NOT_GRANTED =
+  "the user did not get all privileges of the statements: the connection's account needs them WITH GRANT OPTION";
 
 export class PostgresqlDatabase implements Database {
   readonly #settings: ConnectionSettings;
@@ -77,7 +81,11 @@ export class PostgresqlDatabase implements Database {
     return rows.map(({ text }) => text);
   }
 
-  async createUser(user: NewUser, { creation }: { readonly creation: readonly string[] }, wait: Wait): Promise<void> {
+  async createUser(
+    user: NewUser,
+    { creation }: { readonly creation: readonly string[] },
+    change: Change,
+  ): Promise<void> {
     if (Buffer.byteLength(user.username) > MAX_NAME_BYTES) {
       throw new LogicalError(
         "invalid_request",
@@ -86,15 +94,15 @@ export class PostgresqlDatabase implements Database {
     }
     const statements = readStatements(creation, POSTGRESQL);
     if (statements.length === 0) throw new LogicalError("invalid_request", "empty creation statements");
-    await this.#change(await this.#encoded(user), statements, wait);
+    await this.#change(await this.#encoded(user), statements, change);
   }
 
   async renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
     await this.#alter(user, orDefault(statements, RENEWAL), wait);
   }
 
-  async changeCredential(user: NewUser, statements: readonly string[], wait: Wait): Promise<void> {
-    await this.#alter(await this.#encoded(user), orDefault(statements, ROTATION), wait);
+  async changeCredential(user: NewUser, statements: readonly string[], change: Change): Promise<void> {
+    await this.#alter(await this.#encoded(user), orDefault(statements, ROTATION), change);
   }
 
   async dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean> {
@@ -164,12 +172,12 @@ export class PostgresqlDatabase implements Database {
   }
 
   /** Runs all statements or none. */
-  #change(user: User, statements: readonly string[], wait: Wait): Promise<void> {
+  #change(user: User, statements: readonly string[], wait: Change): Promise<void> {
     return this.#transaction(user, [LOCK, ...statements, "COMMIT"], wait);
   }
 
   /** As `#change`, but takes the lock only for grants: a role that is blocked must not hold up all others. */
-  #alter(user: User, statements: readonly string[], wait: Wait): Promise<void> {
+  #alter(user: User, statements: readonly string[], wait: Change): Promise<void> {
     const grants = statements.some((statement) => /\b(?:GRANT|REVOKE)\b/i.test(statement));
     return grants ? this.#change(user, statements, wait) : this.#transaction(user, [...statements, "COMMIT"], wait);
   }
@@ -189,7 +197,7 @@ export class PostgresqlDatabase implements Database {
   }
 
   /** The last statement ends the transaction. */
-  async #transaction(user: User, statements: readonly string[], wait: Wait): Promise<undefined> {
+  async #transaction(user: User, statements: readonly string[], wait: Change): Promise<undefined> {
     const values = statementValues(user);
     // In one message, so that a lock is held for no round trip. The line break ends a comment.
     const change = statements.map((statement) => fillStatement(statement, values, POSTGRESQL)).join("\n;\n");
@@ -197,7 +205,12 @@ export class PostgresqlDatabase implements Database {
       await session.query(BEGIN);
       wait.signal.throwIfAborted();
       begin();
-      await session.query(change);
+      const notices = new Set<string | undefined>();
+      const record = ({ code }: { readonly code: string | undefined }): void => void notices.add(code);
+      session.on("notice", record);
+      await session.query(change).finally(() => session.off("notice", record));
+      if (notices.has(PRIVILEGE_NOT_GRANTED))
+        wait.warn?.(`database connection "${this.#settings.name}": ${NOT_GRANTED}`);
     };
     return this.#use(wait, work, user.credential?.value);
   }
