@@ -52,6 +52,15 @@ describe("people and groups", () => {
     await sees(page, "<b>Eve</b>");
     await inspect(page, "people");
 
+    await api("POST", "identity/entity", { name: "bob", policies: ["own"] });
+    await button(page, "New person").click();
+    await page.getByLabel("Name", { exact: true }).fill("Bob");
+    await pick(page, "Policies", "shop");
+    await button(page, "Create").click();
+    await sees(page, "This name is taken.");
+    expect(await stored("identity/entity/name/bob")).toMatchObject({ name: "bob", policies: ["own"] });
+    await button(page, "Cancel").click();
+
     await link(page, "Groups").click();
     await button(page, "New group").press("Enter");
     await page.getByLabel("Name", { exact: true }).fill("<i>on call");
@@ -161,6 +170,10 @@ describe("people and groups", () => {
     expect(await stored(`team/identity/mfa/enrolment/${ann.entity_id}`)).toMatchObject({
       methods: [{ enrolled: true }],
     });
+
+    // Only the root namespace has audit devices.
+    await page.goto(url("audit/devices?namespace=team"));
+    await sees(page, "The newest 200 requests");
   });
 
   it("are offered to the owner of one group only as far as its rules go", async () => {
@@ -253,6 +266,10 @@ describe("an incident", () => {
     await confirm(page, "Rotate");
     await sees(page, "The key password has a new value.");
     expect((await stored("secret/data/shop/db"))["data"]).not.toEqual({ password: "first" });
+
+    await api("POST", "sys/mounts/db", { type: "database" });
+    await page.goto(url("incident/db/creds/*"));
+    await sees(page, "Replace the value in the engine that serves this path.");
   });
 
   it("names a node whose records could not be searched, and what a narrow token cannot see", async () => {

@@ -40,7 +40,7 @@ export default function AuditPage({ path }: SectionProps): ReactNode {
   const tabs = [...(mayRead ? TABS : []), ...(hasDevices ? [DEVICES] : [])];
   return (
     <Page title="Audit" lead="Every request that any node has answered. Values are never recorded.">
-      {path === "devices" || (hasDevices && !mayRead) ? (
+      {(isRoot && path === "devices") || (hasDevices && !mayRead) ? (
         <>
           <Tabs tabs={tabs} current={DEVICES.href} />
           <Devices />

@@ -29,7 +29,8 @@ export function secretHref({ mount, name }: StoredSecret): string {
 }
 
 export function Replacement({ path, mount, secret }: ReplacementProps): ReactNode {
-  const [, kind, role] = /^(static-creds?|creds)\/(.+)$/.exec(path.slice(mount?.path.length)) ?? [];
+  // A pattern names no role, so there is nothing to rotate or revoke.
+  const [, kind, role] = /^(static-creds?|creds)\/([^*+]+)$/.exec(path.slice(mount?.path.length)) ?? [];
   return (
     <Card title="Replace the value">
       <p className="muted">

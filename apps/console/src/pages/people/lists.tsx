@@ -37,7 +37,14 @@ export function PeopleList(): ReactNode {
             {isDisabled && <Badge tone="warn">disabled</Badge>}
           </>
         )}
-        create={<Create kind="entity" taken={query.data?.map(({ entityName }) => entityName)} />}
+        create={
+          <Create
+            kind="entity"
+            loadNames={async () =>
+              (await query.refetch({ throwOnError: true })).data?.map(({ entityName }) => entityName)
+            }
+          />
+        }
       />
       <Command words={["list", PEOPLE_LIST]} />
     </>
@@ -62,7 +69,12 @@ export function GroupList(): ReactNode {
             <span className="muted small nowrap">{members === 1 ? "1 member" : `${members} members`}</span>
           </>
         )}
-        create={<Create kind="group" taken={query.data?.map(({ name }) => name)} />}
+        create={
+          <Create
+            kind="group"
+            loadNames={async () => (await query.refetch({ throwOnError: true })).data?.map(({ name }) => name)}
+          />
+        }
       />
       <Command words={["list", GROUP_LIST]} />
     </>
@@ -144,8 +156,8 @@ function Directory<T extends { readonly id: string; readonly name: string }>(pro
 
 interface CreateProps {
   readonly kind: "entity" | "group";
-  /** The names that exist. A write with one of them would change that object. */
-  readonly taken: readonly string[] | undefined;
+  /** Lists the names that exist now. A write with one of them would change that object. */
+  readonly loadNames: () => Promise<readonly string[] | undefined>;
 }
 
 function Create(props: CreateProps): ReactNode {
@@ -157,7 +169,7 @@ function Create(props: CreateProps): ReactNode {
   );
 }
 
-function CreateDialog({ kind, taken, onClose }: CreateProps & Closable): ReactNode {
+function CreateDialog({ kind, loadNames, onClose }: CreateProps & Closable): ReactNode {
   const { may } = useRules();
   const [name, setName] = useState("");
   const [type, setType] = useState<keyof typeof GROUP_TYPES>("internal");
@@ -166,6 +178,7 @@ function CreateDialog({ kind, taken, onClose }: CreateProps & Closable): ReactNo
   const path = `identity/${kind}`;
   const body = { name, ...(policies.length > 0 && { policies }), ...(isGroup && { type, cas: 0 }) };
   const run = async (): Promise<void> => {
+    const taken = await loadNames();
     if (taken?.some((each) => each.toLowerCase() === name.toLowerCase())) throw new Error("This name is taken.");
     const created = await write<{ id: string } | undefined>(path, body);
     if (created === undefined)
