@@ -72,4 +72,21 @@ describe("a generated form", () => {
     expect(await shown()).toEqual(["plugin_name", "connection_url", "username", "password", "allowed_roles"]);
     await inspect(page, "form-database");
   });
+
+  it("shows durations with units to a token that only reads, and no card without details", async () => {
+    const connection_url = "postgresql://{{username}}:{{password}}@db.test/shop";
+    const connection = { plugin_name: "postgresql-database-plugin", connection_url, verify_connection: false };
+    await api("POST", "database/config/idle", { ...connection, username: "a", password: "b" });
+    const token = await nodes.tokenWith(
+      "reader",
+      `path "sys/mounts/database/tune" { capabilities = ["read"] }
+      path "database/config/idle" { capabilities = ["read", "update"] }`,
+    );
+    const page = await newPage();
+    await logIn(page, nodes.url("engines/database/tune"), token);
+    expect(await page.locator("dt:text-is('max_lease_ttl') + dd code").innerText()).toBe("768h");
+    await page.goto(nodes.url("engines/database/config/idle"));
+    await button(page, "Save").waitFor();
+    expect(await page.getByRole("heading", { name: "Details" }).count()).toBe(0);
+  });
 });

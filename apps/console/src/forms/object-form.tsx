@@ -12,8 +12,8 @@ import { Failure, Loaded, Loading, Notice } from "../components/states.tsx";
 import { useDraft } from "../session/drafts.ts";
 import type { Endpoint } from "./description.ts";
 import { Inputs } from "./inputs.tsx";
-import { Result } from "./result.tsx";
-import { conflictOf, type Edits } from "./values.ts";
+import { isGiven, Result } from "./result.tsx";
+import { conflictOf, durationText, type Edits, storedValue } from "./values.ts";
 import { type FormWrite, writeBody, writeCommand } from "./write.ts";
 
 interface ObjectFormProps {
@@ -93,9 +93,12 @@ function Editor({
   const unread = Object.keys(fields).filter(
     (name) => isSensitive(name) && name !== "key" && stored?.[name] === undefined,
   );
-  const others = Object.entries(stored ?? {}).filter(
-    ([name]) => !mayWrite || !(name in fields || name === "connection_details"),
-  );
+  const others = Object.entries(stored ?? {})
+    .filter(([name, value]) => isGiven(value) && (!mayWrite || !(name in fields || name === "connection_details")))
+    .map(([name, value]) => {
+      const seconds = fields[name]?.format === "duration" && storedValue(stored ?? {}, name);
+      return [name, typeof seconds === "number" ? durationText(seconds) : value] as const;
+    });
   const change = (next: Edits): void => {
     setEdits(Object.keys(next).length === 0 ? undefined : next);
     setSaved(false);

@@ -2,23 +2,44 @@ import type { ReactNode } from "react";
 import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, textOf } from "../api/json.ts";
 import { Value } from "../components/copy.tsx";
+import { DownloadButton } from "../components/download.tsx";
 import { Facts } from "../components/layout.tsx";
 import { References } from "../components/references.tsx";
 import { Moment } from "../components/time.tsx";
 import { readable } from "./readable.ts";
 
+const PEM = /^-----BEGIN [A-Z ]+-----\n/;
+
 /** Shows the members of a response. Those whose names suggest a secret are masked, at any depth. */
 export function Result({ data }: { readonly data: Json }): ReactNode {
   const members = isObject(data) ? Object.entries(data) : [["response", data] as const];
-  const given = members.filter(([, value]) => value !== null && !["", "[]", "{}"].includes(textOf(value)));
+  const given = members.filter(([, value]) => isGiven(value));
   const shown = (name: string, value: Json): ReactNode => {
     const isSecret = holdsSecret(name, value);
     const known = isObject(data) && !isSecret ? readable(data, name) : undefined;
-    if (known === undefined) return <Value name={name} text={textOf(value)} masked={isSecret} />;
-    return "time" in known ? <Moment time={known.time} /> : <References {...known} />;
+    if (known !== undefined) return "time" in known ? <Moment time={known.time} /> : <References {...known} />;
+    const pem = pemOf(value);
+    return (
+      <>
+        <Value name={name} text={pem ?? textOf(value)} masked={isSecret} />
+        {pem && <DownloadButton file={`${name}.pem`} text={pem} label={`Download ${name}`} />}
+      </>
+    );
   };
   const facts = given.map(([name, value]) => [name, shown(name, value)]);
   return <Facts facts={Object.fromEntries(facts)} />;
+}
+
+/** False for the empty values, which a result leaves out. */
+export function isGiven(value: Json): boolean {
+  return value !== null && !["", "[]", "{}"].includes(textOf(value));
+}
+
+/** Returns a certificate, a key or a chain as the text of its file. Undefined for any other value. */
+function pemOf(value: Json): string | undefined {
+  const blocks: readonly Json[] = Array.isArray(value) ? value : [value];
+  const isPem = (block: Json): block is string => typeof block === "string" && PEM.test(block);
+  return blocks.every(isPem) ? blocks.map((block) => block.trimEnd()).join("\n") : undefined;
 }
 
 function holdsSecret(name: string, value: Json): boolean {

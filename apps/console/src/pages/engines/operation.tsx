@@ -21,6 +21,7 @@ import { RevokeLease } from "./leases.tsx";
 import { NameField } from "./name-field.tsx";
 import type { Runnable } from "./places.ts";
 import type { Task } from "./tasks.ts";
+import { AuthorityLifetime } from "./tuning.tsx";
 
 interface OperationProps {
   readonly mountPath: string;
@@ -77,6 +78,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
           />
         ))}
         <Inputs fields={fields} edits={edits} onChange={setEdits} form={endpoint.form} parameters={names} />
+        {"max_path_length" in fields && "ttl" in fields && <AuthorityLifetime mountPath={mountPath} />}
         {takesText && (
           <Checkbox label="The plaintext is text: convert it to and from base64" checked={isText} onChange={setText} />
         )}

@@ -1,10 +1,14 @@
 /** The settings that every mount has, such as the lifetimes of its leases. */
 import type { ReactNode } from "react";
+import { Link } from "wouter";
 import type { Mount } from "../../api/node.ts";
-import type { Rules } from "../../api/rules.ts";
-import { Loaded } from "../../components/states.tsx";
+import { encodePath } from "../../api/paths.ts";
+import { useRead } from "../../api/queries.ts";
+import { type Rules, useRules } from "../../api/rules.ts";
+import { Loaded, Notice } from "../../components/states.tsx";
 import { useDescription } from "../../forms/description.ts";
 import { ObjectForm } from "../../forms/object-form.tsx";
+import { durationText } from "../../forms/values.ts";
 
 const LIFETIMES = ["default_lease_ttl", "max_lease_ttl"];
 const AUDIT = ["audit_non_hmac_request_keys", "audit_non_hmac_response_keys"];
@@ -33,5 +37,20 @@ export function Tuning({ mount, path }: { readonly mount: Mount; readonly path: 
         return <ObjectForm endpoint={{ ...endpoint, fields }} path={path} only={only} />;
       }}
     </Loaded>
+  );
+}
+
+/** Names the limit on a CA's lifetime before the CA is made. The server only warns afterwards. */
+export function AuthorityLifetime({ mountPath }: { readonly mountPath: string }): ReactNode {
+  const path = `sys/mounts/${mountPath}tune`;
+  const { data } = useRead<{ max_lease_ttl: number }>(path, { enabled: useRules().may(path, "read") });
+  if (data === undefined) return <Notice>A ttl above the mount's max_lease_ttl is cut to it.</Notice>;
+  return (
+    <Notice>
+      <p>
+        A ttl above the mount's maximum of {durationText(data.max_lease_ttl)} is cut to it. For a CA that lasts longer,
+        first raise the maximum under <Link href={`/engines/${encodePath(mountPath)}tune`}>Tuning</Link>.
+      </p>
+    </Notice>
   );
 }
