@@ -144,11 +144,19 @@ describe("an administrator", () => {
       expect.stringMatching(/^\d/),
     );
 
+    await link(page, "Issue a certificate").click();
+    await field(page, "common_name").fill("g.test");
+    await button(page, "Issue a certificate").click();
+    const issued = new X509Certificate(await downloaded(button(page, "Download certificate")));
+    expect(issued.checkPrivateKey(createPrivateKey(await downloaded(button(page, "Download private_key"))))).toBe(true);
+    expect(issued.checkIssued(new X509Certificate(await downloaded(button(page, "Download ca_chain"))))).toBe(true);
+
     await link(page, "Issuers").click();
     await link(page, "main").waitFor();
     await inspect(page, "issuers");
     expect(new X509Certificate(await downloaded(button(page, "Download main"))).ca).toBe(true);
-    await link(page, "Tuning").click();
+    await page.goto(nodes.url("engines/web/?run=update+root/generate/{exported}"));
+    await link(page.getByText("maximum of 768h"), "Tuning").click();
     await field(page, "max_lease_ttl").fill("2000h");
     await button(page, "Save").click();
     await sees(page, "Saved.");
@@ -160,6 +168,8 @@ describe("an administrator", () => {
     await postgres.query(`CREATE ROLE keeper LOGIN CREATEROLE PASSWORD 'keeper''s'`);
     await postgres.query("CREATE TABLE orders AS SELECT 7 AS id");
     await postgres.query("GRANT SELECT ON orders TO keeper WITH GRANT OPTION");
+    await postgres.query("CREATE TABLE wages AS SELECT 9 AS id");
+    await postgres.query("GRANT SELECT ON wages TO keeper");
     const page = await open("Engines");
     await button(page, "Enable").click();
     await page.getByLabel("Type").selectOption("database");
@@ -176,12 +186,15 @@ describe("an administrator", () => {
     await typeAt(button(page, "Set up and test"), "\n");
     await sees(page, "Error verifying connection");
     await typeAt(field(page, "Password"), "keeper's\n");
+    await sees(page, "the user did not get all privileges");
     await button(page, "Show password").click();
     const login = { user: await fact(page, "username"), password: await fact(page, "password") };
     expect(await postgres.query("SELECT id FROM orders", login)).toEqual([7]);
     await expect(postgres.query("DELETE FROM orders", login)).rejects.toThrow("permission denied");
     expect(await page.innerText(".script")).not.toMatch("keeper'");
     await inspect(page, "setup-database");
+    await postgres.query("GRANT SELECT ON wages TO keeper WITH GRANT OPTION");
+    expect(await api("GET", "database/creds/postgres-read")).toHaveProperty("warnings", null);
   });
 
   it("gives a directory's group its policies, and the commands do the same", async () => {
@@ -190,8 +203,8 @@ describe("an administrator", () => {
       "Search base": SUFFIX,
       "Search account": `cn=admin,${SUFFIX}`,
       "Password of the search account": SERVICE_PASSWORD,
-      Group: "Staff",
-      "Policies of Staff": "app",
+      Group: "Staff/",
+      "Policies of Staff/": "app",
       "User for the test": "ada",
       "Password of that user": PASSWORD,
     });

@@ -50,7 +50,8 @@ export function groupsOf(answers: Answers<"mount"> & Answers): Group[] {
   const groups = new Map<string, Group>();
   for (const [key, alias] of Object.entries(answers)) {
     if (!GROUP.test(key) || alias === "") continue;
-    const name = `${answers.mount}-${alias}`.toLowerCase();
+    // The name is the end of a path, and no write takes a final slash.
+    const name = `${answers.mount}-${alias}`.toLowerCase().replace(/\/$/, "/_");
     const policies = [groups.get(name)?.policies, answers[key.replace("group", "policies")]].filter(Boolean).join(",");
     groups.set(name, { alias, name, policies });
   }

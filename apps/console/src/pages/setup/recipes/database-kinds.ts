@@ -44,9 +44,10 @@ export const KINDS = {
       connection_url: `${LOGIN}@tcp(${host}:${port})/?tls=${usesTls}`,
       tls_ca: ca,
     }),
+    // In a grant, an underscore stands for any character unless it is escaped.
     statements: (database, writes) =>
       `CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'; ` +
-      `GRANT ${privileges(writes)} ON \`${database}\`.* TO '{{name}}'@'%';`,
+      `GRANT ${privileges(writes)} ON \`${database.replaceAll("_", "\\_")}\`.* TO '{{name}}'@'%';`,
   },
   mongodb: {
     title: "MongoDB",
@@ -69,6 +70,8 @@ export const KINDS = {
       tls: usesTls,
       ca_cert: ca,
     }),
-    statements: (_database, writes) => JSON.stringify(["~*", "+@read", ...(writes ? ["+@write"] : []), "-@dangerous"]),
+    // Client libraries send PING and SELECT, which are in @connection.
+    statements: (_database, writes) =>
+      JSON.stringify(["~*", "+@connection", "+@transaction", "+@read", ...(writes ? ["+@write"] : []), "-@dangerous"]),
   },
 } satisfies Record<string, Kind>;
