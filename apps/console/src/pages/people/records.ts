@@ -1,7 +1,7 @@
 /** Entities and groups as the API returns them, and changes that keep what other clients have changed meanwhile. */
 import { fieldWords } from "../../api/command-line.ts";
 import type { JsonObject } from "../../api/json.ts";
-import { ApiError, hasStatus, read, write } from "../../api/request.ts";
+import { ApiError, GatedError, hasStatus, read, write } from "../../api/request.ts";
 
 export interface Alias {
   readonly id: string;
@@ -84,6 +84,8 @@ export async function change<T extends object>(path: string, edit: Edit<T>): Pro
     try {
       return await write(path, { ...edit(now), ...casOf(now) });
     } catch (error) {
+      // An edit that waits for approval needs its `cas` most, since it runs much later.
+      if (error instanceof GatedError) throw error;
       // A policy with `allowed_parameters` may allow the edit, and not `cas`.
       if (hasStatus(error, 403) && "cas" in casOf(now)) return await write(path, edit(await read<T>(path)));
       if (!(error instanceof ApiError) || error.code !== "check_and_set_mismatch" || attempt === ATTEMPTS) throw error;
