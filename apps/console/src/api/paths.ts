@@ -18,6 +18,10 @@ export function decodePath(encoded: string): string {
   return encoded.split("/").map(decodeSegment).join("/");
 }
 
+export function policyHref(name: string): string {
+  return `/access/policies/${encodePath(name)}`;
+}
+
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Returns `?…` without the undefined and empty parameters, or an empty string if none is left. */

@@ -2,7 +2,7 @@
 import { Fragment, type ReactNode } from "react";
 import { Link } from "wouter";
 import { useMounts } from "../api/node.ts";
-import { encodePath, queryString } from "../api/paths.ts";
+import { encodePath, policyHref, queryString } from "../api/paths.ts";
 import { groupHref, personHref, useGroups, usePeople, withId } from "../api/people.ts";
 import { useList } from "../api/queries.ts";
 import { useRules } from "../api/rules.ts";
@@ -42,10 +42,6 @@ export function GroupLink({ id, name }: IdentityLinkProps): ReactNode {
 /** An object that is deleted, or belongs to another namespace. */
 function Unknown({ id, name }: IdentityLinkProps): ReactNode {
   return name ? <span title={id}>{name}</span> : <code title="Deleted, or in another namespace">{id}</code>;
-}
-
-export function policyHref(name: string): string {
-  return `/access/policies/${encodePath(name)}`;
 }
 
 interface PolicyLinkProps {

@@ -1,11 +1,10 @@
 /** What the search box looks through. Each source is read when the box opens, and answers as soon as it has arrived. */
 import { Blocks, FileKey, FileText, Folder, type LucideIcon, User, Users } from "lucide-react";
 import { useMemo } from "react";
-import { encodePath } from "../api/paths.ts";
+import { encodePath, policyHref } from "../api/paths.ts";
 import { groupHref, personHref, useGroups, usePeople } from "../api/people.ts";
 import { useList } from "../api/queries.ts";
 import { useRules } from "../api/rules.ts";
-import { policyHref } from "../components/references.tsx";
 import { useUsableSections } from "../shell/sections.ts";
 import type { Findable } from "./ranking.ts";
 import { findRoles } from "./roles.ts";

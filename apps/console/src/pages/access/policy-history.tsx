@@ -1,16 +1,17 @@
 /** The kept versions of a policy: what each has changed, and the way back to it. */
+
 import type { UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { goTo, useParameter } from "../../api/location.ts";
+import { policyHref } from "../../api/paths.ts";
 import { useLoad, useRead } from "../../api/queries.ts";
 import { hasStatus, orMissing, read, write } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { SelectField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
-import { policyHref } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";

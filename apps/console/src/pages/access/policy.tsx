@@ -1,7 +1,9 @@
 /** The editor of one policy. */
+
 import { Trash2 } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo, useParameter } from "../../api/location.ts";
+import { policyHref } from "../../api/paths.ts";
 import { useLoad } from "../../api/queries.ts";
 import { GatedError, hasStatus, orMissing, read, remove, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
@@ -11,7 +13,6 @@ import { Command, CopyButton } from "../../components/copy.tsx";
 import { ActionButton, ActionDialog } from "../../components/dialog.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
-import { policyHref } from "../../components/references.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 import { useDraft } from "../../session/drafts.ts";
