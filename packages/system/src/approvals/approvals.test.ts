@@ -67,6 +67,23 @@ describe("a gate", () => {
     await expect(world.send("ann", "approvals/run", held.accessor)).rejects.toThrow("already taken effect");
   });
 
+  it("names an AppRole by its role, and never shows its role ID", async () => {
+    await world.write("sys/auth/approle", { type: "approle" });
+    const { accessor: mount_accessor } = await world.read("sys/auth/approle");
+    await world.write("auth/approle/role/deploy", { role_id: "id-of-deploy", token_policies: "own" });
+    const { secret_id } = await world.write("auth/approle/role/deploy/secret-id", {});
+    const body = { role_id: "id-of-deploy", secret_id };
+    const { token } = authOf(await world.nodes[0].call("update", "auth/approle/login", { token: null, body }));
+    await world.write("identity/entity-alias", { name: "id-of-bob", mount_accessor, canonical_id: world.id("bob") });
+    const held = await approved("read", "secret/data/db", { token });
+    const shown = await world.send("bob", REQUEST, held.accessor);
+    expect(JSON.stringify(shown)).not.toContain("id-of-");
+    expect(shown).toMatchObject({
+      request_entity: { alias_names: ["deploy"] },
+      authorizations: [{ alias_names: ["bob"] }],
+    });
+  });
+
   it("runs a write once when two nodes race for it", async () => {
     const held = await approved("update", "secret/data/db", { body: { data: { password: "next" } } });
     expect(await world.read("secret/data/db")).toMatchObject(SECRET);

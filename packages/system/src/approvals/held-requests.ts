@@ -23,7 +23,7 @@ import {
   type RequestEnd,
 } from "./request-rows.ts";
 
-export type RequestServices = Pick<CoreServices, "identities" | "namespaces" | "tokens">;
+export type RequestServices = Pick<CoreServices, "identities" | "mounts" | "namespaces" | "tokens">;
 export type RequestState = "pending" | "approved" | RequestEnd["state"];
 type Moment = Pick<SystemContext, "transaction" | "nowMs">;
 

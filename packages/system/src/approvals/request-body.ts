@@ -1,6 +1,9 @@
 /** Held requests in responses and in notices. */
+import { inNamespace } from "@strongroom/core/common";
+import type { Entity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp } from "@strongroom/logical";
+import { authMountOf } from "../identity/identity-body.ts";
 import { describeNamed } from "./checks.ts";
 import { type HeldRequests, isMember } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
@@ -17,7 +20,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
   const { id, subject, requesterId, reason, end } = request;
   const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
     const entity = requests.identityOf(entityId)?.entity;
-    const names = { entity_name: entity?.name ?? "", alias_names: entity?.aliases.map(({ name }) => name) ?? [] };
+    const names = { entity_name: entity?.name ?? "", alias_names: aliasNamesOf(requests, entity) };
     return { entity_id: entityId, ...names, time: formatTimestamp(timeMs) };
   };
   const requester = requests.identityOf(requesterId)?.entity;
@@ -34,7 +37,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     request_entity: {
       id: requesterId,
       name: requester?.name ?? "",
-      alias_names: requester?.aliases.map(({ name }) => name) ?? [],
+      alias_names: aliasNamesOf(requests, requester),
     },
     reason,
     creation_time: formatTimestamp(request.createdMs),
@@ -49,4 +52,14 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     authorizations: request.approvals.map(decision),
     ended: end ? { ...decision(end), reason: end.reason } : null,
   };
+}
+
+/** The alias of an AppRole is its role ID, which is a credential, so the name of the role stands for it. */
+function aliasNamesOf({ services, tx, home }: HeldRequests, entity: Entity | undefined): string[] {
+  const table = inNamespace(tx, home, () => services.mounts.table(tx, "read"));
+  return (entity?.aliases ?? []).flatMap(({ mountAccessor, name, metadata }) => {
+    const type = authMountOf(table, mountAccessor)?.type;
+    if (type === undefined) return [];
+    return type === "approle" ? (metadata["role_name"] ?? []) : name;
+  });
 }

@@ -1,5 +1,5 @@
 /** Two workers of one in-memory cluster with a requester, two approvers and an outsider, for tests of approvals. */
-import { userpassFactory } from "@strongroom/auth";
+import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { requestCommands } from "@strongroom/core/pipeline";
 import type { CoreResult } from "@strongroom/core/request";
@@ -30,7 +30,7 @@ export class ApprovalWorld {
 
   private constructor() {
     const shared = { store: new MemoryStore({ clock: this.time, timers: this.time }), workers: new TestWorkerCalls() };
-    const backends = [cubbyholeFactory, kvFactory, userpassFactory, leaseEngine(this.outside)];
+    const backends = [cubbyholeFactory, kvFactory, approleFactory, userpassFactory, leaseEngine(this.outside)];
     const node = (seed: number): TestNode =>
       new TestNode(backends, { ...shared, seed, kdf: PLAIN_KDF, background: false });
     this.nodes = [node(1), node(2)];
