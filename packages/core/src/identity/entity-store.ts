@@ -31,7 +31,7 @@ const names = new NameIndex("entity-name");
 export class EntityStore {
   readonly aliasNames: AliasNames;
   readonly #rows: IdentityRows;
-  /** The entities of earlier walks. Each walk reads all rows and compares their tags, so nothing invalidates these. */
+  /** The entities of earlier walks. Each walk reads all rows and compares their tags, so no write invalidates these. */
   readonly #walked = new StateCache<{ readonly tag: string; readonly entity: Entity }>(WALKED_BYTES);
 
   constructor(rows: IdentityRows) {
@@ -77,6 +77,11 @@ export class EntityStore {
    */
   pages(tx: Transaction): AsyncGenerator<readonly Entity[]> {
     return this.#pagesOf(this.#rows.view(tx));
+  }
+
+  /** Forgets the entities of earlier walks, so that none stays in memory after its key is wiped. */
+  forgetWalks(): void {
+    this.#walked.clear(0);
   }
 
   /** Unlike a list, not limited in number. */

@@ -6,6 +6,24 @@ import { IdentityRows } from "./identity-rows.ts";
 
 const DENIED = expect.stringContaining("permission_denied");
 
+describe("a walk over the entities", () => {
+  it("reuses the entities of an earlier one until the caches are dropped, as after a seal", async () => {
+    const world = await IdentityWorld.open();
+    await world.login("alice");
+    const { store, barrier } = world.nodes[0];
+    const identities = new Identities(new IdentityRows(barrier), () => 0);
+    const walk = async (tx: Transaction) => (await identities.entities.pages(tx).next()).value[0];
+    const first = async () =>
+      (await runTransaction(store, walk, { mode: "read", deadlineMs: Number.POSITIVE_INFINITY })).result;
+    const known = await first();
+    expect(await first()).toBe(known);
+    identities.onInvalidation({ type: "all", index: 0 });
+    const again = await first();
+    expect(again).toEqual(known);
+    expect(again).not.toBe(known);
+  });
+});
+
 describe("a login", () => {
   it("creates the user's entity once, whatever the case of the name", async () => {
     const world = await IdentityWorld.open();
