@@ -7,7 +7,7 @@ import { type Clock, type Metrics, Slots, type Timers } from "@strongroom/runtim
 import { type Namespace, outermost, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { deadlinePassed } from "./budget-error.ts";
 import { type BudgetLimits, defaultBudgetLimits } from "./limits.ts";
-import { type Account, Pool, RatePool } from "./pool.ts";
+import { type Account, Hold, Pool, RatePool } from "./pool.ts";
 import { SLICE_MS, Turns } from "./turns.ts";
 
 interface BudgetsParts {
@@ -77,6 +77,11 @@ export class Budgets {
       return work();
     };
     return this.#fanOutsOfClient.use(ended, () => this.#fanOutsOfTenant.use(ended, run, tenant), tenant + client);
+  }
+
+  /** Returns a hold for the memory in which a request collects its result. The caller releases it. */
+  memoryOf({ namespace, token }: Computation): Hold {
+    return new Hold(this.responses, accountOfToken(namespace, token));
   }
 
   /** Returns the pacer for one long computation of a request. A `SystemContext` is such a computation. */

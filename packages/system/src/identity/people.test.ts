@@ -1,4 +1,5 @@
 /** What the pages of people need: names for all entities, edits of a group that lose nothing, and the state of enrolments. */
+import { defaultBudgetLimits } from "@strongroom/core/budget-limits";
 import { describe, expect, it } from "vitest";
 import { IdentityWorld } from "../testing/identity-world.ts";
 
@@ -34,6 +35,23 @@ describe("the brief list of entities", () => {
     expect(Object.values((await list({ brief: "true" })).key_info)).toContainEqual({ name: "Zoe", logins: [] });
     await world.call("delete", "identity/entity/name/Zoe");
     expect((await list({ brief: "true" })).keys).toHaveLength(2);
+  });
+
+  it("counts against the client's memory while it is collected, however short its page is", async () => {
+    const world = await IdentityWorld.open();
+    for (let i = 0; i < 150; i++) await world.call("update", "identity/entity", { name: `${i}`.padEnd(1000, "x") });
+    const { responses } = world.nodes[0].services.budgets;
+    const query = new Map(Object.entries({ brief: ["true"], limit: ["1"] }));
+    const list = () => world.call("list", "identity/entity/id/", undefined, { query });
+    const others = { tenant: "other", client: "others" };
+    const taken = defaultBudgetLimits(1).responses - 100_000;
+    responses.add(others, taken);
+    expect(await world.call("list", "identity/entity/name/", undefined, { query })).toMatchObject({
+      keys: { length: 1 },
+    });
+    await expect(list()).rejects.toMatchObject({ code: "overloaded" });
+    responses.add(others, -taken);
+    expect(await list()).toMatchObject({ keys: { length: 1 } });
   });
 });
 
