@@ -9,7 +9,9 @@ import { threeNodes } from "../e2e/three-nodes.ts";
 /** The members of responses that the tests read. */
 interface Reply {
   readonly text: string;
-  readonly data: Readonly<Record<"code" | "data" | "last_success_bytes" | "method_id" | "policy" | "url", unknown>>;
+  readonly data: Readonly<
+    Record<"code" | "data" | "id" | "last_success_bytes" | "method_id" | "policy" | "url", unknown>
+  >;
   readonly auth: { readonly client_token: string; readonly entity_id: string; readonly lease_duration: number };
 }
 

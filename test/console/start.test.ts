@@ -278,6 +278,33 @@ describe("an approval", () => {
     await sees(eve, "the policy has the version 2");
     expect((await api("GET", path)).data.policy).toBe("# The shop no longer pays.");
   });
+
+  it("holds a group's edit, which then restores no member who was removed meanwhile", async () => {
+    const path = "identity/group/name/guests";
+    const entityOf = async (name: string) =>
+      (await api("POST", `auth/userpass/login/${name}`, { password: `${name}'s` })).auth;
+    const [ann, bob] = [await entityOf("ann"), await entityOf("bob")];
+    const id = String((await api("POST", path, { member_entity_ids: [ann.entity_id] })).data.id);
+    const policy = gatedUpdate(`identity/group/id/${id}`) + rule("identity/+/id", "list");
+    await api("POST", "sys/policies/acl/host", { policy });
+    await api("POST", "auth/userpass/users/ivy", { password: "ivy's", token_policies: "host" });
+    const ivy = await newPage();
+    await ivy.goto(url(`people/groups/${id}`));
+    await logInAs(ivy, "ivy");
+    await button(ivy, "Add members").click();
+    await ivy.getByRole("combobox", { name: "People" }).fill("ivy");
+    await ivy.getByRole("option", { name: "userpass-ivy" }).click();
+    await button(ivy.getByRole("dialog"), "Add").click();
+    await button(ivy, "Ask for approval").click();
+    await ivy.getByLabel("Reason").pressSequentially("myself\n");
+    await sees(ivy, "pending");
+
+    await api("POST", path, { member_entity_ids: [bob.entity_id] });
+    await api("POST", "sys/control-group/authorize", { accessor: ivy.url().split("/").at(-1) }, bob.client_token);
+    await button(ivy, "Run the request").click();
+    await sees(ivy, "cas did not match");
+    expect((await api("GET", path)).data).toMatchObject({ member_entity_ids: [bob.entity_id] });
+  });
 });
 
 describe("every link", () => {
