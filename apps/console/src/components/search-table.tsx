@@ -2,7 +2,6 @@ import { type ComponentProps, type ReactNode, useState } from "react";
 import { VERBATIM } from "./form.tsx";
 import { matcher } from "./name-list.tsx";
 import { Table } from "./table.tsx";
-import "./search-table.css";
 
 type SearchTableProps<Row> = ComponentProps<typeof Table<Row>> & {
   /** The text in which a row is found. */
@@ -19,7 +18,7 @@ export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTab
   const matches = matcher(filter);
   const found = filter === "" ? rows : rows.filter((row) => matches(textOf(row)));
   return (
-    <div className="flowing">
+    <div>
       {(rows.length > SHORT || filter !== "") && (
         <div className="row padded">
           <input
@@ -39,7 +38,7 @@ export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTab
           </span>
         </div>
       )}
-      <Table key={filter} rowsAtOnce={50} {...table} rows={found} />
+      <Table key={filter} rowsAtOnce={50} wraps {...table} rows={found} />
     </div>
   );
 }
