@@ -252,7 +252,7 @@ export const ERROR_MEANINGS: Readonly<Record<string, readonly [meaning: string, 
   ],
 };
 
-/** By code, the subcodes that tell its errors apart. */
+/** Maps each error code to the meanings of its subcodes. */
 export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   external_error: { old_server_failed: "The old server behind a bridge did not answer as needed." },
   invalid_request: {

@@ -12,7 +12,7 @@ interface FieldRowsProps {
   readonly fields: readonly SecretField[];
   /** The key whose value is selected at first. */
   readonly focus: string | undefined;
-  /** In a patch, null removes a key. */
+  /** True if the rows make a patch, in which null removes a key. */
   readonly isPatch: boolean;
   /** Keys to suggest. */
   readonly knownKeys: readonly string[] | undefined;
