@@ -36,8 +36,10 @@ const ONE_TIME_COMMANDS = ["kubernetes check", "kubernetes adopt", "kubernetes c
 /**
  * Settings of glibc's allocator for a server, which it reads only when a process starts. By default it keeps freed memory in
  * up to eight areas a core, and ever larger blocks. Only a block with a mapping of its own always returns to the system.
+ * A garbage collection frees thousands of small blocks at once, which a larger cache for each thread reuses without a search.
  */
 const ALLOCATOR = {
+  GLIBC_TUNABLES: "glibc.malloc.mxfast=0:glibc.malloc.tcache_count=100",
   MALLOC_ARENA_MAX: String(Math.max(2, availableParallelism())),
   MALLOC_MMAP_THRESHOLD_: String(2 ** 17),
   MALLOC_TRIM_THRESHOLD_: String(2 ** 20),

@@ -67,6 +67,8 @@ interface RunningWorker {
 }
 
 const BODY_TOKEN_COUNTERS = 4096;
+/** A quarter of V8's default. Most functions run once in a request and only in part, so they would stay slow for minutes. */
+const CALLS_BEFORE_OPTIMIZING = 100;
 /** A request's objects are garbage once the response is sent: a large young generation frees them without copying. */
 const YOUNG_GENERATION_MB = 64;
 /** A leader allocates for its heartbeats even when idle, so V8 never shrinks its young generation. */
@@ -116,6 +118,7 @@ export class Supervisor {
   /** Resolves when all workers are listening. */
   static async start(settings: NodeSettings, parts: SupervisorParts): Promise<Supervisor> {
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
+    setFlagsFromString(`--invocation-count-for-maglev=${CALLS_BEFORE_OPTIMIZING}`);
     const supervisor = new Supervisor(settings, parts);
     try {
       await supervisor.#startReplica();
