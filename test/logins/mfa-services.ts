@@ -69,7 +69,7 @@ export class MfaServices {
     return { stat: "OK", response: { result: allows ? "allow" : "deny" } };
   }
 
-  /** The id of a user is its login in hexadecimal. */
+  /** The id of a user is its login in hexadecimal. Its first phone, `drawer`, never answers. */
   #okta({ headers, method }: IncomingMessage, url: URL): object | undefined {
     if (headers.authorization !== `SSWS ${this.secret}`) return undefined;
     const [id, ...rest] = url.pathname.split("/").slice(4);
@@ -77,7 +77,14 @@ export class MfaServices {
     if (id === undefined) return login === undefined ? [] : [{ id: Buffer.from(login).toString("hex") }];
     switch (`${method} ${rest.join("/")}`) {
       case "GET factors":
-        return ["sms", "push"].map((type) => ({ id: type, factorType: type, status: "ACTIVE" }));
+        return ["sms", "drawer", "push"].map((name) => ({
+          id: name,
+          factorType: name === "sms" ? name : "push",
+          status: "ACTIVE",
+        }));
+      case "POST factors/drawer/verify":
+      case "GET factors/drawer/transactions/1":
+        return { factorResult: "WAITING", _links: { poll: { href: new URL("transactions/1", url).href } } };
       case "POST factors/push/verify":
         this.#ring(Buffer.from(id, "hex").toString());
         return { factorResult: "WAITING", _links: { poll: { href: new URL("transactions/1", url).href } } };

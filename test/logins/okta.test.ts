@@ -52,6 +52,20 @@ describe("an okta login", () => {
     await logIn();
   });
 
+  it("tries each active phone and authenticator of a user", async () => {
+    const { logIn, user, okta } = await open();
+    Object.assign(user, { status: "MFA_REQUIRED", push: "SUCCESS" });
+    okta.idleFactors.push(
+      { id: "lost", factorType: "push", status: "INACTIVE" },
+      { id: "tablet", factorType: "push" },
+      { id: "watch", factorType: "token:software:totp" },
+    );
+    await logIn();
+    await logIn({ totp: okta.code });
+    await expect(logIn({ totp: "000000" })).rejects.toThrow("refused the login");
+    expect(okta.requests.filter(({ url }) => url.pathname.includes("/lost/"))).toEqual([]);
+  });
+
   it("shows the number of a push while it waits", async () => {
     const { logIn, user, okta, send } = await open();
     user.status = "MFA_REQUIRED";

@@ -33,6 +33,12 @@ interface Session {
   readonly signal: AbortSignal | undefined;
 }
 
+interface Challenge {
+  readonly factorId: string;
+  readonly stateToken: unknown;
+  readonly limit: AbortSignal;
+}
+
 /** Below the minute that clients wait by default. */
 const PUSH_LIMIT_MS = 55_000;
 const POLL_MS = 500;
@@ -68,17 +74,37 @@ export class Okta {
     return { user: { login, groups: await this.#groups(session, textOf(id)) }, refusal: "" };
   }
 
-  /** Returns the transaction after the second factor. */
-  async #confirm(session: Session, transaction: Json, { totp, provider, nonce }: SecondFactor): Promise<Json> {
-    const factor = objectsOf(embedded(transaction, "factors")).find(
+  /**
+   * Returns the transaction after the second factor. A user may have several phones or authenticators. Okta challenges one at
+   * a time, so each gets a share of the wait. A rejected push ends the login.
+   */
+  async #confirm(session: Session, transaction: Json, given: SecondFactor): Promise<Json> {
+    const { totp, provider } = given;
+    const factors = objectsOf(embedded(transaction, "factors")).filter(
       (each) =>
         each["factorType"] === (totp === "" ? "push" : "token:software:totp") &&
+        (each["status"] ?? "ACTIVE") === "ACTIVE" &&
         (provider === "" || each["provider"] === provider.toUpperCase()),
     );
-    if (factor === undefined) return transaction;
-    const path = `/factors/${encodeURIComponent(textOf(factor["id"]))}/verify`;
-    const body = { stateToken: transaction["stateToken"], ...(totp !== "" && { passCode: totp }) };
-    const limit = AbortSignal.timeout(PUSH_LIMIT_MS);
+    const { stateToken } = transaction;
+    let answer = transaction;
+    for (const { id } of factors) {
+      if (answer["status"] === "MFA_CHALLENGE") await this.#post(session, "/previous", { stateToken });
+      const limit = AbortSignal.timeout(Math.floor(PUSH_LIMIT_MS / factors.length));
+      answer = await this.#challenge(session, { factorId: textOf(id), stateToken, limit }, given);
+      if (answer["status"] === "SUCCESS" || answer["factorResult"] === "REJECTED") break;
+    }
+    return answer;
+  }
+
+  /** Returns the transaction when one factor has a result, or at the limit. */
+  async #challenge(
+    session: Session,
+    { factorId, stateToken, limit }: Challenge,
+    { totp, nonce }: SecondFactor,
+  ): Promise<Json> {
+    const path = `/factors/${encodeURIComponent(factorId)}/verify`;
+    const body = { stateToken, ...(totp !== "" && { passCode: totp }) };
     try {
       for (;;) {
         const answer = await this.#post(session, path, body);

@@ -36,7 +36,10 @@ export class OktaServer extends ProviderServer {
   readonly code = "123456";
   /** The number that a push asks for. */
   readonly number = 42;
-  readonly #stateTokens = new Set<string>();
+  /** Further factors, which are listed first. Their pushes time out, and they refuse every code. */
+  readonly idleFactors: { readonly id: string; readonly factorType: string; readonly status?: string }[] = [];
+  /** The path of the factor that each transaction has challenged, or "". */
+  readonly #stateTokens = new Map<string, string>();
 
   /** The settings of a mount that calls this server. */
   fields(): Record<string, string> {
@@ -50,6 +53,16 @@ export class OktaServer extends ProviderServer {
     if (url.pathname === "/api/v1/authn") return this.#begin(JSON.parse(body));
     const { stateToken, passCode } = JSON.parse(body);
     if (!this.#stateTokens.has(stateToken)) return failure(401, "E0000011");
+    if (url.pathname === "/api/v1/authn/previous") {
+      this.#stateTokens.set(stateToken, "");
+      return this.#transaction("MFA_REQUIRED", { stateToken });
+    }
+    if (!["", url.pathname].includes(this.#stateTokens.get(stateToken) ?? "")) return failure(403, "E0000079");
+    if (passCode === undefined) this.#stateTokens.set(stateToken, url.pathname);
+    if (this.idleFactors.some(({ id }) => url.pathname === this.#verifyPath(id))) {
+      if (passCode !== undefined) return failure(403, "E0000068");
+      return this.#transaction("MFA_CHALLENGE", { stateToken, factorResult: "TIMEOUT" });
+    }
     if (url.pathname === this.#verifyPath("totp1"))
       return passCode === this.code ? this.#transaction("SUCCESS") : failure(403, "E0000068");
     assert.equal(url.pathname, this.#verifyPath("push1"));
@@ -64,8 +77,8 @@ export class OktaServer extends ProviderServer {
     if (!names.includes(username.toLowerCase()) || password !== this.user.password) return failure(401, "E0000004");
     if (status !== "MFA_REQUIRED") return this.#transaction(status);
     const stateToken = randomUUID();
-    this.#stateTokens.add(stateToken);
-    const factors = FACTORS.map((factor) => ({
+    this.#stateTokens.set(stateToken, "");
+    const factors = [...this.idleFactors, ...FACTORS].map((factor) => ({
       ...factor,
       _links: { verify: { href: this.url + this.#verifyPath(factor.id), hints: { allow: ["POST"] } } },
     }));

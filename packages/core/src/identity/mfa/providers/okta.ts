@@ -33,17 +33,22 @@ export const okta: MfaProvider<typeof FIELDS> = {
     const [user, other] = listOf(await call("GET", `/api/v1/users?filter=${encodeURIComponent(filter)}`));
     if (user === undefined || other !== undefined) return false;
     const factors = `/api/v1/users/${idOf(user)}/factors`;
-    const push = listOf(await call("GET", factors)).find(isActivePush);
-    if (push === undefined) return false;
-    let state = await call("POST", `${factors}/${idOf(push)}/verify`);
-    // Only the path of the link is used, so that the API token stays with the configured host.
-    const path = URL.parse(state.at("_links", "poll", "href")?.asString() ?? "")?.pathname ?? "";
-    while (state.at("factorResult")?.asString() === "WAITING") {
-      if (!path.startsWith("/")) throw providerFailure(origin, "the response has no link to poll");
+    // Each phone gets a push, and the first answer counts.
+    const pushes = listOf(await call("GET", factors)).filter(isActivePush);
+    let states = await Promise.all(pushes.map((push) => call("POST", `${factors}/${idOf(push)}/verify`)));
+    // Only the path of a link is used, so that the API token stays with the configured host.
+    let paths = states.map((state) => URL.parse(state.at("_links", "poll", "href")?.asString() ?? "")?.pathname ?? "");
+    for (;;) {
+      const results = states.map((state) => state.at("factorResult")?.asString());
+      if (results.includes("REJECTED")) return false;
+      if (results.includes("SUCCESS")) return true;
+      paths = paths.filter((_, i) => results[i] === "WAITING");
+      if (paths.length === 0) return false;
+      if (!paths.every((path) => path.startsWith("/")))
+        throw providerFailure(origin, "the response has no link to poll");
       await sleep(timers, POLL_MS, signal);
-      state = await call("GET", path);
+      states = await Promise.all(paths.map((path) => call("GET", path)));
     }
-    return state.at("factorResult")?.asString() === "SUCCESS";
   },
 };
 
