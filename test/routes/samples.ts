@@ -78,7 +78,10 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
     allowed_roles: ["*"],
     verify_connection: false,
   },
-  "database/roles/:name": { db_name: SAMPLE_NAME, creation_statements: ['CREATE ROLE "{{name}}"'] },
+  "database/roles/:name": {
+    db_name: SAMPLE_NAME,
+    creation_statements: ['CREATE ROLE "{{name}}" PASSWORD {{password}}'],
+  },
   // With a name, a repeated write does not add issuers, each of which makes the next write slower.
   "pki/root/generate/:exported": { ...EC, issuer_name: "first", ttl: "100h" },
   "pki/issuers/generate/root/:exported": { ...EC, issuer_name: "second" },

@@ -78,6 +78,8 @@ export interface DatabaseDriver {
   /** The cluster version from which all members have the driver. Absent if every release has it. */
   readonly clusterVersion?: number;
   readonly credentialTypes: readonly CredentialType[];
+  /** False if the driver sends the name and the password itself, whatever the statements say. */
+  readonly fillsPlaceholders?: false;
   /** The default of `username_template`. */
   readonly usernameTemplate: string;
   /** Further fields of `config/:name`. */

@@ -7,6 +7,7 @@ import {
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
+  withWarnings,
 } from "@strongroom/logical";
 import { CONNECTIONS } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";
@@ -18,6 +19,7 @@ import {
   shownCredential,
 } from "./credential-fields.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
+import { creationWarnings } from "./missing-placeholders.ts";
 import { namesAreUnique } from "./path-static-roles.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { STATIC_ROLES } from "./static-role-row.ts";
@@ -102,7 +104,7 @@ function save({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Logic
   const row = CONNECTIONS.read(storage, role.connection);
   if (row !== undefined) requireSupported(row, role.credential);
   ROLES.write(storage, name, role);
-  return { kind: "empty" };
+  return withWarnings({ kind: "empty" }, row ? creationWarnings(row, role.creation, role.credential.type) : []);
 }
 
 function shown(role: RoleRow) {

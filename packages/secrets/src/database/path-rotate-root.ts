@@ -4,6 +4,7 @@ import { shownUrl } from "./connection-account.ts";
 import { type ConnectionRow, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
+import { missingCredential } from "./missing-placeholders.ts";
 import { rotateRoot } from "./root-rotation.ts";
 
 export function pathRotateRoot(connections: Connections): PathDefinition {
@@ -36,4 +37,6 @@ function checkRotatable(row: ConnectionRow): void {
   const url = String(row.details["connection_url"] ?? "");
   if (url !== "" && !/\{\{\s*password\s*\}\}/.test(url)) throw refuse("the connection_url has no {{password}}");
   if (url !== "" && shownUrl(row) !== url) throw refuse("the connection_url has another password beside {{password}}");
+  if (missingCredential(row, row.rootRotationStatements, "password"))
+    throw refuse("root_rotation_statements have no {{password}}");
 }

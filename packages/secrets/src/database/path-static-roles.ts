@@ -16,6 +16,7 @@ import {
   type RequestContext,
   refused,
   rotationBusyError,
+  withWarnings,
 } from "@strongroom/logical";
 import { PAUSED_FIELD, requirePausable } from "../common/paused-role.ts";
 import { hasVersion8, hasVersion9 } from "../common/version.ts";
@@ -35,6 +36,7 @@ import { newSecret, prepareSecret } from "./credentials.ts";
 import { parseSchedule } from "./cron.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { warnAboutUsers } from "./login-check.ts";
+import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
 import { addOwner, checkOwners, removeOwner } from "./password-owners.ts";
 import { ROLES } from "./role-row.ts";
 import { STATIC_ROLES, type StaticRoleRow, staticRow } from "./static-role-row.ts";
@@ -188,15 +190,22 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   if (fields.get("password") && role.credential.type !== "password" && (before === undefined || before.paused)) {
     throw invalidField(`a role with the credential_type ${role.credential.type} has no password`);
   }
+  const warnings = credentialWarnings(
+    "rotation_statements",
+    missingCredential(row, role.statements, role.credential.type),
+  );
   if (before !== undefined) {
     const changed = withPause(role, fields, context.nowMs);
     STATIC_ROLES.write(storage, name, changed);
     if (changed.password !== before.password) {
       storage.announce?.([{ name, kind: "put", operation: "rotate" }], context.nowMs);
     }
-    return { kind: "empty" };
+    return withWarnings({ kind: "empty" }, warnings);
   }
-  return create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections });
+  return withWarnings(
+    create({ ...context, prepared: prepared?.key }, { name, role, row, fields, connections }),
+    warnings,
+  );
 }
 
 /** Sets what precedes a rotation: the wait for consumers and the test of the login. Throws `LogicalError`. */

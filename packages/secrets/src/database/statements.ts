@@ -31,9 +31,12 @@ export function unpackTexts(texts: readonly string[]): string[] {
 
 /** True if a statement has a placeholder for the user's name. */
 export function namesUser(texts: readonly string[]): boolean {
-  return unpackTexts(texts).some((text) =>
-    [...text.matchAll(PLACEHOLDER)].some(([, name = ""]) => IDENTIFIERS.has(name)),
-  );
+  return placeholdersIn(texts).some((name) => IDENTIFIERS.has(name));
+}
+
+/** The names of the placeholders in the statements, known or not. */
+export function placeholdersIn(texts: readonly string[]): readonly string[] {
+  return unpackTexts(texts).flatMap((text) => [...text.matchAll(PLACEHOLDER)].map(([, name = ""]) => name));
 }
 
 /** The values of `{{name}}`, `{{username}}`, `{{password}}`, `{{public_key}}` and `{{expiration}}`, as far as the user has them. */

@@ -11,6 +11,7 @@ export const mongodbDriver: DatabaseDriver = {
   plugins: ["mongodb-database-plugin"],
   clusterVersion: 9,
   credentialTypes: ["password"],
+  fillsPlaceholders: false,
   usernameTemplate:
     '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 15) (.RoleName | truncate 15) (random 20) (unix_time) | replace "." "-" | truncate 100 }}',
   fields: {

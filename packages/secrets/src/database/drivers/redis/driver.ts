@@ -8,6 +8,7 @@ import { REDIS_FIELDS, readTarget } from "./target.ts";
 export const redisDriver: DatabaseDriver = {
   plugins: ["redis-database-plugin", "valkey-database-plugin"],
   credentialTypes: ["password"],
+  fillsPlaceholders: false,
   usernameTemplate:
     '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 64) (.RoleName | truncate 64) (random 20) (unix_time) | replace " " "_" | uppercase }}',
   fields: REDIS_FIELDS,
