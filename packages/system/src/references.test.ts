@@ -135,6 +135,33 @@ describe("a reference", () => {
     expect(await expiring()).toMatchObject([{ kind: "broken_reference" }]);
   });
 
+  it.each([1, 10])(
+    "warns of each change that takes a followed key away, with max_versions=%i",
+    async (max_versions) => {
+      await write("secret/config", { max_versions });
+      await refer("apps/web", { password: PASSWORD });
+      const warned = { warnings: [expect.stringContaining("keep their last values: 1")] };
+      expect(await put("secret/db", { password: "two" })).not.toHaveProperty("warnings");
+      expect(await put("secret/db", { passphrase: "two" })).toMatchObject(warned);
+      expect(await put("secret/db", { password: "three" })).not.toHaveProperty("warnings");
+      for (const verb of ["delete", "destroy"]) {
+        expect(await node.call("update", `secret/${verb}/db`, { body: { versions: [3] } })).not.toMatchObject(warned);
+        expect(await node.call("update", `secret/${verb}/db`, { body: { versions: [4] } })).toMatchObject(warned);
+      }
+    },
+  );
+
+  it("follows a key of any name, and shows a source that can be set again", async () => {
+    for (const key of ["pin#2", "a|url", '#"', "{{x}}", " ", ""]) {
+      await put("secret/db", { [key]: "v/" });
+      const source = `secret/db#${JSON.stringify(key).replaceAll("{", "\\u007b").replaceAll("}", "\\u007d")}`;
+      await refer("apps/web", { plain: source, text: `{{${source}|url}}!` });
+      const shown = ((await status("apps/web"))["keys"] as Items).map(({ follows }) => follows);
+      await refer("apps/again", { plain: shown[0], text: shown[1] });
+      for (const name of ["web", "again"]) expect(await get(`apps/${name}`)).toEqual({ plain: "v/", text: "v%2F!" });
+    }
+  });
+
   it("revives no deleted follower, and ends with the follower's metadata or when it is removed", async () => {
     for (const name of ["soft", "gone", "ended"]) await refer(`apps/${name}`, { a: PASSWORD });
     await refer("apps/part", { a: PASSWORD, b: PASSWORD });
@@ -182,6 +209,7 @@ describe("a reference", () => {
     ["hunter2", "MOUNT/PATH#KEY"],
     ["{{secret/db#password", "not closed"],
     ["{{}}", "names no source"],
+    ['secret/db#"a"b"', "JSON string"],
     ["secret/none#password", "deleted or absent"],
     ["secret/db#none", 'has no key "none"'],
     ["secret/../db#a", "parent references"],

@@ -16,7 +16,7 @@ import { DEFAULT_CONFIG, decodeConfig, encodeConfig, type KvConfig } from "./con
 import { decodeKeyMetadata, encodeKeyMetadata, type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { FOLDERS, queueForPushes } from "./links/link-rows.ts";
 import { deletePlain, listPlain, readPlain } from "./plain-rows.ts";
-import { endReference, type Reference, wakeReferences } from "./references/reference-rows.ts";
+import { endReference, type Ties, wakeReferences } from "./references/reference-rows.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { checkSize } from "./size.ts";
 import { VersionTable } from "./version-table.ts";
@@ -66,8 +66,8 @@ export class KvRows {
     return plain === undefined ? undefined : metadataOfPlain(plain.createdMs);
   }
 
-  /** Returns the secret's reference, if it has one. */
-  putMetadata(key: string, metadata: KeyMetadata): Reference | undefined {
+  /** Returns undefined in a mount without references. */
+  putMetadata(key: string, metadata: KeyMetadata): Ties | undefined {
     this.#storage.put(`metadata/${key}`, encodeKeyMetadata(metadata));
     return wakeJobs(this.#storage, key);
   }
@@ -75,7 +75,7 @@ export class KvRows {
   /** Ends the secret's rotation and reference too, so that a later secret with this name has neither. */
   deleteMetadata(key: string): void {
     this.#storage.delete(`metadata/${key}`);
-    if (wakeJobs(this.#storage, key) !== undefined) endReference(this.#storage, key);
+    if (wakeJobs(this.#storage, key)?.reference !== undefined) endReference(this.#storage, key);
     if (this.#storage.get(ROTATIONS.path(key)) !== undefined) ROTATIONS.delete(this.#storage, key);
   }
 
@@ -128,8 +128,8 @@ export function storedMetadata(storage: RowReader, key: string): KeyMetadata | u
   return storage.decoded(`metadata/${key}`, decodeKeyMetadata);
 }
 
-/** Tells links and references of a changed secret, and returns its own reference. */
-function wakeJobs(storage: LogicalStorage, key: string): Reference | undefined {
+/** Tells links and references of a changed secret. */
+function wakeJobs(storage: LogicalStorage, key: string): Ties | undefined {
   const row = FOLDERS.read(storage);
   if (row === undefined) return undefined;
   queueForPushes(storage, key, row.links);

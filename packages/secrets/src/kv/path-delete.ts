@@ -1,7 +1,8 @@
 /** `delete/<path>`: marks versions as deleted, so that reading them returns 404 until they are undeleted. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
 import { isDeleted } from "./find-version.ts";
+import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 
@@ -14,10 +15,10 @@ export const pathDelete: PathDefinition = definePath({
       handler(context, _request, fields) {
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "No version number provided");
-        changeVersions(context, { operation: "delete", key, numbers }, (version) =>
+        const deleted = changeVersions(context, { operation: "delete", key, numbers }, (version) =>
           version.destroyed || isDeleted(version, context.nowMs) ? undefined : { ...version, deletedMs: context.nowMs },
         );
-        return { kind: "empty" };
+        return withWarnings({ kind: "empty" }, versionWarnings(context, key, deleted));
       },
     },
   },

@@ -1,7 +1,8 @@
 /** `destroy/<path>`: removes the data of versions permanently. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { changeVersions } from "./change-versions.ts";
 import { KvRows } from "./kv-rows.ts";
+import { versionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, secretKey } from "./secret-key.ts";
 import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 
@@ -19,7 +20,7 @@ export const pathDestroy: PathDefinition = definePath({
           version.destroyed ? undefined : { ...version, destroyed: true },
         );
         for (const number of destroyed) rows.deleteData(key, number);
-        return { kind: "empty" };
+        return withWarnings({ kind: "empty" }, versionWarnings(context, key, destroyed));
       },
     },
   },

@@ -6,7 +6,7 @@ import type { Mounted, OtherPaths, RequestContext } from "@strongroom/logical";
 import { requireCapability } from "./capabilities.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
-import type { Reference } from "./references/reference-rows.ts";
+import type { Ties } from "./references/reference-rows.ts";
 import { deletionTimeMs, historyKept, versionsKept } from "./retention.ts";
 import { authorOf, NO_AUTHORS, type WriteOperation, withAuthor } from "./version-authors.ts";
 import { type VersionMetadata, VersionTable } from "./version-table.ts";
@@ -58,8 +58,7 @@ export interface Stored {
   readonly dropped: number;
   /** The number of given versions that the mount's `delete_version_after` deletes sooner. */
   readonly shortened: number;
-  /** Set if keys of the secret follow other secrets. */
-  readonly reference: Reference | undefined;
+  readonly ties: Ties | undefined;
 }
 
 /**
@@ -150,5 +149,5 @@ function append(rows: KvRows, key: string, before: KeyMetadata, added: readonly 
   const lastDropped = Math.min(oldestVersion - 1, before.currentVersion);
   for (let number = before.versions.first; number <= lastDropped; number++) rows.deleteData(key, number);
   const metadata = { ...before, currentVersion, oldestVersion, versions };
-  return { metadata, dropped, shortened: 0, reference: rows.putMetadata(key, metadata) };
+  return { metadata, dropped, shortened: 0, ties: rows.putMetadata(key, metadata) };
 }

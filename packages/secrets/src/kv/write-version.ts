@@ -12,7 +12,7 @@ import { announce } from "./changes.ts";
 import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { noteOverwrite } from "./owned-key.ts";
-import { overwriteWarnings } from "./references/overwrite.ts";
+import { lostKeyWarnings, overwriteWarnings } from "./references/overwrite.ts";
 import { versionReply } from "./replies.ts";
 import { storeVersions } from "./store-versions.ts";
 import type { WriteOperation } from "./version-authors.ts";
@@ -51,19 +51,21 @@ export interface NewVersion {
 
 /** Writes the version, announces it, and returns the response. */
 export function writeVersion(
-  context: Pick<RequestContext, "storage" | "mount" | "nowMs" | "client" | "clusterVersion">,
+  context: Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client" | "clusterVersion">,
   { key, json, metadata, operation, how }: NewVersion,
 ): LogicalResponse {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
   const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
   const next = { kind: "next", key, metadata, json, how: how ?? plain } as const;
-  const { metadata: after, reference } = storeVersions(context, context, next);
+  const { metadata: after, ties } = storeVersions(context, context, next);
   announce(context, { name: key, operation, before: metadata, after });
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");
   const data = versionReply(after, after.currentVersion, record);
   const response: LogicalResponse =
     warning === undefined ? { kind: "data", data } : { kind: "data", data, warnings: [warning] };
-  return reference === undefined || how === "reference"
-    ? response
-    : withWarnings(response, overwriteWarnings(reference, json));
+  if (ties === undefined || how === "reference") return response;
+  return withWarnings(response, [
+    ...(ties.reference ? overwriteWarnings(ties.reference, json) : []),
+    ...(ties.isSource ? lostKeyWarnings(context, { name: key, metadata: after, json }) : []),
+  ]);
 }

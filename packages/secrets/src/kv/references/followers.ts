@@ -8,6 +8,7 @@ import {
   type StandingScope,
   scanNames,
 } from "@strongroom/logical";
+import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
 import { compare } from "./compare.ts";
 import {
@@ -111,6 +112,14 @@ export function deletionWarnings({ storage, mount, others }: RequestContext, nam
   const self = { mountUuid: mount.uuid, name };
   const count = directFollowers(others, self).filter((place) => idOf(place) !== idOf(self)).length;
   return count === 0 ? [] : [`Secrets that follow this one keep their last values: ${count}.`];
+}
+
+/** The same after a deletion or destruction of these versions, which matters only if the current one is among them. */
+export function versionWarnings(context: RequestContext, name: string, changed: readonly number[]): readonly string[] {
+  const warnings = deletionWarnings(context, name);
+  return warnings.length > 0 && changed.includes(KvRows.of(context).metadata(name)?.currentVersion ?? 0)
+    ? warnings
+    : [];
 }
 
 function isCurrent(scope: StandingScope, place: Place, seen: Set<string>): boolean {

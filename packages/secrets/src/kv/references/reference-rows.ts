@@ -53,14 +53,20 @@ export function referenceOf(storage: RowReader, name: string): Reference | undef
   return reference?.isEnded ? undefined : reference;
 }
 
-/** Wakes the jobs for a changed secret, in the transaction of the change. Returns its own reference. */
-export function wakeReferences(storage: LogicalStorage, name: string): Reference | undefined {
-  if (storage.get(FOLLOWERS.path(name)) !== undefined) {
-    CHANGED.write(storage, name, { changes: (CHANGED.read(storage, name)?.changes ?? 0) + 1 });
-  }
+/** The part that a secret has in references. */
+export interface Ties {
+  /** Set if keys of the secret follow other secrets. */
+  readonly reference: Reference | undefined;
+  readonly isSource: boolean;
+}
+
+/** Wakes the jobs for a changed secret, in the transaction of the change. */
+export function wakeReferences(storage: LogicalStorage, name: string): Ties {
+  const isSource = storage.get(FOLLOWERS.path(name)) !== undefined;
+  if (isSource) CHANGED.write(storage, name, { changes: (CHANGED.read(storage, name)?.changes ?? 0) + 1 });
   const reference = referenceOf(storage, name);
   if (reference !== undefined && reference.checkMs !== 0) REFERENCES.write(storage, name, { ...reference, checkMs: 0 });
-  return reference;
+  return { reference, isSource };
 }
 
 /** Returns false if the secret has no reference. Its values stay. */

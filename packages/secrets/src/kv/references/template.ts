@@ -36,7 +36,7 @@ export function parseTemplate(text: string, locate: (path: string) => Place): re
 export function formatTemplate(parts: readonly Part[], mountWith: MountWith): string {
   const format = (part: Part): string => {
     if (typeof part === "string") return part.replaceAll(OPEN, OPEN + CLOSE);
-    const source = `${pathOf(part, mountWith)}#${part.key}${part.encoding === undefined ? "" : URL_SUFFIX}`;
+    const source = `${pathOf(part, mountWith)}#${formatKey(part.key)}${part.encoding === undefined ? "" : URL_SUFFIX}`;
     return parts.length === 1 ? source : OPEN + source + CLOSE;
   };
   return parts.map(format).join("");
@@ -51,9 +51,25 @@ export function pathOf({ mountUuid, name }: Place, mountWith: MountWith): string
 function parseSource(text: string, locate: (path: string) => Place): Source {
   const isEncoded = text.endsWith(URL_SUFFIX);
   const source = isEncoded ? text.slice(0, -URL_SUFFIX.length) : text;
-  const hash = source.lastIndexOf("#");
+  const quoted = source.endsWith('"') ? source.indexOf('#"') : -1;
+  const hash = quoted >= 0 ? quoted : source.lastIndexOf("#");
   if (hash <= 0 || hash === source.length - 1 || !source.slice(0, hash).includes("/")) {
     throw invalidField("a source has the form MOUNT/PATH#KEY, such as secret/db#password");
   }
-  return { ...locate(source.slice(0, hash)), key: source.slice(hash + 1), ...(isEncoded && { encoding: "url" }) };
+  const key = quoted >= 0 ? unquoted(source.slice(hash + 1)) : source.slice(hash + 1);
+  return { ...locate(source.slice(0, hash)), key, ...(isEncoded && { encoding: "url" }) };
+}
+
+function unquoted(text: string): string {
+  try {
+    return JSON.parse(text) as string;
+  } catch {
+    throw invalidField("a key in quotes must be a JSON string");
+  }
+}
+
+/** Quotes a key that would be read in another way, and escapes the characters that delimit a source. */
+function formatKey(key: string): string {
+  if (key !== "" && key === key.trim() && !/["#{}]/.test(key) && !key.endsWith(URL_SUFFIX)) return key;
+  return JSON.stringify(key).replace(/[#{}]/g, (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`);
 }
