@@ -56,6 +56,24 @@ describe("a rule for a path that takes no policy", () => {
     expect(await put(`${others}path "sys/health" { capabilities = ["read"] }`)).toEqual([]);
   });
 
+  it("has a counterpart in the warnings about parameters that a rule never sees", async () => {
+    await table.node.call("update", "sys/mounts/vault", { body: { type: "kv-v2" } });
+    const rule = (path: string, capability: string, limit: string): string =>
+      `path "${path}" { capabilities = ["${capability}"] ${limit} }\n`;
+    const rules = [
+      rule("auth/userpass/users/*", "delete", 'denied_parameters = { username = ["ada"] }'),
+      rule("auth/userpass/users/+", "update", 'allowed_parameters = { username = ["ada"], "*" = [] }'),
+      rule("vault/data/*", "update", "denied_parameters = { pin = [] }"),
+      rule("auth/userpass/users/+", "update", 'allowed_parameters = { username = [], token_ttl = ["1h"] }'),
+      rule("vault/data/*", "read", "denied_parameters = { version = [] }"),
+    ];
+    expect(await put(rules.join(""))).toEqual([
+      'line 1: path "auth/userpass/users/*" does not restrict delete: parameters count only for read, create, update, patch',
+      'line 2: path "auth/userpass/users/+" does not restrict "username" in the path: write a rule for each path instead',
+      'line 3: path "vault/data/*" does not restrict "pin": the keys of a secret with versions are no parameters',
+    ]);
+  });
+
   it("does not make sys/capabilities call a working request denied", async () => {
     await put(deny("sys/*") + deny("sys/batch-read"));
     const { token } = authOf(await table.node.call("update", "auth/token/create", { body: { policies: ["p"] } }));

@@ -12,11 +12,14 @@ export function withOpenOperations(granted: readonly string[], target: Target | 
   return [...new Set([...granted.filter((name) => name !== "deny"), ...open])].sort();
 }
 
-/** One sentence for each rule that restricts such an endpoint. `targetOf` resolves a path as a request's. */
-export function openRuleWarnings({ rules }: Policy, targetOf: (path: string) => Target | undefined): readonly string[] {
+/** One sentence for each rule that restricts such an endpoint. `targetOf` finds the endpoint of a rule's pattern. */
+export function openRuleWarnings(
+  { rules }: Policy,
+  targetOf: (pattern: string) => Target | undefined,
+): readonly string[] {
   const warnings: string[] = [];
   for (const rule of rules.filter(restricts)) {
-    const target = targetOf(rule.pattern.replace(/(?<=\/)\*$/, "any").replace(/\*$/, ""));
+    const target = targetOf(rule.pattern);
     const open = openOperations(target);
     if (open.length === 0) continue;
     const checkedAs = target?.kind === "system" ? target.declared?.checkedAs : undefined;

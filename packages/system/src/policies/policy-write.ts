@@ -5,6 +5,7 @@ import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongro
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
 import { openRuleWarnings } from "./open-paths.ts";
+import { parameterWarnings } from "./parameter-warnings.ts";
 import { locatePath } from "./policy-body.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { type PolicyWrite, recordWrite } from "./policy-settings.ts";
@@ -39,8 +40,10 @@ export async function putPolicy(
     await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
   if (policy.rules.some((rule) => rule.gate !== undefined))
     await requireVersion(APPROVALS, "control_group", "leave the rule out");
-  const open = openRuleWarnings(policy, (path) => locatePath(services, systems, transaction, path).served);
+  const targetOf = (pattern: string) =>
+    locatePath(services, systems, transaction, pattern.replace(/(?<=\/)\*$/, "any").replace(/\*$/, "")).served;
+  const ineffective = [...openRuleWarnings(policy, targetOf), ...parameterWarnings(policy, targetOf)];
   const restricts = policy.rules.some((rule) => rule.gate !== undefined || rule.capabilities.has("deny"));
   const lifted = restricts && expiresMs !== undefined ? [RESTRICTIONS_EXPIRE] : [];
-  return withWarnings({ kind: "empty" }, [...warnings, ...lifted, ...deadRuleWarnings(policy), ...open]);
+  return withWarnings({ kind: "empty" }, [...warnings, ...lifted, ...deadRuleWarnings(policy), ...ineffective]);
 }
