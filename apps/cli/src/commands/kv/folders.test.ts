@@ -99,6 +99,19 @@ describe("kv copy and kv move", () => {
     expect((await run("copy", "secret/none", "new/none")).err).toBe("No secret found at secret/none\n");
   });
 
+  it.each(["copy", "move"])("refuses to %s a folder into itself in steps", async (verb) => {
+    for (const [source, destination] of [
+      ["secret/team/", "secret/team/old/"],
+      ["secret/team/", "secret/team/"],
+      ["secret/", "secret"],
+    ] as const) {
+      expect(await run(verb, "-one-by-one", source, destination)).toMatchObject({
+        code: 1,
+        err: expect.stringContaining("inside the folder"),
+      });
+    }
+  });
+
   it("continues secret by secret where a folder is too large", async () => {
     harness.routes = {
       ...ROUTES,

@@ -51,6 +51,10 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const target = await inNamespaceOf(api, from, fullPath(destination + name, flags.mount));
       const options = { recursive, skip_existing: flags["skip-existing"] };
       const inSteps = flags["one-by-one"] && recursive;
+      // The server sees only single secrets then. A repeated command would take the copies for further sources.
+      if (inSteps && `${fullPath(destination, flags.mount)}/`.startsWith(from.mount + from.name)) {
+        throw new LocalError("DESTINATION is inside the folder SOURCE. Choose a folder outside it.");
+      }
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
       const atServer = inSteps
         ? each(api, kind, from, target, skipExisting)
