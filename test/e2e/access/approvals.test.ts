@@ -113,6 +113,12 @@ describe("a gate", () => {
     expect(await operate("kv get -field=password secret/db")).toBe("second");
   });
 
+  it("tells the writer of a batch to ask for the secret alone", async () => {
+    const input = JSON.stringify({ writes: { "secret/data/db": { data: {} } } });
+    const args = ["write", "-approval-reason=cleanup", "sys/batch-write", "-"];
+    expect((await run(args, { environment: environmentOf("ann"), input })).err).toContain("Write that secret alone");
+  });
+
   it("refuses a client of gRPC", async () => {
     const addresses = cluster.nodes.map(({ grpcAddress }) => grpcAddress);
     const options = { addresses, caCertFile: cluster.caCertificateFile, token: tokens.ann, deadlineMs: 60_000 };

@@ -20,6 +20,8 @@ import { unanswered, wrongScheme } from "./unanswered.ts";
 
 export type { ApiBody, ApiRequest, ApiResponse };
 
+const BATCH_AT_GATE = "A batch cannot wait for an approval. Write that secret alone, with -approval-reason=TEXT.";
+
 const TOO_LARGE = 413;
 const FOREIGN_TEXT_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
@@ -122,7 +124,9 @@ export class ServerApi implements Api {
         : errors.map((error) => `\n* ${error.trimEnd()}`).join("");
     const id = response.json?.["request_id"];
     const named = typeof id === "string" && id !== "" ? `\n\nRequest: ${id}` : "";
-    const hint = hintFor(status, refusal, this.#connection.advice ?? DEFAULT_ADVICE);
+    const { advice = DEFAULT_ADVICE } = this.#connection;
+    const isBatch = request.path.endsWith("sys/batch-write");
+    const hint = hintFor(status, refusal, isBatch ? { ...advice, gate: BATCH_AT_GATE } : advice);
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
     return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }

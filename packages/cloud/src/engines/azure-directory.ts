@@ -157,7 +157,13 @@ export function azureRootRotation<Config extends AzureAccess & RotationState & {
         ({ hint }) => textOf(hint) !== "" && config.client_secret.startsWith(textOf(hint)),
       );
       if (password !== undefined && other === undefined) return requiredText(password, "keyId");
-      throw refused("exactly one password of the application must have the hint of client_secret");
+      const problem =
+        password === undefined
+          ? "is no password of the application, but perhaps of its service principal"
+          : "begins like another password of the application";
+      throw refused(
+        `client_secret ${problem}: add a password to the application, configure it, and delete the old one`,
+      );
     },
     async create(work, config, { mark, nowMs }) {
       const { directory, id } = await own(work, config);

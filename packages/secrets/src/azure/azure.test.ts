@@ -147,6 +147,12 @@ describe("rotate-root", () => {
     await world.must("POST roles/app", { azure_roles: roles("Reader") });
   });
 
+  it("refuses a secret that the application does not list, and says what to do", async () => {
+    world.cloud.secrets.get(world.cloud.fields()["client_id"] ?? "")?.add("of-the-principal");
+    await world.must("POST config", { client_secret: "of-the-principal" });
+    expect(await world.errorOf("POST rotate-root")).toContain("add a password to the application");
+  });
+
   it("keeps a secret that an operator writes meanwhile, and deletes its own", async () => {
     const before = world.cloud.objects();
     world.mount.beforeEffect = () => world.must("POST config", { client_secret: "another" });

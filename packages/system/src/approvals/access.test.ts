@@ -56,7 +56,7 @@ describe("a request for access", () => {
     });
     world.time.advance(1000);
     for (const _node of world.nodes) await expect(read()).rejects.toThrow("permission denied");
-    await expect(approve(request)).rejects.toThrow("already taken effect");
+    await expect(approve(request)).rejects.toThrow("already taken effect: to end the membership");
     await eventually(() => world.rows("member-end/")).toEqual([]);
     expect(await world.read(`identity/entity/id/${world.id("ann")}`)).toMatchObject({ group_ids: [] });
   });

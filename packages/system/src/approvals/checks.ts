@@ -24,8 +24,11 @@ export function requireRequest(requests: HeldRequests, id: string): FoundRequest
 }
 
 /** The error leaves out the reason of a refusal, since errors are audited in clear text. */
-export function requireOpen({ end }: HeldRequest): void {
-  if (end !== undefined) throw refused(`the request ${ENDS[end.state]}`, `request_${end.state}`);
+export function requireOpen({ end, subject }: HeldRequest): void {
+  if (end === undefined) return;
+  const isMembership = end.state === "done" && subject.kind === "access";
+  const advice = isMembership ? ": to end the membership early, delete identity/membership/GROUP_ID/ENTITY_ID" : "";
+  throw refused(`the request ${ENDS[end.state]}${advice}`, `request_${end.state}`);
 }
 
 export function requireApproved({ requests, request }: FoundRequest): void {
