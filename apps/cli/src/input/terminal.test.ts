@@ -1,6 +1,6 @@
 import { PassThrough } from "node:stream";
 import { describe, expect, it } from "vitest";
-import { promptOn } from "./terminal.ts";
+import { nextLine, promptOn } from "./terminal.ts";
 
 /** Terminal input that records whether it echoes. */
 class FakeInput extends PassThrough {
@@ -34,6 +34,20 @@ describe("the hidden prompt", () => {
     expect(await answer).toBe("xz");
   });
 
+  it.each([
+    ["Ctrl-U", "mistake\u0015plum\r", "plum"],
+    ["Ctrl-W", "ripe pear \u0017plum\r", "ripe plum"],
+    ["backspace after an emoji", "pl🍐\u007fum\r", "plum"],
+    ["the arrows", "pum\u001b[D\u001bOD\u001b[Al\u001b[C\u001b[C\u001b[Cs\r", "plums"],
+    ["Home, Delete and End", "xlu\u001b[H\u001b[3~p\u0005m\r", "plum"],
+    ["the marks around pasted text", "\u001b[200~pl\tum\u001b[201~\r", "pl\tum"],
+    ["Ctrl-D", "\u0004", ""],
+  ])("understands %s", async (_, keys, expected) => {
+    const { input, answer } = prompt();
+    for (const key of keys) input.write(key);
+    expect(await answer).toBe(expected);
+  });
+
   it("decodes a character that arrives in pieces", async () => {
     const { input, answer } = prompt();
     const bytes = Buffer.from("ключ\n");
@@ -54,4 +68,11 @@ describe("the hidden prompt", () => {
     await expect(answer).rejects.toThrow("Interrupted");
     expect(input.modes).toEqual([true, false]);
   });
+});
+
+it("answers each prompt with the next line of a pipe", async () => {
+  const input = new PassThrough();
+  input.write("first\r\n\nthi");
+  input.end("rd\nlast");
+  for (const line of ["first", "", "third", "last", ""]) expect(await nextLine(input)).toBe(line);
 });

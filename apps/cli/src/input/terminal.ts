@@ -1,9 +1,10 @@
 /** Standard input, output and error, and a prompt that hides its input. */
 
-import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import type { ReadStream } from "node:tty";
 import { LocalError } from "../errors.ts";
+import { TypedLine } from "./typed-line.ts";
 
 export interface Terminal {
   out(text: string): void;
@@ -16,7 +17,7 @@ export interface Terminal {
   readonly inputIsTerminal?: boolean;
   /** Reads all of standard input, up to 32 MiB. */
   readInput(): Promise<Buffer>;
-  /** Prompts on standard error and reads one line without showing it. From a pipe it reads the first line. */
+  /** Prompts on standard error and reads one line without showing it. From a pipe it reads the next line. */
   promptHidden(question: string): Promise<string>;
   /** Prompts on standard error and reads one visible line. Missing unless standard input is a terminal. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
@@ -24,7 +25,7 @@ export interface Terminal {
 
 const INPUT_BYTES_MAX = 32 * 1024 * 1024;
 const CONTROL_C = "\u0003";
-const BACKSPACES = new Set(["\u007f", "\b"]);
+const CONTROL_D = "\u0004";
 
 export function processTerminal(): Terminal {
   return {
@@ -51,7 +52,7 @@ export function processTerminal(): Terminal {
       }
       return Buffer.concat(chunks);
     },
-    promptHidden: (question) => (process.stdin.isTTY ? promptOn(process.stdin, question) : firstLine()),
+    promptHidden: (question) => (process.stdin.isTTY ? promptOn(process.stdin, question) : nextLine(process.stdin)),
   };
 }
 
@@ -67,16 +68,27 @@ export function withoutPrompts(terminal: Terminal): Terminal {
 
 function askVisibly(question: string): Promise<string> {
   process.stderr.write(question);
-  return firstLine();
+  return nextLine(process.stdin);
 }
 
-async function firstLine(): Promise<string> {
-  const lines = createInterface({ input: process.stdin });
-  for await (const line of lines) {
-    lines.close();
-    return line;
-  }
-  return "";
+/** Reads one line, and leaves the rest of the input for the next prompt. */
+export function nextLine(input: Readable): Promise<string> {
+  if (input.readableEnded) return Promise.resolve("");
+  const chunks: Buffer[] = [];
+  return new Promise((resolve, reject) => {
+    const finish = (): void => {
+      input.off("data", onData).off("end", finish).off("error", reject).pause();
+      resolve(Buffer.concat(chunks).toString().replace(/\r$/, ""));
+    };
+    const onData = (chunk: Buffer): void => {
+      const end = chunk.indexOf("\n");
+      chunks.push(end < 0 ? chunk : chunk.subarray(0, end));
+      if (end < 0) return;
+      finish();
+      input.unshift(chunk.subarray(end + 1));
+    };
+    input.on("data", onData).on("end", finish).on("error", reject).resume();
+  });
 }
 
 /** Reads one line from a terminal without an echo. Throws `LocalError` on Ctrl-C, and if several lines are pasted. */
@@ -86,7 +98,7 @@ export function promptOn(
 ): Promise<string> {
   process.stderr.write(question);
   const decoder = new StringDecoder("utf8");
-  let typed = "";
+  const typed = new TypedLine();
   input.setRawMode(true);
   input.resume();
   return new Promise((resolve, reject) => {
@@ -106,9 +118,9 @@ export function promptOn(
         );
       }
       for (const character of text) {
-        if (character === "\r" || character === "\n") return finish(() => resolve(typed));
+        if (["\r", "\n", CONTROL_D].includes(character)) return finish(() => resolve(typed.text));
         if (character === CONTROL_C) return finish(() => reject(new LocalError("Interrupted.")));
-        typed = BACKSPACES.has(character) ? typed.slice(0, -1) : typed + character;
+        typed.add(character);
       }
     };
     input.on("data", onData);
