@@ -35,7 +35,7 @@ afterAll(async () => {
 function start(args: readonly string[], script: string, outer = 'exec "$@"') {
   const env = { ...CHILD_ENVIRONMENT, HOME: home, VAULT_ADDR: server.address, VAULT_TOKEN: "app-token" };
   const command = [process.execPath, "--conditions=source", STRONGROOM, "run", ...args, "--", "sh", "-c", script];
-  const child = spawn("sh", ["-c", outer, "sh", ...command], { env, cwd: home });
+  const child = spawn("sh", ["-c", outer, "sh", ...command], { env, cwd: home, detached: true });
   onTestFinished(() => void child.kill("SIGKILL"));
   let [out, err] = ["", ""];
   child.stdout.on("data", (chunk: Buffer) => (out += chunk.toString()));
@@ -82,6 +82,22 @@ describe("run -mask", { timeout: 180_000 }, () => {
     expect(await broken.ended).toMatchObject({ out: "y\n", err: "yes: 141\nrun: 5\n" });
     const full = start(MASK, "echo 1", 'exec "$@" > /dev/full');
     expect(await full.ended).toMatchObject({ end: 1, err: expect.stringContaining("ENOSPC") });
+  });
+});
+
+describe("run", { timeout: 180_000 }, () => {
+  it("passes on the descriptors that it was given and none of its own, and the signals of servers", async () => {
+    const traps = 'for name in TTIN TTOU ALRM; do trap "echo $name" $name; done';
+    const open = "for n in $(seq 3 15); do [ -e /proc/$$/fd/$n ] && echo $n; done";
+    const script = `${traps}; cat <&4; echo written >&7; ${open}; ${IDLE}`;
+    const run = start(["secret/db"], script, 'exec "$@" 7>&1 4<<END\ngiven\nEND');
+    let expected = "given\nwritten\n4\n7\n";
+    await run.prints(expected);
+    for (const name of ["TTIN", "TTOU", "ALRM"] as const) {
+      run.child.kill(`SIG${name}`);
+      expected += `${name}\n`;
+      await run.prints(expected);
+    }
   });
 });
 

@@ -7,6 +7,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
 import { VARIABLE_PREFIXES } from "../input/environment.ts";
 import { followChanges } from "../run/follow-changes.ts";
+import { inheritedDescriptors } from "../run/inherited-descriptors.ts";
 import type { MaskedOutput } from "../run/masked-output.ts";
 import { readProjectFiles } from "../run/project-files.ts";
 import { cacheFrom, RUN_FLAGS, reactionFrom, rolloutFrom, stopTimeoutFrom } from "../run/run-flags.ts";
@@ -57,6 +58,7 @@ With -on-change the command is restarted or signalled when a value changes. Inst
     if (program === undefined) {
       throw new LocalError("There is no command to run. Give it after --, as in: strongroom run secret/app -- env");
     }
+    const descriptors = inheritedDescriptors();
     const paths = positional.slice(0, positional.length - args.length - 1);
     const envFiles = flags["env-file"];
     if (paths.length + envFiles.length === 0) {
@@ -98,7 +100,7 @@ With -on-change the command is restarted or signalled when a value changes. Inst
       if (cache !== undefined) refuseCode(variables, "The cache", sources, flags);
       if (flags.mask) output = new (await import("../run/masked-output.ts")).MaskedOutput(context.environment, warn);
       const files = flags.files ? new SecretFiles(context.environment) : undefined;
-      const options = { program, args, environment, files, output, stopTimeoutMs, warn };
+      const options = { program, args, environment, files, output, descriptors, stopTimeoutMs, warn };
       const supervisor = new Supervisor(options, variables);
       const following = { rollout, stopTimeoutMs, environment: inherited(context), warn };
       const turns = reaction && followChanges(feed, supervisor, { ...following, reaction });

@@ -9,7 +9,7 @@ import { SecretFiles } from "./secret-files.ts";
 import type { Variables } from "./sources.ts";
 
 export class MaskedOutput {
-  readonly stdio: StdioOptions;
+  readonly stdio: Exclude<StdioOptions, string>;
   readonly #values = new MaskedValues();
   readonly #pipes: readonly MaskedPipe[];
   readonly #warn: (text: string) => void;

@@ -1,13 +1,25 @@
 /** Runs a program in place of this one: with its streams, its signals and its exit code. */
 import type { StdioOptions } from "node:child_process";
-import { exitCodeOf, ownsTerminal, Program } from "@strongroom/delivery/host";
+import { exitCodeOf, hasTerminal, ownsTerminal, Program } from "@strongroom/delivery/host";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { pause } from "../wait.ts";
 
 /** Signals that users and supervisors send. SIGKILL and SIGSTOP cannot be forwarded. */
-const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
+const FORWARDED = [
+  "SIGINT",
+  "SIGTERM",
+  "SIGHUP",
+  "SIGQUIT",
+  "SIGUSR1",
+  "SIGUSR2",
+  "SIGWINCH",
+  "SIGALRM",
+  "SIGABRT",
+] as const;
+/** Servers such as Gunicorn take these as commands. At a terminal they must stop the whole job, this process included. */
+const JOB_CONTROL = ["SIGTTIN", "SIGTTOU", "SIGTSTP", "SIGCONT"] as const;
 /** The terminal sends these to all processes of a job, so the program gets them without our help. */
 const FROM_TERMINAL: ReadonlySet<string> = new Set(["SIGINT", "SIGQUIT", "SIGWINCH"]);
 /** Signals by which this process can end like the program, without a core dump that may contain secrets. */
@@ -41,9 +53,10 @@ export async function runProgram(
   const forward = (signal: NodeJS.Signals): void => {
     if (!inForeground || !FROM_TERMINAL.has(signal)) program.signal(signal);
   };
-  for (const signal of FORWARDED) process.on(signal, forward);
+  const forwarded = hasTerminal() ? FORWARDED : [...FORWARDED, ...JOB_CONTROL];
+  for (const signal of forwarded) process.on(signal, forward);
   const ended = await program.ended;
-  for (const signal of FORWARDED) process.off(signal, forward);
+  for (const signal of forwarded) process.off(signal, forward);
   if (typeof ended !== "object") return ended;
   const { errorCode } = ended;
   if (errorCode === "ENOENT" || errorCode === "EACCES") {

@@ -20,6 +20,8 @@ interface SupervisorOptions {
   readonly files: SecretFiles | undefined;
   /** If set, the program writes to it. */
   readonly output: MaskedOutput | undefined;
+  /** The program's file descriptors from 3 on. */
+  readonly descriptors: readonly (number | "ignore")[];
   /** The time between SIGTERM and SIGKILL. */
   readonly stopTimeoutMs: number;
   readonly warn: (text: string) => void;
@@ -45,7 +47,7 @@ export class Supervisor {
 
   /** Resolves with the exit code or signal once the program ends for any reason but a restart. */
   async run(context: Context): Promise<number | NodeJS.Signals> {
-    const { program, args, environment, output, stopTimeoutMs } = this.#options;
+    const { program, args, environment, output, descriptors, stopTimeoutMs } = this.#options;
     const end = (signal: NodeJS.Signals): void => {
       this.#ending = signal;
     };
@@ -54,7 +56,7 @@ export class Supervisor {
       for (;;) {
         const env = { ...environment(), ...this.#pass(this.#variables) };
         const ended = await runProgram(context, program, args, env, {
-          stdio: output?.stdio,
+          stdio: [...(output?.stdio ?? [0, 1, 2]), ...descriptors],
           onStart: (started) => {
             this.#running = started;
             this.#restarted.resolve();

@@ -2,5 +2,5 @@
 export { type CacheKey, decryptCache, encryptCache } from "./cache-cipher.ts";
 export { claimConsumerName } from "./consumer-name.ts";
 export { healthProbe } from "./health-probe.ts";
-export { ownsTerminal } from "./processes.ts";
+export { hasTerminal, ownsTerminal } from "./processes.ts";
 export { exitCodeOf, fitsVariable, Program, type ProgramEnd } from "./program.ts";

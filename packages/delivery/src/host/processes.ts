@@ -32,6 +32,12 @@ export function descendantsOf(
   return [...found];
 }
 
+/** True if this process has a controlling terminal. */
+export function hasTerminal(): boolean {
+  const fields = statusOf("self");
+  return fields === undefined ? [0, 1, 2].some(isatty) : fields[4] !== "0";
+}
+
 /** True if this process belongs to the terminal's foreground job. */
 export function ownsTerminal(): boolean {
   const fields = statusOf("self");
