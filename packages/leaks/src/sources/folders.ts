@@ -61,6 +61,11 @@ function* filesBelow(
   folder: Entry,
 ): Generator<Entry> {
   const listed = readdirSync(folder.bytes, { withFileTypes: true, encoding: "buffer" });
+  const isBare = ["HEAD", "objects", "refs"].every((name) => listed.some((each) => each.name.toString() === name));
+  if (isBare) {
+    const reason = "it is a bare git repository, whose commits only -history reads";
+    scan.omit(join(root.path, folder.name), reason, folder.name === "");
+  }
   for (const each of listed.sort((a, b) => a.name.compare(b.name))) {
     const entry = child(folder, each.name);
     const path = join(root.path, entry.name);

@@ -9,7 +9,7 @@ import { ByteReader, type Chunks } from "./byte-reader.ts";
 import { formatOf, HEAD_BYTES, mayBeZip } from "./formats.ts";
 import type { Repository } from "./git.ts";
 import { lineBreaks, type Scan } from "./scan.ts";
-import { valuesIn } from "./staged.ts";
+import { addedBy } from "./staged.ts";
 import { zipEndIn } from "./zip-entries.ts";
 
 /** Larger files are streamed, and scanned whole in each version. */
@@ -108,31 +108,15 @@ export async function scanHistory(scan: Scan, history: History): Promise<void> {
     },
   );
   for (const { version, found } of suspects) {
-    const known = bases === undefined || !version.isFile ? [] : await earlierFindings(scan, repository, version, bases);
-    for (const finding of found)
-      if (!known.some(({ valueId }) => valueId === finding.valueId)) scan.findings.push(finding);
+    // A range has not added what a merge brings in from outside of it.
+    const added = bases && version.isFile ? await addedBy(scan, repository, { ...version, found }, bases) : found;
+    for (const finding of added) scan.findings.push(finding);
   }
 }
 
 interface Suspect {
   readonly version: Version;
   readonly found: readonly Finding[];
-}
-
-/** A range has not added what the file had before the change, or what a merge brings in from outside of the range. */
-async function earlierFindings(
-  scan: Scan,
-  repository: Repository,
-  { path, before }: Version,
-  bases: readonly string[],
-): Promise<readonly Finding[]> {
-  const objects = [before, ...(path.includes("\n") ? [] : bases.map((base) => `${base}:${path}`))];
-  const found = await valuesIn(
-    scan,
-    repository,
-    objects.map((object) => ({ object, path })),
-  );
-  return found.flatMap((each) => each ?? []);
 }
 
 /** Lists a history without reading any file, so it can run while the values are fetched. Throws `LeakScanError`. */

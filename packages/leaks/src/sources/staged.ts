@@ -3,7 +3,7 @@ import type { Finding, Place } from "../finding.ts";
 import type { Change, Repository } from "./git.ts";
 import type { Scan } from "./scan.ts";
 
-/** A value that the file had in the last commit is no finding. Throws `LeakScanError`. */
+/** A value that the file had in the last commit, or in one that is being merged, is no finding. Throws `LeakScanError`. */
 export async function scanStaged(scan: Scan, repository: Repository): Promise<void> {
   const checkout = await repository.output(["rev-parse", "--show-toplevel"]);
   const base = (await repository.head()) ?? (await repository.output(["hash-object", "-t", "tree", "--stdin"]));
@@ -23,15 +23,32 @@ export async function scanStaged(scan: Scan, repository: Repository): Promise<vo
       scan.onProgress(changes.length);
     },
   );
+  const merged = await repository.output(["rev-parse", "--verify", "--quiet", "MERGE_HEAD"]).catch(() => undefined);
+  for (const { change, found } of suspects) {
+    for (const finding of await addedBy(scan, repository, { ...change, found }, merged ? [merged] : []))
+      scan.findings.push(finding);
+  }
+}
+
+/** Returns the findings whose values the file had neither before its change, nor in one of the commits `bases`. */
+export async function addedBy(
+  scan: Scan,
+  repository: Repository,
+  {
+    path,
+    before,
+    found,
+  }: { readonly path: string; readonly before?: string | undefined; readonly found: readonly Finding[] },
+  bases: readonly string[],
+): Promise<readonly Finding[]> {
+  const objects = [before, ...(path.includes("\n") ? [] : bases.map((base) => `${base}:${path}`))];
   const earlier = await valuesIn(
     scan,
     repository,
-    suspects.map(({ change }) => ({ object: change.before, path: change.path })),
+    objects.map((object) => ({ object, path })),
   );
-  for (const [index, { found }] of suspects.entries()) {
-    for (const finding of found)
-      if (!earlier[index]?.some(({ valueId }) => valueId === finding.valueId)) scan.findings.push(finding);
-  }
+  const known = new Set(earlier.flatMap((each) => each ?? []).map(({ valueId }) => valueId));
+  return found.filter(({ valueId }) => !known.has(valueId));
 }
 
 /** Returns the findings in each object, without adding to the scan's results; undefined for one that is missing. */

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { Repository } from "@strongroom/leaks";
 import { shellQuoted } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
@@ -22,20 +22,29 @@ export const leaksInstallHook: Command = defineCommand({
   },
   positional: { min: 0, max: 1 },
   async run({ terminal }, { flags, positional: [folder = "."] }) {
-    const hook = await new Repository(folder).output([
-      "rev-parse",
-      "--path-format=absolute",
-      "--git-path",
-      "hooks/pre-commit",
-    ]);
+    const repository = new Repository(folder);
+    const hook = await repository.output(["rev-parse", "--path-format=absolute", "--git-path", "hooks/pre-commit"]);
     const options = [
       ...flags.match.map((path) => `-match=${path}`),
       ...flags.exclude.map((pattern) => `-exclude=${pattern}`),
       ...(flags.baseline ? [`-baseline=${flags.baseline}`] : []),
     ];
     const scan = ["leaks scan -staged", ...options.map(shellQuoted)].join(" ");
-    if (existsSync(hook) && !readFileSync(hook, "utf8").includes(MARK)) {
-      throw new LocalError(`${hook} exists already. Add this line to it:\n\n  strongroom ${scan} || exit 1`);
+    const refusal = (reason: string, file: string): Error =>
+      new LocalError(
+        `${reason} Add this line to ${file}, before its other commands:\n\n  strongroom ${scan} || exit 1`,
+      );
+    // Husky writes its folder "_" anew at each installation. Its hooks run the scripts in the folder above.
+    if (basename(dirname(hook)) === "_" && ["h", "husky.sh"].some((name) => existsSync(join(dirname(hook), name)))) {
+      throw refusal("Husky manages the hooks of this repository.", join(hook, "../../pre-commit"));
+    }
+    if (existsSync(hook) && !readFileSync(hook, "utf8").includes(MARK)) throw refusal("A hook exists already.", hook);
+    const setting = await repository.output(["config", "--show-scope", "core.hooksPath"]).catch(() => "");
+    if (/^(?:global|system)\t[/~]/.test(setting)) {
+      throw refusal(
+        "With your core.hooksPath, all repositories share their hooks, and the scan would run in each.",
+        hook,
+      );
     }
     // Editors run git without the PATH of a shell.
     const fallback = [process.execPath, LAUNCHER].map(shellQuoted).join(" ");

@@ -72,6 +72,14 @@ describe("a folder", () => {
     }
   });
 
+  it("is not clean if it is a bare repository, whose files are compressed", async () => {
+    commit({ a: token(1) });
+    const mirror = join(home, "mirror.git");
+    git("clone", "--mirror", repository, mirror);
+    expect(await scan(mirror)).toMatchObject({ code: 2, err: expect.stringContaining("-history") });
+    expect((await scan("-history", mirror)).code).toBe(1);
+  });
+
   it("is scanned around a dangling link and an unreadable file, and both are named", async () => {
     symlinkSync("missing", join(repository, "a-link"));
     // No user can read this file from its start, not even root.
@@ -232,6 +240,30 @@ describe("-staged", () => {
     write(".git/hooks/pre-commit", "#!/bin/sh\n");
     expect((await run(["leaks", "install-hook", repository])).err).toContain("exists already");
   }, 60_000);
+
+  it("reports what a merge adds, and not what the other branch has", async () => {
+    commit({ conflict: "base" });
+    git("checkout", "-b", "side");
+    commit({ conflict: "side" });
+    git("checkout", "main");
+    commit({ conflict: "main", fixture: token(1) });
+    git("checkout", "side");
+    spawnSync("git", ["-C", repository, "merge", "main"]);
+    write("conflict", token(2));
+    git("add", "-A");
+    expect(await scan("-staged", repository)).toMatchObject({ code: 1, places: ["conflict:1"] });
+  });
+
+  it("gets no hook where Husky would overwrite it, or where other repositories would run it", async () => {
+    const install = () => run(["leaks", "install-hook", repository]);
+    git("config", "--global", "core.hooksPath", join(home, "hooks"));
+    expect(await install()).toMatchObject({ code: 1, err: expect.stringContaining("all repositories share") });
+    write(".husky/_/h", "");
+    git("config", "core.hooksPath", ".husky/_");
+    expect(await install()).toMatchObject({ code: 1, err: expect.stringContaining("repository/.husky/pre-commit,") });
+    git("config", "core.hooksPath", ".githooks");
+    expect(await install()).toMatchObject({ code: 0, out: expect.stringContaining("repository/.githooks/pre-commit") });
+  });
 });
 
 it("is never clean if -match has no value to search for", async () => {
