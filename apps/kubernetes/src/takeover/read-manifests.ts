@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isRecord } from "@strongroom/cloud/kubernetes";
-import { asError } from "@strongroom/runtime";
+import { asError, decodeText } from "@strongroom/runtime";
 import { parseAllDocuments } from "yaml";
 import { SetupError } from "../cluster/errors.ts";
 import { groupOf, Inventory, type Item, isCustomKind, memberAt } from "./inventory.ts";
@@ -32,12 +32,21 @@ export function readManifests({ paths, input, namespace }: Manifests): Inventory
   try {
     const files = paths.flatMap(filesAt);
     if (files.length === 0 && input === undefined) throw new Error("there is no file in YAML or JSON");
-    for (const file of new Set(files)) read(file, readFileSync(file, "utf8"));
+    for (const file of new Set(files)) read(file, textOf(readFileSync(file)).replaceAll("\0", ""));
   } catch (cause) {
     throw new SetupError(`cannot read the manifests: ${asError(cause).message}`, { cause });
   }
   if (input !== undefined) read("standard input", input);
   return inventory;
+}
+
+/** PowerShell saves UTF-16, which kubectl reads. In another encoding, the ASCII can still be read, perhaps between NULs. */
+function textOf(bytes: Buffer): string {
+  try {
+    return decodeText(bytes);
+  } catch {
+    return bytes.toString();
+  }
 }
 
 /** Hidden folders, such as .git, are left out. Links to folders are not followed, since they may form a circle. */
