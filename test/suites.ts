@@ -16,7 +16,7 @@ const WITH_SERVICES = [
   "packages/cloud/src/tokens/azure-credentials.test.ts",
   "packages/system/src/rekey/pgp-keys.test.ts",
   "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
-  "packages/network/src/{client-tls,http,pool}.test.ts",
+  "packages/network/src/{client-tls,http,key-pair-files,pool}.test.ts",
   "packages/seal/src/**/{key-service-transport,pgp,root-token}.test.ts",
   "packages/secrets/src/{aws/aws,rabbitmq/rabbitmq}.test.ts",
   "packages/secrets/src/database/**/{changed-connection,crash-safety,credentials,driver,postgresql*}.test.ts",

@@ -1,12 +1,15 @@
 package strongroom
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"os"
 	"strings"
 	"time"
+	"unicode/utf16"
 
 	"strongroom/internal/pb"
 )
@@ -23,8 +26,23 @@ func Text(text string) Source {
 func File(path string) Source {
 	return func(context.Context) (string, error) {
 		data, err := os.ReadFile(path)
-		return strings.TrimRight(string(data), "\r\n"), err
+		return strings.TrimRight(textOf(data), "\r\n"), err
 	}
+}
+
+// textOf decodes a file as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark.
+func textOf(data []byte) string {
+	var order binary.ByteOrder = binary.LittleEndian
+	if bytes.HasPrefix(data, []byte{0xfe, 0xff}) {
+		order = binary.BigEndian
+	} else if !bytes.HasPrefix(data, []byte{0xff, 0xfe}) {
+		return strings.TrimPrefix(string(data), "\ufeff")
+	}
+	var units []uint16
+	for rest := data[2:]; len(rest) >= 2; rest = rest[2:] {
+		units = append(units, order.Uint16(rest))
+	}
+	return string(utf16.Decode(units))
 }
 
 // Auth is a login method, for [WithAuth]. The Mount of a method is its path below auth/, and by default its name in

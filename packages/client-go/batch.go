@@ -105,7 +105,7 @@ func (b *batch) invoke(ctx context.Context, call *call) (started bool, _ *Error)
 func (b *batch) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := pb.NewBatchServiceClient(b.node.conn).Run(ctx)
+	stream, err := pb.NewBatchServiceClient(b.node.connection()).Run(ctx)
 	if err != nil {
 		return err
 	}

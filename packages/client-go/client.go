@@ -52,7 +52,7 @@ func New(ctx context.Context, options ...Option) (*Client, error) {
 func (c *Client) open(ctx context.Context, s *settings) error {
 	// A random order spreads clients over the nodes, and those of a failed node over the others.
 	for _, i := range rand.Perm(len(s.addresses)) {
-		n, err := dial(s.addresses[i], s.transport(s.addresses[i]))
+		n, err := newNode(c.life, s.addresses[i], s)
 		if err != nil {
 			return invalid("%v", err)
 		}
@@ -83,7 +83,7 @@ func (c *Client) Close() error {
 	c.end()
 	var errs []error
 	for _, n := range c.nodes {
-		errs = append(errs, n.conn.Close())
+		errs = append(errs, n.connection().Close())
 	}
 	return errors.Join(errs...)
 }

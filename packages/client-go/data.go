@@ -1,6 +1,7 @@
 package strongroom
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -82,6 +83,10 @@ func encode(v any) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil {
 		return nil, invalid("the data cannot be encoded: %v", err)
+	}
+	// The encoder writes this escape only in place of bytes that it cannot keep.
+	if bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), []byte(`\ufffd`)) {
+		return nil, invalid("the data has a string that is not UTF-8: encode binary values first, for example in base64")
 	}
 	return text, nil
 }

@@ -1,6 +1,7 @@
 package strongroom
 
 import (
+	"bytes"
 	"context"
 	"strings"
 	"sync"
@@ -19,16 +20,51 @@ import (
 
 // A node is the connection to one gRPC listener.
 type node struct {
-	address string
-	conn    *grpc.ClientConn
-	running atomic.Int32
+	address  string
+	settings *settings
+	life     context.Context // Ends when the client is closed.
+	running  atomic.Int32
 
-	mu    sync.Mutex
-	batch *batch
+	mu          sync.Mutex
+	conn        *grpc.ClientConn
+	certificate []byte    // The client certificate of conn.
+	checked     time.Time // The last look at the certificate's file.
+	batch       *batch
 }
 
-func dial(address string, transport credentials.TransportCredentials) (*node, error) {
-	conn, err := grpc.NewClient("passthrough:///"+address,
+func newNode(life context.Context, address string, s *settings) (n *node, err error) {
+	n = &node{address: address, settings: s, life: life}
+	if s.certificate != nil {
+		n.certificate = s.certificate()
+	}
+	n.conn, err = dial(address, s.transport(address))
+	return n, err
+}
+
+// connection returns the connection for a new call. A connection keeps the certificate of its handshake, so a renewed
+// one needs another. Running calls have a minute to end on the old one.
+func (n *node) connection() *grpc.ClientConn {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.settings.certificate == nil || time.Since(n.checked) < time.Second || n.life.Err() != nil {
+		return n.conn
+	}
+	n.checked = time.Now()
+	certificate := n.settings.certificate()
+	if len(certificate) == 0 || bytes.Equal(certificate, n.certificate) {
+		return n.conn
+	}
+	if conn, err := dial(n.address, n.settings.transport(n.address)); err == nil {
+		old := n.conn
+		grace, cancel := context.WithTimeout(n.life, time.Minute)
+		context.AfterFunc(grace, func() { cancel(); old.Close() })
+		n.conn, n.certificate, n.batch = conn, certificate, nil
+	}
+	return n.conn
+}
+
+func dial(address string, transport credentials.TransportCredentials) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(transport),
 		grpc.WithNoProxy(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(4<<20), grpc.MaxCallRecvMsgSize(64<<20)),
@@ -38,11 +74,11 @@ func dial(address string, transport credentials.TransportCredentials) (*node, er
 			Backoff:           grpcbackoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: 5 * time.Second,
 		}))
-	return &node{address: address, conn: conn}, err
 }
 
 // invoke makes one attempt. Calls that overlap share a stream, which takes far less CPU time on both sides.
 func (n *node) invoke(ctx context.Context, call *call) *Error {
+	conn := n.connection()
 	overlaps := n.running.Add(1) > 1
 	defer n.running.Add(-1)
 	if overlaps && call.batchable {
@@ -53,7 +89,7 @@ func (n *node) invoke(ctx context.Context, call *call) *Error {
 	var trailer metadata.MD
 	var reached peer.Peer
 	ctx = withHeaders(ctx, call.token, call.namespace)
-	if err := n.conn.Invoke(ctx, call.method, call.request, call.reply, grpc.Trailer(&trailer), grpc.Peer(&reached)); err != nil {
+	if err := conn.Invoke(ctx, call.method, call.request, call.reply, grpc.Trailer(&trailer), grpc.Peer(&reached)); err != nil {
 		return n.failure(err, trailer, reached.Addr != nil)
 	}
 	return nil

@@ -67,6 +67,7 @@ type settings struct {
 	addresses       []string
 	tls             *tls.Config
 	fingerprint     []byte
+	certificate     func() []byte // Returns the client certificate that is now in its file, or nil if it is unusable.
 	plain, consumer bool
 	auth            Auth
 	token           string
@@ -84,7 +85,7 @@ func newSettings(options []Option) (*settings, error) {
 	}
 	if home, err := os.UserHomeDir(); err == nil && s.token == "" && s.auth == nil {
 		stored, _ := os.ReadFile(filepath.Join(home, ".vault-token"))
-		s.token = strings.TrimSpace(string(stored))
+		s.token = strings.TrimSpace(textOf(stored))
 	}
 	switch {
 	case s.timeout <= 0:
@@ -149,6 +150,10 @@ func (s *settings) tlsFromEnv() error {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			pair, err := tls.LoadX509KeyPair(cert, key)
 			return &pair, err
+		}
+		s.certificate = func() []byte {
+			pair, _ := config.GetClientCertificate(nil)
+			return slices.Concat(pair.Certificate...)
 		}
 		if _, err := config.GetClientCertificate(nil); err != nil {
 			return invalid("VAULT_CLIENT_CERT and VAULT_CLIENT_KEY cannot be used: %v", err)

@@ -48,3 +48,12 @@ func TestDataStaysOutOfErrorsAndOtherSecrets(t *testing.T) {
 		t.Errorf("a placeholder would be stored: %s", text)
 	}
 }
+
+func TestBinaryStringsAreRefused(t *testing.T) {
+	if text, err := encode(map[string]any{"key": "\\\x9c\xff"}); !errors.Is(err, ErrOptions) {
+		t.Errorf("other bytes would be stored: %s", text)
+	}
+	if _, err := encode(map[string]any{"text": "\ufffd and \\ufffd"}); err != nil {
+		t.Errorf("valid text is refused: %v", err)
+	}
+}

@@ -75,7 +75,7 @@ func (w watch) run(ctx context.Context, yield func(Event) bool) error {
 		n, leave := c.pick()
 		held := c.token.current.Load()
 		request := &pb.WatchRequest{Mount: w.mount, Path: w.path, After: w.after, Values: w.values}
-		stream, err := pb.NewWatchServiceClient(n.conn).Watch(withHeaders(ctx, held.value.text, c.namespace), request)
+		stream, err := pb.NewWatchServiceClient(n.connection()).Watch(withHeaders(ctx, held.value.text, c.namespace), request)
 		var trailer metadata.MD
 		for err == nil {
 			var response *pb.WatchResponse

@@ -38,7 +38,7 @@ export async function openServices(options: ConnectOptions, given: Partial<Clien
   const trust = await trustFrom(settings, timers, signal);
   const backgroundTimers = given.timers ?? nodeBackgroundTimers;
   const channels = settings.addresses.map(
-    (address) => new Channel(address, trust, settings.identity, { clock, timers, backgroundTimers }),
+    (address) => new Channel(address, trust, settings, { clock, timers, backgroundTimers }),
   );
   const caller = new Caller({ ...settings, channels }, { clock, timers, random });
   const session = new Session(caller, auth ?? settings.token, {

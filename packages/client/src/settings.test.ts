@@ -1,4 +1,7 @@
-import { describe, expect, it } from "vitest";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { settingsFrom } from "./settings.ts";
 
 describe("settingsFrom", () => {
@@ -8,6 +11,16 @@ describe("settingsFrom", () => {
     expect(settingsFrom({}, environment)).toMatchObject({ token: "s", namespace: "n" });
     expect(settingsFrom({}, { VAULT_TOKEN: "v" }).token).toBe("v");
     expect(settingsFrom({}, { VAULT_TOKEN: "v", BAO_TOKEN: "b", STRONGROOM_TOKEN: "" }).token).toBe("b");
+  });
+
+  it("refuses a client certificate without its key, and does not take an empty folder for the system's CAs", () => {
+    expect(() => settingsFrom({}, { VAULT_CLIENT_CERT: "cert.pem" })).toThrow("VAULT_CLIENT_KEY together");
+    const folder = mkdtempSync(join(tmpdir(), "strongroom-cas-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    expect(settingsFrom({}, { VAULT_CAPATH: folder }).security).toEqual({ kind: "ca", pem: "\n" });
+    expect(settingsFrom({}, { VAULT_CAPATH: folder, VAULT_CACERT_BYTES: "pem" }).security).toMatchObject({
+      pem: "pem",
+    });
   });
 
   it("finds the gRPC listener two ports above the HTTPS address", () => {

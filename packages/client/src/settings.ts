@@ -1,12 +1,13 @@
 /**
- * Combines the caller's options with the environment. `STRONGROOM_*` wins over `BAO_*`, and that over `VAULT_*`:
- * `_GRPC_ADDR` (several separated by commas), `_ADDR`, `_TOKEN`, `_CACERT`, `_CA_FINGERPRINT`, `_NAMESPACE`. `_ADDR` is
- * the HTTPS address that Vault's tools use; the gRPC listener is two ports above it, unless `STRONGROOM_GRPC_ADDR`
- * names it.
+ * Combines the caller's options with the variables of the commands. `STRONGROOM_*` wins over `BAO_*`, and that over
+ * `VAULT_*`. `_ADDR` is the HTTPS address that Vault's tools use; the gRPC listener is two ports above it, unless
+ * `STRONGROOM_GRPC_ADDR` names it.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { asError, type Clock, type Entropy, type Random, type Timers } from "@strongroom/runtime";
+import { followKeyPair, type KeyPair } from "@strongroom/network/tls";
+import { asError, type Clock, decodeText, type Entropy, type Random, type Timers } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
 import type { CacheOptions, ConnectOptions, ConsumerName, RetryOptions } from "./types.ts";
@@ -30,8 +31,10 @@ export interface Settings {
     /** Undefined: the CAs that Node trusts. */
     | { readonly kind: "ca"; readonly pem: string | Uint8Array | undefined }
     | { readonly kind: "fingerprint"; readonly sha256: string };
-  /** The client certificate and its key, in PEM. */
-  readonly identity: { readonly cert: Buffer; readonly key: Buffer } | undefined;
+  /** Returns the current client certificate and its key. */
+  readonly identity: (() => KeyPair) | undefined;
+  /** The name that the nodes' certificates must have, in place of their hosts. */
+  readonly serverName: string | undefined;
   readonly token: string | undefined;
   readonly namespace: string | undefined;
   readonly deadlineMs: number;
@@ -48,7 +51,10 @@ export const DEFAULT_RETRY: RetryOptions = { maxTries: Number.MAX_SAFE_INTEGER, 
 export function settingsFrom(options: ConnectOptions, environment: Environment): Settings {
   if (options.token !== undefined && options.auth !== undefined)
     throw new ClientOptionsError("give token or auth, not both");
-  const token = options.auth === undefined ? (options.token ?? fromEnvironment(environment, "TOKEN")) : undefined;
+  const token =
+    options.auth === undefined
+      ? (options.token ?? fromEnvironment(environment, "TOKEN") ?? storedToken(environment))
+      : undefined;
   if (token !== undefined) checkToken(token);
   const namespace = options.namespace ?? fromEnvironment(environment, "NAMESPACE");
   checkNamespace(namespace);
@@ -58,7 +64,8 @@ export function settingsFrom(options: ConnectOptions, environment: Environment):
   return {
     addresses,
     security: securityFrom(options, environment, addresses),
-    identity: identityFrom(options),
+    identity: identityFrom(options, environment),
+    serverName: fromEnvironment(environment, "TLS_SERVER_NAME"),
     token,
     namespace,
     deadlineMs,
@@ -92,18 +99,22 @@ function cacheFrom({ cache = false }: ConnectOptions): CacheOptions | undefined 
   return limits;
 }
 
-function identityFrom({ clientCert, clientKey }: ConnectOptions): Settings["identity"] {
-  if (clientCert === undefined && clientKey === undefined) return undefined;
-  if (clientCert === undefined || clientKey === undefined) {
-    throw new ClientOptionsError("give clientCert and clientKey together");
-  }
-  const identity = { cert: Buffer.from(clientCert), key: Buffer.from(clientKey) };
+function identityFrom({ clientCert, clientKey }: ConnectOptions, environment: Environment): Settings["identity"] {
+  const isGiven = clientCert !== undefined || clientKey !== undefined;
+  const names = isGiven ? "clientCert and clientKey" : "VAULT_CLIENT_CERT and VAULT_CLIENT_KEY";
+  const [cert, key] = isGiven
+    ? [clientCert, clientKey].map((pem) => (pem === undefined ? undefined : Buffer.from(pem).toString()))
+    : ["CLIENT_CERT", "CLIENT_KEY"].map((name) => fromEnvironment(environment, name));
+  if (cert === undefined && key === undefined) return undefined;
+  if (cert === undefined || key === undefined) throw new ClientOptionsError(`give ${names} together`);
   try {
-    createSecureContext(identity);
+    const given = { cert, key };
+    const identity = isGiven ? () => given : followKeyPair(given, (path) => readFileSync(path, "utf8"));
+    createSecureContext(identity());
+    return identity;
   } catch (cause) {
-    throw new ClientOptionsError("clientCert and clientKey must be a certificate and its key, in PEM", { cause });
+    throw new ClientOptionsError(`${names} must be a certificate and its key, in PEM`, { cause });
   }
-  return identity;
 }
 
 function addressesFrom(options: ConnectOptions, environment: Environment): readonly TargetAddress[] {
@@ -111,11 +122,19 @@ function addressesFrom(options: ConnectOptions, environment: Environment): reado
     throw new ClientOptionsError("give address or addresses, not both");
   }
   const given = options.addresses ?? (options.address === undefined ? undefined : [options.address]);
-  const texts = given ?? environment["STRONGROOM_GRPC_ADDR"]?.split(",").map((text) => text.trim());
+  const texts =
+    given ??
+    grpcAddresses(environment)
+      ?.split(",")
+      .map((text) => text.trim());
   const addresses =
     texts === undefined ? beside(environment) : texts.map((text) => parseAddress(text, DEFAULT_GRPC_PORT));
   if (addresses.length === 0) throw new ClientOptionsError("addresses is empty: name at least one node");
   return addresses;
+}
+
+function grpcAddresses(environment: Environment): string | undefined {
+  return environment["STRONGROOM_GRPC_ADDR"] || undefined;
 }
 
 /** The gRPC listeners that belong to the HTTPS addresses in the environment. */
@@ -150,8 +169,8 @@ function securityFrom(
     }
     return { kind: "fingerprint", sha256 };
   }
-  const file = fromEnvironment(environment, "CACERT");
-  return { kind: "ca", pem: file === undefined ? undefined : readCertificate(file) };
+  const path = fromEnvironment(environment, "CACERT") ?? fromEnvironment(environment, "CAPATH");
+  return { kind: "ca", pem: fromEnvironment(environment, "CACERT_BYTES") ?? (path && readCertificate(path)) };
 }
 
 /**
@@ -163,7 +182,7 @@ function isDevelopmentServer(
   environment: Environment,
   addresses: readonly TargetAddress[],
 ): boolean {
-  const named = options.address ?? options.addresses ?? environment["STRONGROOM_GRPC_ADDR"];
+  const named = options.address ?? options.addresses ?? grpcAddresses(environment);
   const trust = options.caCert ?? options.caCertFile ?? options.caFingerprint;
   if (named !== undefined || trust !== undefined) return false;
   return (
@@ -172,9 +191,21 @@ function isDevelopmentServer(
   );
 }
 
+/** Returns the token that `strongroom login` has stored. */
+function storedToken({ HOME }: Environment): string | undefined {
+  try {
+    return (HOME && decodeText(readFileSync(join(HOME, ".vault-token"))).trim()) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Reads a file, or all files of a folder. An empty result would stand for the system's authorities. */
 function readCertificate(path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    const isFolder = (each: string): boolean => statSync(each).isDirectory();
+    const files = isFolder(path) ? readdirSync(path).map((name) => join(path, name)) : [path];
+    return `${files.map((file) => (isFolder(file) ? "" : readFileSync(file, "utf8"))).join("\n")}\n`;
   } catch (cause) {
     throw new ClientOptionsError(`the CA certificate cannot be read: ${asError(cause).message}`, { cause });
   }

@@ -2,3 +2,4 @@
 
 export { type ClientTls, clientIdentity, secureContextOf, tlsOptions, trustAnchors } from "./client-tls.ts";
 export { handshake, pinnedCertificate } from "./handshake.ts";
+export { followKeyPair, type KeyPair } from "./key-pair-files.ts";

@@ -23,7 +23,7 @@ export function callerSettings(connection: Connection): HttpConnection {
 /** A CA that is given by its fingerprint comes from the chain that the server presents on a connection without data. */
 async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
   const { address, caCertificates, caFingerprint, serverName, skipVerify, client, proxy } = connection;
-  const tls = { cert: client?.certificate, key: client?.key, serverName, insecure: skipVerify };
+  const tls = { ...client?.(), serverName, insecure: skipVerify };
   if (caFingerprint === undefined || address.protocol !== "https:") {
     // An empty file must not stand for the system's authorities.
     return { ...tls, ca: caCertificates.map((pem) => `${pem}\n`).join("") };

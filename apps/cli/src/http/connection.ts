@@ -5,6 +5,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { followKeyPair, type KeyPair } from "@strongroom/network/tls";
 import { asError, parseDuration } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
@@ -122,7 +123,7 @@ export interface Connection {
   /** Duration; undefined if responses are not wrapped. */
   readonly wrapTtl: string | undefined;
   /** PEM texts of the client certificate. */
-  readonly client?: { readonly certificate: string; readonly key: string };
+  readonly client?: () => KeyPair;
   /** Time to wait for a response; 0 for no limit. Default: one minute. */
   readonly timeoutMs?: number;
   /** Number of further rounds through all nodes after a failure that allows them. Default: none. */
@@ -250,7 +251,9 @@ function clientCertificate({ certificate, key }: TlsFiles): Connection["client"]
   if (certificate === undefined || key === undefined) {
     throw new LocalError("A client certificate needs its key: give both -client-cert and -client-key.");
   }
-  return { certificate: readPem(certificate, "the certificate"), key: readPem(key, "the certificate's key") };
+  return followKeyPair({ cert: certificate, key }, (path) =>
+    readPem(path, path === certificate ? "the certificate" : "the certificate's key"),
+  );
 }
 
 function curlArguments(files: TlsFiles, skipVerify: boolean, proxy: URL | undefined): readonly string[] {

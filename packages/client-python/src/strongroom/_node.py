@@ -44,6 +44,8 @@ _BROKEN = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "INTERNAL
 #: Only these texts show that gRPC had no connection for a call. After any other, the node may have received it.
 _NOT_SENT = ("failed to connect to all addresses", "errors resolving", "DNS resolution failed")
 
+#: The time in which calls can end on a channel that has been replaced.
+_RETIRED_SECONDS = 60
 #: A stream takes calls for so many seconds, so that a server or proxy can close the connection without breaking it.
 _BATCH_SECONDS = 10
 #: Half of the server's limit, because it counts a result for a moment after the client has received it.
@@ -57,13 +59,18 @@ class Node:
         self.address = address
         self._settings = settings
         self._channel: grpc.Channel | None = None
+        #: The client certificate and key of the channel, and the time of the next look at their files.
+        self._pair: tuple[bytes, bytes] | None = None
+        self._pair_due = 0.0
+        #: Channels with an earlier certificate, on which calls may still run.
+        self._retired: set[grpc.Channel] = set()
         self._batch: _Batch | None = None
         self._busy_until = 0.0
         self._closed = False
 
     async def call(self, method: str, request: bytes, headers: Headers, timeout: float, *, batchable: bool) -> bytes:
         """Makes one attempt. Frequent calls share a stream, which takes far less CPU time on both sides."""
-        channel = self._channel or await self._connect(timeout)
+        channel = self._current() or await self._connect(timeout)
         now = time.monotonic()
         busy, self._busy_until = now < self._busy_until, now + 0.1
         if busy and batchable and len(request) <= _BATCH_BYTES:
@@ -85,7 +92,7 @@ class Node:
 
     async def stream(self, method: str, request: bytes, headers: Headers) -> AsyncGenerator[bytes]:
         """Yields the messages of a stream that has no regular end."""
-        channel = self._channel or await self._connect(self._settings.timeout)
+        channel = self._current() or await self._connect(self._settings.timeout)
         stub: Any = channel.unary_stream(f"/{method}")
         call = stub(request, metadata=headers)
         loop, room = asyncio.get_running_loop(), threading.Semaphore(64)
@@ -111,6 +118,23 @@ class Node:
         if self._channel is not None:
             channel, self._channel = self._channel, None
             channel.close()
+        while self._retired:
+            self._retired.pop().close()
+
+    def _current(self) -> grpc.Channel | None:
+        """Returns no channel if the client certificate was renewed: a connection keeps that of its handshake."""
+        identity, old = self._settings.identity, self._channel
+        if identity is not None and old is not None and time.monotonic() >= self._pair_due:
+            self._pair_due = time.monotonic() + 1
+            if identity.current() != self._pair:
+                self._channel = self._batch = None
+                self._retired.add(old)
+                asyncio.get_running_loop().call_later(_RETIRED_SECONDS, self._close_retired, old)
+        return self._channel
+
+    def _close_retired(self, channel: grpc.Channel) -> None:
+        self._retired.discard(channel)
+        channel.close()
 
     async def _connect(self, timeout: float) -> grpc.Channel:
         settings = self._settings
@@ -121,11 +145,12 @@ class Node:
             raise UnavailableError("the client is closed")
         if self._channel is None:
             options: list[tuple[str, int | str]] = list(_OPTIONS.items())
+            self._pair = settings.identity.current() if settings.identity else None
             if settings.insecure:
                 self._channel = grpc.insecure_channel(f"dns:///{self.address}", options)
             else:
                 options += [("grpc.ssl_target_name_override", settings.server_name)] if settings.server_name else []
-                cert, key = settings.identity
+                cert, key = self._pair or (None, None)
                 trust = grpc.ssl_channel_credentials(ca, key, cert)
                 self._channel = grpc.secure_channel(f"dns:///{self.address}", trust, options)
         return self._channel

@@ -5,7 +5,6 @@ import ipaddress
 import os
 import re
 import socket
-import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -13,6 +12,7 @@ from typing import TypedDict
 from urllib.parse import urlsplit
 
 from ._errors import OptionsError
+from ._files import KeyPairFiles, read_text
 from .auth import Method
 
 _GRPC_PORT = 8202
@@ -93,7 +93,8 @@ class Settings:
         if pinned and not re.fullmatch("[0-9a-f]{64}", self.fingerprint):
             raise OptionsError("STRONGROOM_CA_FINGERPRINT must have 64 hexadecimal digits")
         self.ca = None if self.insecure or pinned else _authorities(options.get("ca_cert"))
-        self.identity = _identity(*options.get("client_cert", (_env("CLIENT_CERT"), _env("CLIENT_KEY"))))
+        cert, key = options.get("client_cert", (_env("CLIENT_CERT"), _env("CLIENT_KEY")))
+        self.identity = KeyPairFiles(cert, key) if cert or key else None
 
 
 def checked_token(token: str) -> str:
@@ -109,7 +110,7 @@ def _env(name: str) -> str:
 
 def _stored_token() -> str:
     with contextlib.suppress(OSError, RuntimeError):
-        return (Path.home() / ".vault-token").read_text(errors="replace").strip()
+        return read_text(Path.home() / ".vault-token").strip()
     return ""
 
 
@@ -146,13 +147,3 @@ def _authorities(given: str | os.PathLike[str] | None) -> bytes | None:
     if b"-----BEGIN CERTIFICATE-----" not in pem:
         raise OptionsError("the CA is not a certificate in PEM")
     return pem
-
-
-def _identity(cert: str | os.PathLike[str], key: str | os.PathLike[str]) -> tuple[bytes | None, bytes | None]:
-    if not cert and not key:
-        return None, None
-    try:
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(cert, key, password="")
-        return Path(cert).read_bytes(), Path(key).read_bytes()
-    except OSError as error:
-        raise OptionsError(f"the client certificate and its key cannot be used: {error}") from error

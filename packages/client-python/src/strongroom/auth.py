@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, urlencode
 
+from ._files import read_text
+
 __all__ = ["Method", "Source", "approle", "azure", "cert", "gcp", "jwt", "kubernetes", "token"]
 
 #: A credential, the `Path` of a file that contains it, or a function that returns it. Each login reads it again.
@@ -101,7 +103,7 @@ def _path(mount: str) -> str:
 def _read(source: Source) -> str:
     if isinstance(source, str):
         return source
-    return Path(source).read_text().rstrip("\r\n") if isinstance(source, os.PathLike) else source()
+    return read_text(source).rstrip("\r\n") if isinstance(source, os.PathLike) else source()
 
 
 def _fetch(url: str, headers: dict[str, str], body: bytes | None = None) -> str:

@@ -27,5 +27,16 @@ export function bytes(value: string | Uint8Array, name: string): Uint8Array {
 
 /** Bytes pass unchanged. */
 export function jsonBytes(data: object | Uint8Array): Uint8Array {
-  return data instanceof Uint8Array ? data : utf8(JSON.stringify(data));
+  if (data instanceof Uint8Array) return data;
+  const text = JSON.stringify(data);
+  // A replacer is slow, so it runs only if a value may have been lost.
+  if (text.includes("null") || text.includes("{}")) JSON.stringify(data, refuseLoss);
+  return utf8(text);
+}
+
+/** Refuses the values that `JSON.stringify` would store as `null` or `{}`. */
+function refuseLoss(_name: string, value: unknown): unknown {
+  const isOpaque = [Map, Set, ArrayBuffer, Promise].some((type) => value instanceof type);
+  if (!isOpaque && (typeof value !== "number" || Number.isFinite(value))) return value;
+  throw new ClientOptionsError("the data has a value that JSON cannot express, such as NaN, a Map or a Promise");
 }

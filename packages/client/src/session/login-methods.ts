@@ -1,6 +1,6 @@
 /** The login methods for the option `auth`. */
 import { readFile, realpath, rm } from "node:fs/promises";
-import { asError } from "@strongroom/runtime";
+import { asError, decodeText } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import type { JsonObject, LoginMethod, LoginTools } from "../types.ts";
 import { type AzureProofOptions, azureProof, type GcpProofOptions, gcpJwt } from "./cloud-proofs.ts";
@@ -167,7 +167,7 @@ async function read(source: SecretSource | undefined): Promise<string> {
   if (typeof source === "string") return source;
   if (typeof source === "function") return source();
   try {
-    const text = (await readFile(source.file, "utf8")).replace(/\r?\n$/, "");
+    const text = decodeText(await readFile(source.file)).replace(/\r?\n$/, "");
     if (text === "") throw new Error(`${source.file} is empty`);
     if (source.remove) {
       removed.set(source, text);

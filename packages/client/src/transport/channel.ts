@@ -1,6 +1,7 @@
 /** One node's gRPC listener. grpc-js connects when the first call is made and again whenever the connection was lost. */
 import type { EventEmitter } from "node:events";
 import { type CallOptions, type ClientOptions, connectivityState, type Metadata, status } from "@grpc/grpc-js";
+import type { KeyPair } from "@strongroom/network/tls";
 import {
   create,
   type DescMessage,
@@ -17,7 +18,7 @@ import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runti
 import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
 import { Batcher } from "./batcher.ts";
-import { type ChannelSecurity, channelSecurity, type Trust } from "./credentials.ts";
+import { channelSecurity, type Trust } from "./credentials.ts";
 import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
 import { onAbort } from "./signals.ts";
@@ -32,6 +33,8 @@ const BATCHED_BYTES_MAX = 16 * 1024;
 const BATCHED_MS_MAX = 2 ** 31 - 1;
 /** The time without a call after which an unreachable node is no longer dialled. */
 const UNUSED_MS = 2000;
+/** The time between two looks at the files of the client certificate. */
+const IDENTITY_MS = 1000;
 
 const OPTIONS: ClientOptions = {
   // `Caller` retries on other nodes with one idempotency key.
@@ -85,16 +88,27 @@ interface Connection {
 
 export class Channel {
   readonly address: string;
-  readonly #security: ChannelSecurity;
+  readonly #trust: Trust;
+  readonly #serverName: string;
+  readonly #identity: Settings["identity"];
   readonly #parts: ChannelParts;
   #connection: Connection | undefined;
+  #keyPair: KeyPair | undefined;
+  #keyPairDueMs = Number.NEGATIVE_INFINITY;
   #cancelDrop: Cancel | undefined;
   #unaryCalls = 0;
   #closed = false;
 
-  constructor(address: TargetAddress, trust: Trust, identity: Settings["identity"], parts: ChannelParts) {
+  constructor(
+    address: TargetAddress,
+    trust: Trust,
+    { identity, serverName }: Pick<Settings, "identity" | "serverName">,
+    parts: ChannelParts,
+  ) {
     this.address = formatAddress(address);
-    this.#security = channelSecurity(trust, address, identity);
+    this.#trust = trust;
+    this.#serverName = serverName ?? address.host;
+    this.#identity = identity;
     this.#parts = parts;
   }
 
@@ -205,12 +219,23 @@ export class Channel {
     if (this.#closed) throw tryError(status.UNAVAILABLE, "this client is closed", false);
     this.#cancelDrop?.();
     this.#cancelDrop = undefined;
+    if (this.#identity !== undefined) this.#followIdentity(this.#identity);
     if (this.#connection === undefined) {
-      const { credentials, options } = this.#security;
+      const { credentials, options } = channelSecurity(this.#trust, this.#serverName, this.#keyPair);
       const client = new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
       this.#connection = { client, batcher: new Batcher({ ...this.#parts, client }) };
     }
     return this.#connection;
+  }
+
+  /** A connection keeps the certificate of its handshake, so a renewed one needs another. Running calls end on the old one. */
+  #followIdentity(identity: () => KeyPair): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (nowMs < this.#keyPairDueMs) return;
+    const keyPair = identity();
+    if (keyPair !== this.#keyPair) this.#disconnect();
+    this.#keyPair = keyPair;
+    this.#keyPairDueMs = nowMs + IDENTITY_MS;
   }
 
   /** grpc-js would dial an unreachable node every second for half an hour, although the calls have moved to another. */

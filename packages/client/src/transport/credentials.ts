@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import { type ChannelCredentials, type ClientOptions, credentials } from "@grpc/grpc-js";
-import { handshake, pinnedCertificate, secureContextOf } from "@strongroom/network/tls";
+import { handshake, type KeyPair, pinnedCertificate, secureContextOf } from "@strongroom/network/tls";
 import { asError, type Timers } from "@strongroom/runtime";
 import { type CallError, ClientOptionsError, UnavailableError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
@@ -52,24 +52,20 @@ export async function trustFrom(settings: Settings, timers: Timers, signal?: Abo
   }
 }
 
-export function channelSecurity(
-  trust: Trust,
-  { host }: TargetAddress,
-  identity: Settings["identity"],
-): ChannelSecurity {
+/** `host` is the name or address that the certificate must have. */
+export function channelSecurity(trust: Trust, host: string, identity: KeyPair | undefined): ChannelSecurity {
   if (trust.kind === "insecure") return { credentials: credentials.createInsecure(), options: {} };
   const context = secureContextOf({
     minVersion: "TLSv1.3",
     // An empty file must not stand for the system's authorities.
     ca: typeof trust.pem === "object" ? `${trust.pem.toString()}\n` : trust.pem,
-    cert: identity?.cert.toString(),
-    key: identity?.key.toString(),
+    ...identity,
   });
   return {
     credentials: credentials.createFromSecureContext(context, {
       checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
     }),
-    options: isIP(host) === 0 ? {} : { "grpc.ssl_target_name_override": NO_SERVER_NAME },
+    options: { "grpc.ssl_target_name_override": isIP(host) === 0 ? host : NO_SERVER_NAME },
   };
 }
 

@@ -1,6 +1,8 @@
 /** The scenarios in which the libraries log in, renew their token, and replace it. */
 import { generateKeyPairSync, sign } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { AzureTenant, GoogleCloud } from "@strongroom/cloud/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { serve } from "../../../logins/login-mount.ts";
@@ -12,7 +14,7 @@ export function loginScenarios(world: World): void {
   const logsIn = async (library: Library, connection: Partial<Connection>, path: string) =>
     expect(await (await world.connect(library, connection)).read(SELF)).toMatchObject({ path });
 
-  it("use a JWT, a service account and a certificate", async () => {
+  it("use a JWT, a service account, and a certificate that is renewed in its file", async () => {
     const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
     const user = { username: "system:serviceaccount:shop:web", uid: "uid-1" };
     const account = { namespace: "shop", serviceaccount: { name: "web", uid: user.uid } };
@@ -52,6 +54,17 @@ export function loginScenarios(world: World): void {
         await logsIn(library, { env, login: { method, role: "web", file } }, `auth/${method}/login`);
       }
     });
+
+    const clients = await world.each((library) => world.connect(library, { env, login: { method: "cert" } }));
+    const renewed = await world.write("pki/issue/web", { common_name: "renewed" });
+    writeFileSync(env.VAULT_CLIENT_CERT, String(renewed["certificate"]));
+    writeFileSync(env.VAULT_CLIENT_KEY, String(renewed["private_key"]));
+    // The libraries look at the files once a second.
+    await sleep(1100);
+    for (const client of clients) {
+      await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
+      expect((await client.read(SELF))["meta"]).toMatchObject({ common_name: "renewed" });
+    }
   });
 
   it("use the identity of a machine in Google Cloud and in Azure", async () => {
@@ -77,6 +90,28 @@ export function loginScenarios(world: World): void {
       await logsIn(library, { env, login: { method: "azure", role: "vm" } }, "auth/azure/login");
     });
   });
+
+  it("take the stored token, a folder of CAs and a server name, as the commands do", async () => {
+    const HOME = mkdtempSync(join(world.folder, "home-"));
+    const VAULT_CAPATH = mkdtempSync(join(world.folder, "cas-"));
+    copyFileSync(world.cluster.caCertificateFile, join(VAULT_CAPATH, "ca.pem"));
+    writeFileSync(join(HOME, ".vault-token"), `\ufeff${world.token}\r\n`);
+    const env = { HOME, VAULT_CAPATH, VAULT_CACERT: "", VAULT_TOKEN: "", STRONGROOM_GRPC_ADDR: "" };
+    await world.each(async (library) => {
+      const named = (VAULT_TLS_SERVER_NAME: string, timeoutMs?: number) =>
+        world.connect(library, { env: { ...env, VAULT_TLS_SERVER_NAME }, ...(timeoutMs && { timeoutMs }) });
+      expect(await (await named("localhost")).read(SELF)).toMatchObject({ id: world.token });
+      expect(await codeOf((await named("other.example", 500)).read(SELF))).toBe("unavailable");
+    });
+  });
+
+  it("read a credential from a file that PowerShell has written", () =>
+    world.each(async (library) => {
+      const file = world.file("");
+      writeFileSync(file, `\ufeff${world.token}\r\n`, "utf16le");
+      const client = await world.connect(library, { login: { method: "token", file } });
+      expect(await client.read(SELF)).toMatchObject({ id: world.token });
+    }));
 
   it("fail with the server's refusal", () =>
     world.each(async (library) => {

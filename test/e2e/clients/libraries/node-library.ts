@@ -1,5 +1,4 @@
 /** The driver of the library for Node, which runs in the test's process. */
-import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
 import { auth, type KeptLease, type LoginMethod, StrongroomClient } from "@strongroom/client";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
@@ -8,10 +7,7 @@ import type { Client, Event, Library, Login } from "./library.ts";
 export const nodeLibrary: Library = {
   name: "node",
   async connect({ env, timeoutMs, login, cache, consumer }) {
-    const [clientCert, clientKey] = [env["VAULT_CLIENT_CERT"], env["VAULT_CLIENT_KEY"]].map(
-      (file) => file && readFileSync(file),
-    );
-    const options = { clientCert, clientKey, cache, deadlineMs: timeoutMs, onError: () => {} };
+    const options = { cache, deadlineMs: timeoutMs, onError: () => {} };
     const name = consumer === undefined ? undefined : { host: "host", instance: consumer };
     const client = await StrongroomClient.connect(
       { ...options, consumer: name, auth: login && methodOf(login) },
