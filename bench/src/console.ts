@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { LocalCluster } from "@strongroom/cli";
+import { LocalCluster, ServerApi } from "@strongroom/cli";
 import type { Page } from "playwright-core";
 import { builtPackage } from "./built-package.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -51,7 +51,9 @@ export async function consoleBench(args: readonly string[]): Promise<void> {
     const figures = [...times].map(([name, timesMs]) => ({ name, medianMs: median(timesMs), timesMs }));
     for (const { name, medianMs, timesMs } of figures) {
       const verdict = medianMs < ASKED_MS ? "" : `   over ${ASKED_MS} ms`;
-      process.stdout.write(`${name.padEnd(36)}median ${medianMs} ms, at most ${Math.max(...timesMs)} ms${verdict}\n`);
+      process.stdout.write(
+        `${name.padEnd(36)}median ${medianMs} ms, first ${timesMs[0]} ms, at most ${Math.max(...timesMs)} ms${verdict}\n`,
+      );
     }
     mkdirSync(dirname(json), { recursive: true });
     writeFileSync(
@@ -111,8 +113,9 @@ async function timeMs(page: Page, { run, result: [selector, text] }: Action): Pr
 }
 
 async function fill(cluster: LocalCluster, { secrets, people }: { secrets: number; people: number }): Promise<void> {
+  const api = new ServerApi({ ...cluster.connection(0), keepAlive: true });
   const send = async (method: "GET" | "POST", path: string, body?: object) => {
-    const answer = await cluster.request(0, { method, path, ...(body && { body: JSON.stringify(body) }) });
+    const answer = await api.send({ method, path, ...(body && { body: JSON.stringify(body) }) });
     if (answer.status >= 300) throw new Error(`${path}: ${answer.status} ${answer.text}`);
     return answer.json?.data ?? {};
   };
