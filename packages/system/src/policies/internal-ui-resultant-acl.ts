@@ -1,6 +1,7 @@
 /** `sys/internal/ui/resultant-acl`: the token's combined policies, for web consoles. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { deniedByPolicy } from "@strongroom/core/request";
 import type { JsonValue } from "@strongroom/logical";
 import {
   type CompiledAcl,
@@ -12,10 +13,12 @@ import {
   type ParameterValues,
 } from "@strongroom/policy";
 
+const PATTERN = "internal/ui/resultant-acl";
+
 export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "policies">): SystemPath {
   return defineSystemPath({
-    pattern: "internal/ui/resultant-acl",
-    access: "policy",
+    pattern: PATTERN,
+    access: "authenticated",
     follows: "token",
     run: "transaction",
     reply: "envelope",
@@ -24,13 +27,20 @@ export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "pol
       read: {
         summary: "Show all permissions of the token, by path.",
         handler: (context) => {
-          const { transaction, token } = context;
-          return { kind: "data", data: resultantAcl(policies.aclOf(transaction, token, "read")) };
+          const { transaction, token, namespace } = context;
+          const acl = policies.aclOf(transaction, token, "read");
+          if (acl.check({ path: `sys/${PATTERN}`, operation: "read" }).reason.type === "explicit-deny")
+            throw deniedByPolicy();
+          return {
+            kind: "data",
+            data: { ...resultantAcl(acl), ...(namespace.path !== "" && { namespace_path: namespace.path }) },
+          };
         },
       },
     },
     synopsis: "Show all permissions of the token, by path.",
-    description: "Web consoles use this path. Prefixes are shown without their *, patterns with + as they are.",
+    description:
+      "Web consoles use this path. Every token may read it, unless a rule denies it. Paths begin at the token's namespace, which is in namespace_path unless it is the root. Prefixes are shown without their *, patterns with + as they are.",
   });
 }
 

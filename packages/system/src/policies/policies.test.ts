@@ -5,7 +5,7 @@ import { StrongroomError, utf8 } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import { openPair, ROLES } from "../testing/node-pair.ts";
-import { bodyOf, type TestNode } from "../testing/test-node.ts";
+import { authOf, bodyOf, type TestNode } from "../testing/test-node.ts";
 
 const APP = 'path "secret/data/app/*" {\n  capabilities = ["read"]\n}\n';
 
@@ -255,6 +255,25 @@ describe.each(ROLES)("on the %s", (role) => {
   });
 
   describe("sys/internal/ui/resultant-acl", () => {
+    it("needs no rule, but yields to one that denies it", async () => {
+      const rulesWith = async (policy: string) => {
+        await put("bare", policy);
+        const created = await node.call("update", "auth/token/create", {
+          body: { policies: ["bare"], no_default_policy: true },
+        });
+        return node.call("read", "sys/internal/ui/resultant-acl", { token: authOf(created).token });
+      };
+      expect(await data(rulesWith('path "a" { capabilities = ["read"] }'))).toEqual({
+        root: false,
+        exact_paths: { a: { capabilities: ["read"] } },
+        glob_paths: {},
+      });
+      await expect(rulesWith('path "sys/*" { capabilities = ["deny"] }')).rejects.toThrow("permission denied");
+      await expect(node.call("read", "sys/internal/ui/resultant-acl", { token: null })).rejects.toThrow(
+        "permission denied",
+      );
+    });
+
     it("returns everything that the policies grant", async () => {
       await put(
         "app",
