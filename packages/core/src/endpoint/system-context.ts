@@ -40,6 +40,8 @@ export class SystemContext implements RequestContext {
   writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
   forwarded: CoreRequest | undefined;
+  /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */
+  showsKey: ((key: string) => boolean) | undefined;
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;

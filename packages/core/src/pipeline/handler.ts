@@ -1,5 +1,6 @@
 /** The stage that runs the code of an engine or endpoint. */
 import { type Call, callOf, helpFor, type LogicalResponse, runCall } from "@strongroom/logical";
+import { SystemContext } from "../endpoint/system-context.ts";
 import { accessOf } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
 import { type Admitted, noHandler } from "./admit.ts";
@@ -66,6 +67,7 @@ function filtered(
   const { match } = admitted.target;
   const declared = match?.route.fields ?? {};
   const unfiltered = { ...admitted, showsKey: undefined };
+  if (admitted.context instanceof SystemContext) admitted.context.showsKey = shows;
   return filteredList({
     query: request.query,
     limit: "after" in declared && "limit" in declared ? Number(fields.get("limit") ?? 0) : 0,

@@ -4,7 +4,8 @@ import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
-import { briefEntities } from "./entity-brief.ts";
+import { entityDigest, requireCas } from "./check-and-set.ts";
+import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
@@ -12,6 +13,7 @@ const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all tokens of the entity." },
   disabled: { type: "bool", description: "Refuse all tokens of the entity." },
+  cas: { type: "int", description: "Write only if the entity still has this settings_digest; 0 only creates it." },
 } as const satisfies FieldSchemas;
 
 const NAME = { type: "string", meaning: "lower-case", description: "The entity's name (default: random)." } as const;
@@ -50,21 +52,15 @@ export function entityPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: {
-        ...LIST_FIELDS,
-        brief: {
-          type: "bool",
-          description: "Describe each entity only by its name, its login names and whether it is disabled.",
-          default: false,
-        },
-      },
+      fields: ENTITY_LIST_FIELDS,
       operations: {
         list: {
           summary: "List the ids of all entities.",
           handler: async (context, fields) => {
             const { transaction } = context;
             const page = { after: fields.get("after"), limit: fields.get("limit") };
-            if (fields.get("brief")) return await briefEntities(services, context, page);
+            const isBrief = fields.get("brief") || fields.get("search") !== "" || fields.has("ids");
+            if (isBrief) return await briefEntities(services, context, fields);
             const table = services.mounts.table(transaction, "read");
             return listPage(await entities.ids(transaction), page, (id) => {
               const entity = entities.get(transaction, id);
@@ -211,6 +207,7 @@ async function write(
   await requireIdentityVersion(services);
   const { entities } = services.identities;
   const { known, name, settings } = wish;
+  requireCas(settings.get("cas"), { kind: "entity", field: "settings_digest", value: known && entityDigest(known) });
   const time = Math.floor(nowMs);
   const before: Entity = known ?? {
     ...PLAIN_ENTITY,

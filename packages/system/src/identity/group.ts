@@ -6,6 +6,7 @@ import type { Group, GroupStore } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
@@ -197,16 +198,7 @@ async function write(
   await requireIdentityVersion(services);
   const { groups } = services.identities;
   const { known, name, settings } = wish;
-  const cas = settings.get("cas");
-  if (cas !== undefined && cas !== (known?.modifyIndex ?? 0)) {
-    throw new LogicalError(
-      "check_and_set_mismatch",
-      "cas did not match the group's modify_index: read the group again",
-      {
-        fromState: true,
-      },
-    );
-  }
+  requireCas(settings.get("cas"), { kind: "group", field: "modify_index", value: known?.modifyIndex });
   const before = known ?? newGroup(transaction, groups, { name, entropy, nowMs });
   const type = typeOf(settings.get("type"), known);
   const entityIds = settings.get("member_entity_ids");

@@ -5,6 +5,7 @@ import type { Alias, Entity, Group, GroupAlias } from "@strongroom/core/identity
 import { isAuthMount, type MountEntry, type MountTable } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
+import { entityDigest } from "./check-and-set.ts";
 
 const byAccessor = new WeakMap<MountTable, ReadonlyMap<string, MountEntry>>();
 
@@ -39,6 +40,7 @@ export function entityBody(
     name: entity.name,
     namespace_id: table.namespaceId,
     policies: entity.policies,
+    settings_digest: entityDigest(entity),
   };
 }
 

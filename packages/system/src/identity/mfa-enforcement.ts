@@ -8,6 +8,7 @@ import { INHERITED_MFA } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { enforcementDigest, requireCas } from "./check-and-set.ts";
 import { authMountOf } from "./identity-body.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
@@ -71,6 +72,10 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
           description: "Enforce MFA for logins of these entities.",
         },
         inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: false)." },
+        cas: {
+          type: "int",
+          description: "Write only if the enforcement still has this settings_digest; 0 only creates it.",
+        },
       },
       operations: {
         read: {
@@ -91,6 +96,8 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
             const name = fields.get("name");
             const settings = mfa.settings(transaction);
             const known = Object.hasOwn(settings.enforcements, name) ? settings.enforcements[name] : undefined;
+            const value = known && enforcementDigest(known);
+            requireCas(fields.get("cas"), { kind: "enforcement", field: "settings_digest", value });
             const inheritable = fields.get("inheritable") ?? known?.inheritable === true;
             if (inheritable && clusterVersionOf(transaction) < INHERITED_MFA) {
               throw refused(
@@ -178,5 +185,6 @@ function bodyOf(tx: Transaction, name: string, each: Enforcement): JsonMembers {
     name,
     namespace_id: namespaceOf(tx).id,
     namespace_path: namespaceOf(tx).path,
+    settings_digest: enforcementDigest(each),
   };
 }

@@ -11,10 +11,14 @@ import {
   refused,
   writeOtpauthUrl,
 } from "@strongroom/logical";
+import { authMountsOf, personOf } from "../clients/login-names.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { METHOD_ID, methodTypePaths, unknownMethod } from "./mfa-method.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "identities">;
+type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts">;
+
+/** A longer name would need a QR code with more pixels. */
+const LABEL_CHARACTERS = 64;
 
 const SETTINGS = {
   issuer: { type: "string", description: "The name that authenticator apps show." },
@@ -144,9 +148,16 @@ async function generate(
   }
   const secret = entropy.bytes(method.keyBytes);
   mfa.setSecret(transaction, method, entityId, secret);
-  const url = writeOtpauthUrl({ ...method, secret, accountName: entityId });
+  const url = writeOtpauthUrl({ ...method, secret, accountName: labelOf(services, context, entityId) });
   const barcode = method.qrPixels === 0 ? "" : (await qrImage(url, method.qrPixels)).toString("base64");
   return { kind: "data", data: { barcode, url } };
+}
+
+/** Returns the name under which an authenticator app lists the entity's codes. */
+function labelOf(services: Services, { transaction: tx, namespace }: SystemContext, entityId: string): string {
+  const entity = services.identities.entities.get(tx, entityId);
+  const name = entity === undefined ? entityId : personOf(authMountsOf({ services, tx }, namespace), entity);
+  return Array.from(name.toWellFormed()).slice(0, LABEL_CHARACTERS).join("");
 }
 
 /** The method may be that of an ancestor, whose enforcement applies here. Throws `LogicalError` if there is none. */

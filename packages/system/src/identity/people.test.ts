@@ -1,9 +1,73 @@
-/** What the pages of people need: names for all entities, edits of a group that lose nothing, and the state of enrolments. */
+/** What the pages of people need: names for all entities, edits that lose nothing, and the state of enrolments. */
 import { defaultBudgetLimits } from "@strongroom/core/budget-limits";
+import { LIST_FILTERS } from "@strongroom/core/node";
 import { describe, expect, it } from "vitest";
 import { IdentityWorld } from "../testing/identity-world.ts";
+import { authOf, setClusterVersion } from "../testing/index.ts";
+
+type Listing = { keys: string[]; key_info: Record<string, { name: string; logins: string[] }>; total?: number };
+
+async function listed(world: IdentityWorld, given: Record<string, string>, token?: string): Promise<Listing> {
+  const query = new Map(Object.entries(given).map(([name, value]) => [name, [value]]));
+  const data = await world.call("list", "identity/entity/id/", undefined, { query, ...(token && { token }) });
+  return (data ?? { keys: [], key_info: {} }) as Listing;
+}
+
+function namesOf({ keys, key_info: info }: Listing): unknown[] {
+  return keys.map((id) => info[id]?.logins[0] ?? info[id]?.name);
+}
+
+async function created(world: IdentityWorld, ...names: string[]): Promise<string[]> {
+  const ids = [];
+  for (const name of names) ids.push(String((await world.call("update", "identity/entity", { name }))?.["id"]));
+  return ids;
+}
 
 describe("the brief list of entities", () => {
+  it("is sorted, searched and paged by the names that users know", async () => {
+    const world = await IdentityWorld.open();
+    await world.login("alice");
+    const [zoe = "", al = ""] = await created(world, "Zoe Alt", "al", "Alma", "Val", "bea");
+    const names = async (given: Record<string, string>) => namesOf(await listed(world, given));
+    expect(await names({ brief: "true" })).toEqual(["al", "Alma", "bea", "userpass-alice", "Val", "Zoe Alt"]);
+    expect(await names({ search: "AL" })).toEqual(["al", "Alma", "userpass-alice", "Val", "Zoe Alt"]);
+    expect(await names({ search: "val" })).toEqual(["Val"]);
+    expect(await names({ search: " alt  zo" })).toEqual(["Zoe Alt"]);
+    expect(await names({ search: zoe })).toEqual(["Zoe Alt"]);
+    expect(await names({ search: "nobody" })).toEqual([]);
+    expect(await names({ ids: `${zoe},gone,a/b,${al},${al}` })).toEqual(["al", "Zoe Alt"]);
+    const page = await listed(world, { search: "al", after: al, limit: "2" });
+    expect([namesOf(page), page.total]).toEqual([["Alma", "userpass-alice"], 5]);
+    await created(world, "a zoe", "zoey", "zoe");
+    expect(await names({ search: "zoe" })).toEqual(["zoe", "Zoe Alt", "zoey", "a zoe"]);
+  });
+
+  it("tells nothing about the entities that a filter hides", async () => {
+    const world = await IdentityWorld.open();
+    await setClusterVersion(world.nodes[0], LIST_FILTERS);
+    const [hidden = "", ...shown] = await created(world, "ann", "anna", "anne", "annika");
+    const policy = `path "identity/entity/id/" {
+        capabilities = ["list"]
+        list_scan_response_keys_filter_path = "{{ .path }}{{ .key }}"
+      }
+      ${shown.map((id) => `path "identity/entity/id/${id}" { capabilities = ["read"] }`).join("\n")}`;
+    await world.call("update", "sys/policies/acl/some", { policy });
+    const made = await world.nodes[0].call("update", "auth/token/create", { body: { policies: ["some"] } });
+    const token = authOf(made).token;
+    const questions = [
+      { search: "ann", limit: "2" },
+      { brief: "true" },
+      { ids: hidden },
+      { search: hidden },
+      { brief: "true", after: hidden },
+    ];
+    const answers = () => Promise.all(questions.map((given) => listed(world, given, token).catch(String)));
+    const before = await answers();
+    expect(before[0]).toEqual({ keys: shown.slice(0, 2), key_info: expect.anything() });
+    await world.call("delete", `identity/entity/id/${hidden}`);
+    expect(await answers()).toEqual(before);
+  });
+
   it("has the keys of the full list, with login names and without the role ID of an AppRole", async () => {
     const world = await IdentityWorld.open();
     await world.login("alice");
@@ -11,15 +75,9 @@ describe("the brief list of entities", () => {
     await world.call("update", "auth/approle/role/web", role);
     await world.call("update", "auth/approle/login", { role_id: role.role_id }, { token: null });
     await world.call("update", "identity/entity", { name: "Zoe", disabled: true });
-    const list = async (given: Record<string, string>) => {
-      const query = new Map(Object.entries(given).map(([name, value]) => [name, [value]]));
-      return (await world.call("list", "identity/entity/id/", undefined, { query })) as {
-        keys: string[];
-        key_info: object;
-      };
-    };
+    const list = (given: Record<string, string>) => listed(world, given);
     const { keys, key_info: info } = await list({ brief: "true" });
-    expect(keys).toEqual((await list({})).keys);
+    expect(keys.toSorted()).toEqual((await list({})).keys);
     const generated = expect.stringMatching(/^entity_/);
     expect(new Set(Object.values(info))).toEqual(
       new Set([
@@ -55,21 +113,40 @@ describe("the brief list of entities", () => {
   });
 });
 
-describe("a write of a group with cas", () => {
-  it("succeeds for one of two clients that have read the same group", async () => {
+describe("a write with cas", () => {
+  it.each([
+    ["group/name/ops", "modify_index", "policies"],
+    ["entity/name/ann", "settings_digest", "policies"],
+    ["mfa/login-enforcement/all", "settings_digest", "auth_method_types"],
+  ])("succeeds for one of two clients that have read %s", async (below, version, field) => {
     const world = await IdentityWorld.open();
-    const path = "identity/group/name/ops";
+    const path = `identity/${below}`;
+    const method = (await world.call("update", "identity/mfa/method/totp", { issuer: "Shop" }))?.["method_id"];
+    const first = { [field]: "token", ...(below.startsWith("mfa") && { mfa_method_ids: [method] }) };
     const write = (body: Record<string, unknown>) => world.call("update", path, body);
     const mismatch = { code: "check_and_set_mismatch" };
-    await expect(write({ cas: 1 })).rejects.toMatchObject(mismatch);
-    await write({ cas: 0 });
+    await expect(write({ ...first, cas: 1 })).rejects.toMatchObject(mismatch);
+    await write({ ...first, cas: 0 });
     await expect(write({ cas: 0 })).rejects.toMatchObject(mismatch);
-    const cas = (await world.call("read", path))?.["modify_index"];
-    const names = ["app", "home"];
-    const results = await Promise.allSettled(names.map((policies) => write({ policies, cas })));
+    const cas = (await world.call("read", path))?.[version];
+    const names = ["approle", "userpass"];
+    const results = await Promise.allSettled(names.map((name) => write({ [field]: name, cas })));
     const winners = names.filter((_name, index) => results[index]?.status === "fulfilled");
     expect(winners).toHaveLength(1);
-    expect((await world.call("read", path))?.["policies"]).toEqual(winners);
+    expect((await world.call("read", path))?.[field]).toEqual(winners);
+  });
+
+  it("is refused after any change of an entity's settings, and not after its login", async () => {
+    const world = await IdentityWorld.open();
+    await world.login("alice");
+    const path = `identity/entity/id/${(await listed(world, {})).keys[0]}`;
+    const digest = async () => (await world.call("read", path))?.["settings_digest"];
+    for (const change of [{ name: "Alice" }, { metadata: { desk: "4" } }, { policies: "app" }, { disabled: true }]) {
+      const cas = await digest();
+      await world.login("alice");
+      await world.call("update", path, { ...change, cas });
+      await expect(world.call("update", path, { cas })).rejects.toMatchObject({ code: "check_and_set_mismatch" });
+    }
   });
 });
 
@@ -87,7 +164,11 @@ describe("the enrolment of an entity", () => {
       auth_method_types: "userpass",
     });
     expect(await methods()).toEqual([{ ...method, enforced: true, enrolled: false }]);
-    await world.call("update", "identity/mfa/method/totp/admin-generate", { method_id: id, entity_id: entity });
+    const made = await world.call("update", "identity/mfa/method/totp/admin-generate", {
+      method_id: id,
+      entity_id: entity,
+    });
+    expect(made?.["url"]).toMatch(/^otpauth:\/\/totp\/Shop:userpass-alice\?/);
     expect(await methods()).toEqual([{ ...method, enforced: true, enrolled: true }]);
   });
 });

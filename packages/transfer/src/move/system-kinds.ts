@@ -212,7 +212,12 @@ export const GROUP_ALIASES: Kind = identity("group aliases", "group-alias", byAl
   body: (data) => pick(data, ALIAS),
 });
 
-export const ENFORCEMENTS: Kind = { what: "MFA login enforcements", path: "mfa/login-enforcement/", stage: "identity" };
+export const ENFORCEMENTS: Kind = {
+  what: "MFA login enforcements",
+  path: "mfa/login-enforcement/",
+  stage: "identity",
+  computed: ["settings_digest"],
+};
 
 const mfa = (type: string, keyField: string, more: Partial<Kind>): Kind => ({
   what: "MFA methods",

@@ -52,7 +52,7 @@ export const pathEncrypt: PathDefinition = definePath({
   fields: FIELDS,
   operations: {
     create: {
-      summary: "Encrypt with a new key.",
+      summary: "Encrypt data, and create the key if it is missing.",
       handler: (context, _request, fields) => encrypt(context, fields),
     },
     update: {
